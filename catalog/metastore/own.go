@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/proto/hmspb"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -28,7 +29,7 @@ func (d *definition) ownOf(sd *hmspb.StorageDescriptor, check func(*catalog.Tabl
 	}
 	t := d.Table.Clone()
 	t.Format = fromFormat(sd)
-	for key, value := range d.there.Parameters { // properties that a Parquet table ignores still apply to its text partitions
+	for key, value := range d.there.Parameters { // properties that a columnar table ignores still apply to its text partitions
 		if _, kept := d.Props[key]; !kept && key != "comment" {
 			key = strings.ToLower(key)
 			t.Format.Props[key] = cmp.Or(t.Format.Props[key], value)
@@ -40,7 +41,7 @@ func (d *definition) ownOf(sd *hmspb.StorageDescriptor, check func(*catalog.Tabl
 	}
 	if class := strings.ToLower(t.Format.SerDe); strings.Contains(class, "json") {
 		t.Columns = slices.Clone(d.Columns) // values are found by name, and have no type but the table's
-	} else if strings.Contains(class, "parquet") {
+	} else if serde.Columnar(class) != nil {
 		t.Columns = withTypes(d.Columns, t.Columns)
 	}
 	if err := check(t); err != nil {

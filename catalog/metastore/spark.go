@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/hmspb"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -162,7 +163,8 @@ func sparkFiles(t *catalog.Table) error {
 			WithHint("run the query in Spark: set winnow.engine=spark")
 	}
 	f, isText := sparkFormats[provider]
-	if !isText && provider != "parquet" {
+	typed := serde.Columnar(provider)
+	if !isText && typed == nil {
 		return refuse("in the format %s", strings.ToUpper(provider))
 	}
 	props := map[string]string{}
@@ -189,10 +191,8 @@ func sparkFiles(t *catalog.Table) error {
 	}
 	const classes = "org.apache.hadoop.hive.ql.io."
 	if !isText {
-		t.Format = catalog.Format{
-			SerDe: classes + "parquet.serde.ParquetHiveSerDe", Props: props,
-			InputFormat: classes + "parquet.MapredParquetInputFormat", OutputFormat: classes + "parquet.MapredParquetOutputFormat",
-		}
+		c := typed.Classes
+		t.Format = catalog.Format{SerDe: c.SerDe, Props: props, InputFormat: c.Input, OutputFormat: c.Output}
 		return nil
 	}
 	t.Format = catalog.Format{SerDe: f.serde, Props: props, InputFormat: "org.apache.hadoop.mapred.TextInputFormat", OutputFormat: classes + "HiveIgnoreKeyTextOutputFormat"}

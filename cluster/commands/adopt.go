@@ -32,9 +32,9 @@ func (s *Statement) filesAt(ctx context.Context, t *catalog.Table, location stri
 	return slices.DeleteFunc(files, func(o connectors.Object) bool { return o.Size == 0 })
 }
 
-// hasTextAt reports whether t is Parquet only by default, and the files at a location are text.
+// hasTextAt reports whether t is columnar only by default, and the files at a location are text.
 func (s *Statement) hasTextAt(ctx context.Context, t *catalog.Table, location string, deep bool) bool {
-	if !ddl.ParquetByDefault(t) {
+	if !ddl.ColumnarByDefault(t) {
 		return false
 	}
 	files := s.filesAt(ctx, t, location, deep)

@@ -10,34 +10,34 @@ import (
 	"github.com/winnowdb/winnow/cluster/inspect"
 	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/datatype"
-	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // keepColumns checks that the existing files of a table stay readable when its columns change.
 //
-// It applies to tables that defaulted to Parquet because no format was specified. Such tables must behave like text tables, so if columns are renamed,
+// It applies to tables that are columnar because no format was specified. Such tables must behave like text tables, so if columns are renamed,
 // keepColumns configures c.New to match columns by position. A change that is incompatible with the files is an error. dependsOnFiles is true if the
 // result is valid only for the files that exist now.
 func (s *Statement) keepColumns(ctx context.Context, c catalog.ReplaceTable) (dependsOnFiles bool, err error) {
 	old, next := c.Old, c.New
-	if !ddl.ParquetByDefault(old) {
+	if !ddl.ColumnarByDefault(old) {
 		return false, nil
 	}
+	format := serde.Columnar(old.Format.Reader())
 	renamed, retyped := len(next.Columns) < len(old.Columns), ""
 	for i, was := range old.Columns[:min(len(old.Columns), len(next.Columns))] {
 		is := next.Columns[i]
 		renamed = renamed || is.Name != was.Name
 		if !columnar.Holds(is.Type, was.Type) {
-			retyped = fmt.Sprintf("the Parquet values of column %s, which is %s, would be read as %s", was.Name, datatype.Name(was.Type), datatype.Name(is.Type))
+			retyped = fmt.Sprintf("the %s values of column %s, which is %s, would be read as %s",
+				format.Title, was.Name, datatype.Name(was.Type), datatype.Name(is.Type))
 		}
 	}
-	positional := parquet.ByPosition(old.Properties())
+	positional := format.ByPosition(old.Properties())
 	if !renamed && retyped == "" && (!positional || len(next.Columns) == len(old.Columns)) {
 		return false, nil
 	}
@@ -54,13 +54,13 @@ func (s *Statement) keepColumns(ctx context.Context, c catalog.ReplaceTable) (de
 		if err != nil {
 			return false, err
 		}
-		if len(files) == 0 || !serde.IsParquet(before.Format.Reader()) {
+		if len(files) == 0 || !serde.SameFiles(before.Format.Reader(), format.Name) {
 			continue
 		}
 		if renamed {
-			s.Warn(warning.ExistingFiles.New("the Parquet files of " + old.FullName() + " keep the old names of its " +
+			s.Warn(warning.ExistingFiles.New("the " + format.Title + " files of " + old.FullName() + " keep the old names of its " +
 				"columns: other tables and programs that read them by name do not see the change"))
-			next.Props[property.ParquetByPosition.Key] = "true"
+			next.Props[format.Positional.Key] = "true"
 		}
 		why := retyped
 		for i := 0; why == "" && renamed && !positional && i < len(files); i++ {
@@ -125,5 +125,5 @@ func (s *Statement) warnLostName(ctx context.Context, c catalog.ReplaceTable, pa
 
 func matchesByName(t *catalog.Table) bool {
 	format, err := serde.Lookup(t.Format.Reader())
-	return err == nil && format.ByName && (format.Name != serde.ParquetName || !parquet.ByPosition(t.Properties()))
+	return err == nil && format.ByName && (format.Columnar == nil || !format.Columnar.ByPosition(t.Properties()))
 }

@@ -6,7 +6,6 @@ package commands
 
 import (
 	"context"
-	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -15,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/trash"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -84,7 +84,7 @@ type Outcome struct {
 // Run runs st.
 func (s *Statement) Run(ctx context.Context, st ast.Statement) (out Outcome, err error) {
 	if create, ok := st.(*ast.CreateTable); ok && create.As == nil && create.LikeFile != nil {
-		if format := create.LikeFile.Format; !format.Given() || strings.EqualFold(format.Name, "parquet") {
+		if format := create.LikeFile.Format; !format.Given() || serde.ColumnarOfKeyword(format.Name) != nil {
 			if st, err = s.likeFile(ctx, create); err != nil {
 				return out, err
 			}

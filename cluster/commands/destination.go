@@ -29,7 +29,7 @@ func readOnly(t *catalog.Table) (why, instead string, err error) {
 	if t.Catalog != "" && t.Bucketing.Buckets > 0 {
 		return "it is bucketed, and other engines would treat a file without a bucket number as corrupt", "insert with the engine that created the table", nil
 	}
-	if provider := t.SparkProvider(); provider != "" && provider != "parquet" {
+	if provider := t.SparkProvider(); provider != "" && serde.Columnar(provider) == nil {
 		return "winnow does not write " + provider + " in the form that Spark expects", "insert with Spark", nil
 	}
 	if t.Format.Links() {
@@ -114,8 +114,8 @@ func (t target) takeFormat(ctx context.Context, tx *transaction, to *ddl.Destina
 	if err != nil {
 		return err
 	}
-	if toParquet := serde.IsParquet(t.seen.Format.SerDe) && !serde.IsParquet(own.Format.SerDe); !toParquet {
-		tx.redefine(t.seen) // the names of the files do not show it
+	if !serde.ShowsInNames(own.Format.SerDe, t.seen.Format.SerDe) {
+		tx.redefine(t.seen)
 	}
 	to.Own = ""
 	tx.change(catalog.ReplacePartition{Database: t.seen.Database, Name: t.seen.Name, Old: to.Values, New: to.PartitionSpec})

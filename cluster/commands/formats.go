@@ -51,12 +51,12 @@ func (s *Statement) checkLoad(ctx context.Context, t *catalog.Table, p catalog.P
 	return diag.Errorf(diag.BadFile, "a file does not match the file format of %s: %s", into, why).WithHint("%s", hint)
 }
 
-// checkFormatChange checks that a table can still read its files after its format changes between text and Parquet. It skips tables with registered
+// checkFormatChange checks that a table can still read its files after its format changes to another kind of files. It skips tables with registered
 // partitions, because those partitions keep their format. Unreadable files are an error for a managed table. For an external table they only cause a
 // warning, since its owner may replace them.
 func (s *Statement) checkFormatChange(ctx context.Context, c catalog.ReplaceTable) error {
-	t, toParquet := c.New, serde.IsParquet(c.New.Format.Reader())
-	if toParquet == serde.IsParquet(c.Old.Format.Reader()) || t.Handler != "" || t.IsPartitioned() && !t.PathPartitioned() {
+	t := c.New
+	if serde.SameFiles(c.Old.Format.Reader(), t.Format.Reader()) || t.Handler != "" || t.IsPartitioned() && !t.PathPartitioned() {
 		return nil
 	}
 	files, err := s.objectsIn(ctx, t, strings.TrimSuffix(t.Location, "/"), t.IsPartitioned() || bind.Recursive(s.env.Bind, t))
@@ -72,11 +72,28 @@ func (s *Statement) checkFormatChange(ctx context.Context, c catalog.ReplaceTabl
 		s.Warn(warning.ExistingFiles.Newf("%s can no longer read its existing files: %s", t.FullName(), why))
 		return nil
 	}
-	format := "textfile"
-	if toParquet {
-		format = "parquet"
+	format, typed := "textfile", serde.Columnar(t.Format.Reader())
+	if typed != nil {
+		format = typed.Name
 	}
-	return diag.Errorf(diag.Unsupported, "cannot change the format of %s: its existing files could not be read as %s", t.FullName(), format).
+	refusal := diag.Errorf(diag.Unsupported, "cannot change the format of %s: its existing files could not be read as %s", t.FullName(), format)
+	if typed != nil && typed.Output == nil {
+		return refusal.WithHint("winnow cannot convert them, because it writes only %s", serde.Written())
+	}
+	return refusal.
 		WithHint("convert its rows: create table %[1]s_copy as select * from %[1]s; truncate table %[1]s; alter table %[1]s set fileformat %[2]s; "+
 			"insert into %[1]s select * from %[1]s_copy; drop table %[1]s_copy", t.FullName(), format)
+}
+
+// checkOwnFormat returns an error if the static partition of t has kept a format that winnow cannot write.
+func (t target) checkOwnFormat() error {
+	partition := "partition " + t.seen.PartitionName(t.static) + " of " + t.seen.FullName()
+	err := serde.RefuseWriting(t.table.Format.Reader(), partition)
+	switch {
+	case err == nil:
+		return nil
+	case t.seen.Catalog != "":
+		return err.WithHint("insert into a new partition, which gets the format of the table")
+	}
+	return err.WithHint("INSERT OVERWRITE gives the partition the format of the table")
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -35,8 +36,8 @@ func (s *Statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.Cre
 	if err != nil {
 		return nil, diag.Place(err, st.LikeFile.Span())
 	}
-	if st.LikeFile.Format.Given() && found.Family != infer.FormatParquet {
-		return nil, diag.At(st.LikeFile.Span(), diag.BadFile, "%s is %s, not Parquet", st.LikeFile.Path, found.What)
+	if want := serde.ColumnarOfKeyword(st.LikeFile.Format.Name); want != nil && found.Format() != want.Name {
+		return nil, diag.At(st.LikeFile.Span(), diag.BadFile, "%s is %s, not %s", st.LikeFile.Path, found.What, want.Title)
 	}
 	out, err := found.Create()
 	if err != nil {

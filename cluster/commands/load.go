@@ -206,7 +206,7 @@ func (s *Statement) insertFiles(
 			items = append(items, ast.PartItem{Pos: st.Pos, Key: ast.Ident{Pos: st.Pos, Name: c.Name}, Op: ast.OpEq})
 		}
 	}
-	if serde.IsParquet(t.Format.Reader()) { // the query warns of text that does not fit, but reads a missing column as NULL
+	if !serde.HasRecords(t.Format.Reader()) { // the query warns of text that does not fit, but reads a missing column as NULL
 		if err := s.checkLoad(ctx, src, catalog.PartitionSpec{}, files); err != nil {
 			return err
 		}

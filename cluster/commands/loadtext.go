@@ -14,9 +14,9 @@ import (
 )
 
 // textFor returns t in Hive's default text format if LOAD DATA has to convert the files, and otherwise nil. A script
-// that names no format expects a text table, even where winnow has chosen Parquet.
+// that names no format expects a text table, even where winnow has chosen a columnar format.
 func (s *Statement) textFor(ctx context.Context, t *catalog.Table, files []connectors.Object) (*catalog.Table, error) {
-	if !ddl.ParquetByDefault(t) {
+	if !ddl.ColumnarByDefault(t) {
 		return nil, nil
 	}
 	text := ddl.AsText(t)

@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/inspect"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
@@ -68,7 +69,7 @@ type filled struct {
 }
 
 // filled returns the partitions of t that have files or override the table's definition. A table without registered partitions counts as one partition.
-// Partitions of an external table are included even without files, unless they are Parquet, because other programs may write files there at any time.
+// Partitions of an external table are included even without files, unless they are columnar, because other programs may write files there at any time.
 func (s *Statement) filled(ctx context.Context, t *catalog.Table) (out []filled, err error) {
 	parts, err := s.partitionsOrAll(ctx, t)
 	if err != nil {
@@ -79,12 +80,12 @@ func (s *Statement) filled(ctx context.Context, t *catalog.Table) (out []filled,
 		if f.table, err = p.Defined(t); err != nil {
 			return nil, err
 		}
-		if t.Kind == catalog.Managed || serde.IsParquet(f.table.Format.Reader()) {
+		if t.Kind == catalog.Managed || !serde.HasRecords(f.table.Format.Reader()) {
 			if f.files, err = s.objectsIn(ctx, t, folderOf(p), t.PathPartitioned() || bind.Recursive(s.env.Bind, t)); err != nil {
 				return nil, err
 			}
 		}
-		if len(f.files) > 0 || f.own || t.Kind != catalog.Managed && !serde.IsParquet(f.table.Format.Reader()) {
+		if len(f.files) > 0 || f.own || t.Kind != catalog.Managed && serde.HasRecords(f.table.Format.Reader()) {
 			out = append(out, f)
 		}
 	}
@@ -171,8 +172,8 @@ func (s *Statement) fitRenamed(ctx context.Context, c catalog.ReplaceTable, from
 			return "", err
 		case format.JSON:
 			return mapKey(c, from, to), nil
-		case format.Name == serde.ParquetName:
-			return s.matchByPosition(ctx, c, parts)
+		case format.Columnar != nil:
+			return s.matchByPosition(ctx, c, format.Columnar, parts)
 		}
 		return "the format " + format.Name + " matches columns by name", nil
 	}
@@ -213,11 +214,11 @@ func hasField(t *catalog.Table, name string) bool {
 	return slices.ContainsFunc(t.Columns, func(c catalog.Column) bool { return within(c.Type) })
 }
 
-// matchByPosition configures c.New to match its columns to the columns of Parquet files by position. If the existing files do not allow that, it returns
+// matchByPosition configures c.New to match its columns to those of its columnar files by position. If the existing files do not allow that, it returns
 // the reason.
-func (s *Statement) matchByPosition(ctx context.Context, c catalog.ReplaceTable, parts []filled) (string, error) {
+func (s *Statement) matchByPosition(ctx context.Context, c catalog.ReplaceTable, format *columnar.Format, parts []filled) (string, error) {
 	for _, p := range parts {
-		if !serde.IsParquet(p.table.Format.Reader()) {
+		if !serde.SameFiles(p.table.Format.Reader(), format.Name) {
 			continue
 		}
 		for _, o := range p.files {
@@ -226,8 +227,9 @@ func (s *Statement) matchByPosition(ctx context.Context, c catalog.ReplaceTable,
 			}
 		}
 	}
-	c.New.Props[property.ParquetByPosition.Key] = "true"
-	s.Warn(warning.ExistingFiles.New("the Parquet files of " + c.Old.FullName() + " keep the old name, " +
+	delete(c.New.Format.Props, format.Positional.Key) // it would override the table property
+	c.New.Props[format.Positional.Key] = "true"
+	s.Warn(warning.ExistingFiles.New("the " + format.Title + " files of " + c.Old.FullName() + " keep the old name, " +
 		"so the table now matches columns by position: other tables and programs that read them by name do not see the " +
 		"change"))
 	return "", nil

@@ -118,6 +118,9 @@ func (s *Statement) insert(ctx context.Context, tx *transaction, b *bind.Target,
 		if t.table, err = to.Defined(b.Table); err != nil {
 			return err
 		}
+		if err := t.checkOwnFormat(); err != nil {
+			return err
+		}
 		if !slices.EqualFunc(t.table.Columns, b.Table.Columns, func(x, y catalog.Column) bool { return datatype.Equal(x.Type, y.Type) }) {
 			return diag.Errorf(diag.Unsupported, "cannot insert into partition %s of %s: its columns differ from those of the table", b.Table.PartitionName(t.static), b.Table.FullName()).
 				WithHint("drop the partition and insert into a new one")
@@ -220,11 +223,16 @@ func (s *Statement) writeFiles(ctx context.Context, tx *transaction, plan logica
 
 func (s *Statement) writeNode(plan logical.Node, t target) *logical.Write {
 	props := t.table.Properties()
-	if f, err := serde.Lookup(t.table.Format.Reader()); err == nil && f.Name != serde.ParquetName && props[property.Compression.Key] == "" {
+	if serde.HasRecords(t.table.Format.Reader()) && props[property.Compression.Key] == "" {
 		props[property.Compression.Key] = props[property.WriteCompression.Key] // Athena's name
 	}
 	if props[property.Compression.Key] == "" && settings.CompressOutput.Get(s.Session.Settings) {
 		props[property.Compression.Key] = settings.OutputCodec.Get(s.Session.Settings)
+	}
+	if f := serde.Columnar(t.table.Format.Reader()); f != nil && f.Output != nil {
+		if text := f.Output.Substitution(props); text != "" {
+			s.Warn(warning.NoEffect.New(text))
+		}
 	}
 	most, _ := settings.DynamicPartitions.Lookup(s.Session.Settings)
 	id := uint32(writeIDs)

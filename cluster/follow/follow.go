@@ -41,7 +41,7 @@ type Table struct {
 	set    *connectors.Set
 	now    func() time.Time
 	warn   warning.Func
-	format *serde.Table // nil for Parquet
+	format *serde.Table // nil for a columnar format
 
 	round    int
 	files    []*file // of the last listing

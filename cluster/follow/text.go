@@ -29,7 +29,7 @@ type text struct {
 	form
 	*file
 	ctx    context.Context
-	format *serde.Table    // nil for Parquet
+	format *serde.Table    // nil for a columnar format
 	held   connectors.Held // nil: the store reads the listed version
 	head   []byte          // the first headBytes of the text, once inspect has run
 	open   []func()        // close the readers in use

@@ -20,7 +20,7 @@ func Adopt(t *catalog.Table) error {
 	if err := ddl.Unread(t); err != nil {
 		return err
 	}
-	if f, err := serde.Lookup(t.Format.Reader()); err == nil && f.Name == serde.ParquetName { // Hive takes ROW FORMAT DELIMITED for it, to no effect
+	if !serde.HasRecords(t.Format.Reader()) { // Hive takes ROW FORMAT DELIMITED for it, to no effect
 		ofText := func(key, _ string) bool { return serde.IsTextProperty(key) }
 		maps.DeleteFunc(t.Props, ofText)
 		maps.DeleteFunc(t.Format.Props, ofText)

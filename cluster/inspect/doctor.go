@@ -47,7 +47,7 @@ func (t Table) Doctor(ctx context.Context) ([]Finding, error) {
 			return nil, err
 		}
 	}
-	if !serde.IsParquet(t.Format.Reader()) { // its values have types, so none is misread
+	if serde.HasRecords(t.Format.Reader()) { // its values have types, so none is misread
 		if err := d.faults(ctx); err != nil {
 			return nil, err
 		}

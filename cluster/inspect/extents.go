@@ -138,7 +138,7 @@ func (r *extentReader) expression(o connectors.Object) (value expr.Expr, columns
 		case name != eventtime.Record:
 			index = r.index(name)
 			typ = r.t.Columns[index].Type
-		case serde.IsParquet(r.t.Format.Reader()):
+		case !serde.HasRecords(r.t.Format.Reader()):
 			return nil
 		}
 		if !slices.Contains(columns, index) {

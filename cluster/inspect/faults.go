@@ -37,8 +37,8 @@ const faultText = 200
 // damaged file is reported as a fault too. An error means that the table's definition is wrong.
 func eachFault(spec serde.Spec, file *fileFaults, raw io.Reader) error {
 	t, path, each := file.table, file.path, file.record
-	if t.Format.Name == serde.ParquetName {
-		return diag.Errorf(diag.Unsupported, "cannot check %s for parse errors: it is a Parquet file, whose values are typed", path)
+	if f := t.Format.Columnar; f != nil {
+		return diag.Errorf(diag.Unsupported, "cannot check %s for parse errors: the values of %s files are typed", path, f.Title)
 	}
 	in, err := t.OpenInput(path, raw, file.warn)
 	if err != nil {

@@ -40,7 +40,7 @@ var (
 // Unportable looks for data that other engines would read differently. It checks the start of the first file in each of the folders.
 func (t Table) Unportable(ctx context.Context, folders []string) (found Unportable, err error) {
 	format, err := serde.Lookup(t.Format.Reader())
-	if err != nil || format.Name == serde.ParquetName {
+	if err != nil || format.Columnar != nil {
 		return found, err
 	}
 	for _, folder := range folders {

@@ -13,7 +13,6 @@ import (
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/columnar"
-	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -27,8 +26,8 @@ func (t Table) Readable(ctx context.Context, o connectors.Object, warn warning.F
 	if o.Size == 0 { // queries skip it
 		return nil
 	}
-	if serde.IsParquet(t.Format.Reader()) {
-		return t.readableParquet(ctx, o, warn)
+	if format := serde.Columnar(t.Format.Reader()); format != nil {
+		return t.readableColumns(ctx, format, o, warn)
 	}
 	return t.open(ctx, o, func(spec serde.Spec, table *serde.Table, raw io.Reader) error {
 		in, err := table.OpenInput(o.Path, raw, warn)
@@ -82,13 +81,13 @@ func (t Table) HasBackslash(ctx context.Context, o connectors.Object) (has bool,
 	return has, err
 }
 
-// Misplaced returns a description of a column whose position in the Parquet file o differs from its position in t, or "" if there is no such column.
+// Misplaced returns a description of a column whose position in the columnar file o differs from its position in t, or "" if there is no such column.
 func (t Table) Misplaced(ctx context.Context, o connectors.Object) (string, error) {
 	store, err := t.Set.Store(o.Path)
 	if err != nil || o.Size == 0 {
 		return "", err
 	}
-	f, err := parquet.Columnar().OpenObject(ctx, store, o)
+	f, err := serde.Columnar(t.Format.Reader()).OpenObject(ctx, store, o)
 	if err != nil {
 		return "", err
 	}
@@ -96,6 +95,9 @@ func (t Table) Misplaced(ctx context.Context, o connectors.Object) (string, erro
 }
 
 func (t Table) misplaced(f columnar.File) string {
+	if f.Nameless() {
+		return ""
+	}
 	have := f.Columns()
 	for i, c := range t.Columns[:min(len(t.Columns), len(have))] {
 		if have[i].Name != c.Name {
@@ -105,18 +107,18 @@ func (t Table) misplaced(f columnar.File) string {
 	return ""
 }
 
-func (t Table) readableParquet(ctx context.Context, o connectors.Object, warn warning.Func) error {
+func (t Table) readableColumns(ctx context.Context, format *columnar.Format, o connectors.Object, warn warning.Func) error {
 	store, err := t.Set.Store(o.Path)
 	if err != nil {
 		return err
 	}
 	src := columnar.Object(ctx, store, o)
-	f, err := parquet.Columnar().OpenObject(ctx, store, o)
+	f, err := format.OpenObject(ctx, store, o)
 	if err != nil {
 		return err
 	}
-	columns := serde.ParquetColumns(Spec(t.Table).Columns)
-	if parquet.ByPosition(t.Properties()) {
+	columns := serde.ColumnarColumns(Spec(t.Table).Columns)
+	if format.ByPosition(t.Properties()) || f.Nameless() {
 		if why := t.misplaced(f); why != "" {
 			warn(warning.ExistingFiles.New(t.FullName() + " matches columns by position, and " + why).InFile(o.Path))
 		}

@@ -228,7 +228,7 @@ func readTimes(
 // rawRecord stands for $raw among the columns of readColumns.
 const rawRecord = -1
 
-// readColumns reads the given data columns from a text or Parquet file of t and passes every batch to the callback. It stops after limit rows, unless
+// readColumns reads the given data columns from a file of t and passes every batch to the callback. It stops after limit rows, unless
 // limit is 0. It uses no cache.
 func readColumns(ctx context.Context, set *connectors.Set, t *catalog.Table, columns []int, f *winnowpb.FileRange, limit int64, each func(arrow.Record)) error {
 	spec := &winnowpb.Scan{Format: t.Format.Reader(), Properties: t.Properties(), Table: t.FullName(), Limit: limit}

@@ -75,7 +75,7 @@ func (f FileFilter) conditions(t *Table) (all []string, err error) {
 		}
 		all = append(all, condition)
 	}
-	if all != nil && !t.isParquet() {
+	if all != nil && !t.isColumnar() {
 		err = t.NeedRecords("select the files")
 	}
 	if len(t.Omitted) > 0 {

@@ -19,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/render"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -37,7 +38,7 @@ type Table struct {
 	TimeWarnings []string
 	// Text is the text of a record: as it is in its file if Records is true, or else the values that the user may see, with tabs between them.
 	Text string
-	// Records is true if the user may read the columns $raw, $path and $offset. Views, Parquet tables and tables with masks have none.
+	// Records is true if the user may read the columns $raw, $path and $offset. Views, columnar tables and tables with masks have none.
 	Records bool
 	View    bool
 	// EveryLine is true after ShowEveryLine. The values of such a table only put its records in order.
@@ -68,7 +69,7 @@ func Open(ctx context.Context, c client.Client, database, name string) (*Table, 
 	if t.details, err = t.readDetails(ctx, c); err != nil {
 		return nil, err
 	}
-	if t.View = t.details["Table Type:"] == "VIRTUAL_VIEW"; !t.View && !t.isParquet() {
+	if t.View = t.details["Table Type:"] == "VIRTUAL_VIEW"; !t.View && !t.isColumnar() {
 		_, err := run(ctx, c, "select `$raw`, `$path`, `$offset`, `$partition`, `$file_modified_time` from "+t.From+" where false")
 		if t.Records = err == nil; err != nil && !refused(err) {
 			return nil, err
@@ -80,8 +81,8 @@ func Open(ctx context.Context, c client.Client, database, name string) (*Table, 
 	return t, t.findTime(ctx, c)
 }
 
-func (t *Table) isParquet() bool {
-	return strings.Contains(strings.ToLower(t.details["SerDe Library:"]), "parquet")
+func (t *Table) isColumnar() bool {
+	return serde.ColumnarOfClass(t.details["SerDe Library:"]) != nil
 }
 
 // MayHideText reports whether t may be skipping lines that a search should see. That is the case if t skips header or comment lines and has no timestamp

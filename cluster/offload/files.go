@@ -5,6 +5,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -70,7 +71,7 @@ func (x *Engine) sample(q *Query, t *catalog.Table, parts []catalog.PartitionSpe
 		return nil, nil
 	case found.File != "":
 		return nil, diag.Errorf(diag.Unsupported, "cannot offload the query: %s would misread %s: %s", x.Name(), t.FullName(), found.File).
-			WithHint("copy the table to Parquet, or set winnow.engine=local")
+			WithHint("copy the table to %s, or set winnow.engine=local", serde.DefaultColumnar().Title)
 	}
 	return found.Columns, err
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/inspect"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/deparse"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -177,13 +178,13 @@ func (e *Engines) routeTo(ctx context.Context, x *Engine, q *Query) (*Route, err
 	to.Column = func(t *catalog.Table, name string) error {
 		if x.Tables.Texts != nil && slices.ContainsFunc(x.Tables.Texts(t), func(c catalog.Column) bool { return c.Name == name }) {
 			return diag.Errorf(diag.Unsupported, "cannot offload the query: column %s of %s has delimiters of its own, so it is a string in %s", name, t.FullName(), x.Name()).
-				WithHint("define the table in the metastore of that engine, or copy it to Parquet")
+				WithHint("define the table in the metastore of that engine, or copy it to %s", serde.DefaultColumnar().Title)
 		}
 		if !slices.Contains(last.misread, name) {
 			return nil
 		}
 		return diag.Errorf(diag.Unsupported, "cannot offload the query: column %s of %s has dates or times in a form that %s may read as NULL", name, t.FullName(), x.Name()).
-			WithHint("declare it as string and convert it in the query, or copy the table to Parquet")
+			WithHint("declare it as string and convert it in the query, or copy the table to %s", serde.DefaultColumnar().Title)
 	}
 	sql, err := deparse.SQL(q.Plan, to)
 	if err != nil {

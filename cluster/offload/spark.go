@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/remote"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/planner/deparse"
@@ -61,7 +62,7 @@ func readSpark(text string) (*Definition, error) {
 			d.Location = value
 		case name == "Serde Library":
 			d.Format["class"] = value
-		case name == "Provider" && value != "hive" && value != "parquet": // a format of Spark's own
+		case name == "Provider" && value != "hive" && serde.Columnar(value) == nil: // a format of Spark's own
 			d.Format["provider"] = value
 		case name == "Storage Properties":
 			d.readStorage(value)

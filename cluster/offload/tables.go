@@ -89,9 +89,11 @@ func (e *Engines) table(ctx context.Context, x *Engine, q *Query, t *catalog.Tab
 }
 
 // definesFormat reports whether the engine x is the authority on how the files of t are read. That is the case if winnow cannot read the files, or reads
-// them only by emulating x.
+// them only by emulating x, or shares a table whose files only other engines can write.
 func (x *Engine) definesFormat(t *catalog.Table) bool {
-	return t.Foreign || x.Tables.DataSources && t.SparkProvider() != ""
+	format := serde.Columnar(t.Format.Reader())
+	writtenByOthers := t.Catalog != "" && format != nil && format.Output == nil
+	return t.Foreign || writtenByOthers || x.Tables.DataSources && t.SparkProvider() != ""
 }
 
 // sharesDefinition reports whether the engine x and winnow read t using the same stored definition, so that there is nothing to compare. Athena cannot
@@ -105,7 +107,7 @@ func (x *Engine) sharesDefinition(t *catalog.Table) bool {
 func (x *Engine) expected(t *catalog.Table) (string, error) {
 	shown := t.Clone()
 	if x.definesFormat(t) { // the format is not compared, so any format that supports all types will do
-		shown.Refused, shown.Props, shown.Format = nil, nil, catalog.Format{SerDe: serde.ParquetName}
+		shown.Refused, shown.Props, shown.Format = nil, nil, catalog.Format{SerDe: serde.DefaultColumnar().Name}
 	} else if t.Catalog != "" && x.Tables.Shown != nil {
 		x.Tables.Shown(shown)
 	}

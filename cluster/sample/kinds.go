@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/filesource"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/csvform"
-	"github.com/winnowdb/winnow/exec/parquet"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -34,11 +34,10 @@ const (
 	atOnce      = 8        // files
 )
 
-// Classes of non-text files. The classes of text files come from infer.Guess.Kind.
+// Classes of non-text files. The classes of text files come from infer.Guess.Kind, and that of a columnar file is its format.
 const (
 	noData       = "no data"
 	workbookFile = "workbook"
-	parquetFiles = "Parquet"
 )
 
 // digests is the class of the checksum files that CloudTrail writes beside its events.
@@ -266,10 +265,10 @@ func (s *sorter) alike(a, b look) bool {
 			shared++
 		}
 	}
-	switch a.class {
-	case infer.DelimitedKind, parquetFiles:
+	switch {
+	case a.class == infer.DelimitedKind, serde.Columnar(a.class) != nil:
 		return 2*shared > max(len(a.columns), len(b.columns))
-	case infer.JSONKind: // records need not have all keys
+	case a.class == infer.JSONKind: // records need not have all keys
 		return 2*shared >= min(len(a.columns), len(b.columns))
 	}
 	return true
@@ -379,12 +378,12 @@ func (s *sorter) lookAt(ctx context.Context, o connectors.Object) look {
 	if err != nil {
 		return look{err: err}
 	}
-	if strings.HasPrefix(string(head), parquet.Magic) {
-		g, err := guessParquet(ctx, s.store, []connectors.Object{o})
+	if format := serde.Recognize(head); format != nil {
+		g, err := guessColumnar(ctx, format, s.store, []connectors.Object{o})
 		if err != nil {
 			return look{err: err}
 		}
-		return lookOf(g, parquetFiles)
+		return lookOf(g, format.Name)
 	}
 	start, err := sampleFile(ctx, s.store, o, s.options.Encoding, extent{start: lookedBytes})
 	switch {

@@ -2,7 +2,6 @@
 package sample
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -15,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/exec/dialect"
-	"github.com/winnowdb/winnow/exec/parquet"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
@@ -280,8 +279,8 @@ func headOf(ctx context.Context, store connectors.Store, files []connectors.Obje
 
 // guess samples some of the files and infers a table definition from the samples.
 func (t *Table) guess(ctx context.Context, files []connectors.Object, head []byte, e effort) (*infer.Guess, error) {
-	if bytes.HasPrefix(head, []byte(parquet.Magic)) {
-		return guessParquet(ctx, t.store, files)
+	if format := serde.Recognize(head); format != nil {
+		return guessColumnar(ctx, format, t.store, files)
 	}
 	var refused error
 	t.samples, refused = t.sampleFiles(ctx, spread(files), e)

@@ -112,6 +112,9 @@ func varies(folder string) bool {
 // crowd is the number of different words in one place of a path above which they may be taken for identifiers.
 const crowd = 8
 
+// longestExtension is the most bytes that count as the extension of a name, with the dot.
+const longestExtension = 8
+
 // shapesOf returns the shapes of files, relative to folder, by their paths. If there are more files than most, their
 // words show what else varies: first random endings, and then, while there are still too many shapes, names such as
 // those of hosts.
@@ -120,7 +123,7 @@ func shapesOf(folder string, files []connectors.Object, most int) map[string]str
 	for i, f := range files {
 		pattern := namePattern(plain(strings.TrimPrefix(f.Path, folder)))
 		ext := path.Ext(pattern)
-		if len(ext) > len(".parquet") || strings.Contains(ext, "*") {
+		if len(ext) > longestExtension || strings.Contains(ext, "*") {
 			ext = ""
 		}
 		paths[i] = partShape{f.Path, strings.TrimSuffix(pattern, ext), ext}

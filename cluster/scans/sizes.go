@@ -11,7 +11,6 @@ import (
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/columnar"
-	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
@@ -70,10 +69,11 @@ func (l *Lister) Size(ctx context.Context, scan *logical.Scan) (int64, bool) {
 	return 0, false
 }
 
-// Statistics implements optimize.Env.Statistics using the footer of the largest Parquet file. The file's row count is scaled to the size of the scan.
+// Statistics implements optimize.Env.Statistics using the footer of the largest columnar file. The file's row count is scaled to the size of the scan.
 // Its column statistics are taken to represent the other files only if it holds most of the scan's bytes.
 func (l *Lister) Statistics(ctx context.Context, scan *logical.Scan) *optimize.Statistics {
-	if !serde.IsParquet(scan.Table.Format.Reader()) {
+	format := serde.Columnar(scan.Table.Format.Reader())
+	if format == nil {
 		return nil
 	}
 	size := l.sizeOf(ctx, scan)
@@ -81,7 +81,7 @@ func (l *Lister) Statistics(ctx context.Context, scan *logical.Scan) *optimize.S
 		return nil
 	}
 	o := slices.MaxFunc(size.files, func(a, b connectors.Object) int { return cmp.Compare(a.Size, b.Size) })
-	f := l.footer(ctx, o)
+	f := l.footer(ctx, format, o)
 	if f == nil {
 		return nil
 	}
@@ -89,7 +89,7 @@ func (l *Lister) Statistics(ctx context.Context, scan *logical.Scan) *optimize.S
 		Rows: int64(float64(f.Rows()) * float64(size.bytes) / float64(o.Size)),
 		Column: func(index int) (least, largest arrow.Array, distinct int64) {
 			c := scan.Table.Columns[index]
-			if parquet.ByPosition(scan.Table.Properties()) { // the footer has other names
+			if format.ByPosition(scan.Table.Properties()) || f.Nameless() { // the footer has other names
 				return nil, nil, 0
 			}
 			column := columnar.Column{Name: strings.ToLower(c.Name), Type: c.Type}
@@ -103,15 +103,15 @@ func (l *Lister) Statistics(ctx context.Context, scan *logical.Scan) *optimize.S
 	}
 }
 
-// footer reads the footer of a Parquet file. It returns nil if the file cannot be read; that error is reported when the query runs.
-func (l *Lister) footer(ctx context.Context, o connectors.Object) columnar.File {
+// footer reads the footer of a columnar file. It returns nil if the file cannot be read; that error is reported when the query runs.
+func (l *Lister) footer(ctx context.Context, format *columnar.Format, o connectors.Object) columnar.File {
 	f, ok := l.footers[o.Path]
 	if ok {
 		return f
 	}
 	store, err := l.stores.Store(o.Path)
 	if err == nil {
-		f, err = parquet.Columnar().OpenObject(ctx, store, o)
+		f, err = format.OpenObject(ctx, store, o)
 	}
 	if err != nil {
 		f = nil

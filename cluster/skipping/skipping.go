@@ -65,7 +65,7 @@ type filter struct {
 // New returns the Scan for the files of src, which the node n of a stage reads.
 func New(ctx context.Context, cfg Config, stage *winnowpb.Stage, src *winnowpb.ScanSource, n *winnowpb.Node) (*Scan, error) {
 	s := &Scan{queryID: cfg.QueryID, analyze: cfg.Analyze, spec: n.GetScan()}
-	if scan.Cached(s.spec) && !serde.IsParquet(s.spec.Format) {
+	if scan.Cached(s.spec) && serde.HasRecords(s.spec.Format) {
 		s.cache = cfg.Cache
 	}
 	statistics := cfg.Cache != nil && !cfg.Hidden && src.SampleBytes == 0 && WhyNoStatistics(s.spec) == ""
@@ -103,9 +103,9 @@ func New(ctx context.Context, cfg Config, stage *winnowpb.Stage, src *winnowpb.S
 
 // WhyNoStatistics returns the reason why the files of a scan cannot have statistics, or "" if they can.
 func WhyNoStatistics(spec *winnowpb.Scan) string {
-	switch {
-	case serde.IsParquet(spec.Format):
-		return "Parquet files have their own statistics"
+	switch format := serde.Columnar(spec.Format); {
+	case format != nil:
+		return format.Title + " files have their own statistics"
 	case spec.Strict:
 		return "a strict table is read completely, so that its errors are found"
 	case !scan.Cached(spec):

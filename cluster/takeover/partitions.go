@@ -108,13 +108,14 @@ func valuesAt(table *catalog.Table, folder string) []catalog.Value {
 	return values
 }
 
-// followFormat gives a partition the format of its table, if an overwrite has converted it to Parquet.
+// followFormat gives a partition the format of its table, if an overwrite has converted it to a columnar format.
 func (t *takeover) followFormat(table *catalog.Table, p catalog.PartitionSpec, sample string) error {
-	if p.Own == "" || !strings.HasSuffix(sample, ".parquet") {
+	format := serde.Columnar(table.Format.SerDe)
+	if p.Own == "" || format == nil || !strings.HasSuffix(sample, format.Extension()) {
 		return nil
 	}
 	own, err := p.Defined(table)
-	if err == nil && serde.IsParquet(table.Format.SerDe) && !serde.IsParquet(own.Format.SerDe) {
+	if err == nil && serde.ShowsInNames(own.Format.SerDe, table.Format.SerDe) {
 		p.Own = ""
 		change := catalog.ReplacePartition{Database: table.Database, Name: table.Name, Old: p.Values, New: p}
 		t.next.Changes = append(t.next.Changes, change)

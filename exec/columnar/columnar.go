@@ -5,31 +5,8 @@
 package columnar
 
 import (
-	"context"
-
 	"github.com/apache/arrow/go/v15/arrow"
-
-	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/proto/budget"
 )
-
-// Format is a columnar file format. The list of formats is in package serde.
-type Format struct {
-	Title string // its name in messages
-	Magic string // how its files begin
-	// Open reads the footer of a file of size bytes. It and later calls fail with code BadFile for a damaged file, and
-	// with code Unsupported for a valid file that they cannot read. memory may be nil.
-	Open func(path string, src Source, size int64, memory *budget.Buffers) (File, error)
-	// ByPosition reports whether a table with these properties matches its columns by position.
-	ByPosition func(props map[string]string) bool
-}
-
-// OpenObject is Open for an object of a store. Its footer is charged to the statement of ctx while it is parsed.
-func (f *Format) OpenObject(ctx context.Context, store connectors.Store, o connectors.Object) (File, error) {
-	memory := budget.NewBuffers(ctx, budget.Reading)
-	defer memory.Release()
-	return f.Open(o.Path, Object(ctx, store, o), o.Size, memory)
-}
 
 // File is a file whose footer has been read. It may be used by several goroutines.
 type File interface {

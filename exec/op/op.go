@@ -70,6 +70,6 @@ type Env struct {
 	// AllowTransform lists the commands that TRANSFORM may run. "*" allows any, nil none.
 	AllowTransform []string
 	// Plain is for tests that compare fast paths with plain ones. Operators pass on no selections, aggregates and joins hash all keys, and
-	// Parquet scans decode all rows before they filter them. Windows sort all their rows, and compute every frame with the states of its aggregate.
+	// Columnar scans decode all rows before they filter them. Windows sort all their rows, and compute every frame with the states of its aggregate.
 	Plain bool
 }

@@ -1,6 +1,8 @@
 package parquet
 
 import (
+	"io"
+	"slices"
 	"strings"
 	"sync"
 
@@ -15,9 +17,6 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
-
-// ByPosition reports whether a table with these properties matches columns by position.
-func ByPosition(props map[string]string) bool { return property.ParquetByPosition.Get(props) }
 
 // Format describes how the files of a table are written.
 type Format struct {
@@ -35,16 +34,14 @@ func NewFormat(columns []columnar.Column, props map[string]string) (*Format, err
 	f := &Format{columns: columns}
 	f.scratch.New = func() any { return new(buffers) }
 	f.bodies.New = func() any { return new(rawPage) }
-	for _, name := range []string{props[property.ParquetCompression.Key], props[property.WriteCompression.Key], props[property.Compression.Key], "snappy"} {
-		if name == "" || strings.HasPrefix(name, "org.apache.") { // a class of settings for text
-			continue
-		}
-		var ok bool
-		if f.codec, ok = codec(name); !ok {
-			return nil, diag.Errorf(diag.Unsupported, "compression %q is not supported for Parquet files", name).
-				WithHint("use snappy, gzip, zstd, brotli or none")
-		}
-		break
+	name := askedCodec(props)
+	if isOnlyRead(name) {
+		name = defaultCodec
+	}
+	var ok bool
+	if f.codec, ok = codec(name); !ok {
+		return nil, diag.Errorf(diag.Unsupported, "compression %q is not supported for Parquet files", name).
+			WithHint("use snappy, gzip, zstd, brotli or none")
 	}
 	var err error
 	if f.times, err = property.ParquetTimestamp.Read(props); err != nil {
@@ -52,6 +49,47 @@ func NewFormat(columns []columnar.Column, props map[string]string) (*Format, err
 	}
 	_, err = f.schema()
 	return f, err
+}
+
+func checkTable(columns []columnar.Column, props map[string]string) error {
+	_, err := NewFormat(columns, props)
+	return err
+}
+
+func prepareOutput(
+	columns []columnar.Column, props map[string]string, slot *slots.Slot,
+) (func(io.Writer) (columnar.Writer, error), error) {
+	f, err := NewFormat(columns, props)
+	if err != nil {
+		return nil, err
+	}
+	f.Slot = slot
+	return func(w io.Writer) (columnar.Writer, error) { return f.NewWriter(w) }, nil
+}
+
+const defaultCodec = "snappy"
+
+func askedCodec(props map[string]string) string {
+	for _, key := range []string{property.ParquetCompression.Key, property.WriteCompression.Key, property.Compression.Key} {
+		name := props[key]
+		if ofText := strings.HasPrefix(name, "org.apache."); name != "" && !ofText {
+			return name
+		}
+	}
+	return defaultCodec
+}
+
+// isOnlyRead reports whether a codec has no encoder here. Each file names its codec, so a table can have several.
+func isOnlyRead(name string) bool {
+	name = strings.ToLower(name)
+	return slices.Contains([]string{"lzo", "lzop", "lz4", "lz4_raw"}, name) || strings.Contains(name, ".lzo.")
+}
+
+func substitution(props map[string]string) string {
+	if name := askedCodec(props); isOnlyRead(name) {
+		return "the new Parquet files are compressed with " + defaultCodec + ", because winnow does not write " + name
+	}
+	return ""
 }
 
 func codec(name string) (compress.Compression, bool) {

@@ -16,11 +16,30 @@ import (
 	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // Columnar returns the format.
 func Columnar() *columnar.Format {
-	return &columnar.Format{Title: "Parquet", Magic: Magic, Open: Open, ByPosition: ByPosition}
+	const hive = "org.apache.hadoop.hive.ql.io.parquet."
+	return &columnar.Format{
+		Name: "parquet", Title: "Parquet", Magic: Magic,
+		Classes: columnar.Classes{
+			SerDe:       hive + "serde.ParquetHiveSerDe",
+			Input:       hive + "MapredParquetInputFormat",
+			Output:      hive + "MapredParquetOutputFormat",
+			OlderSerDes: []string{"parquet.hive.serde.ParquetHiveSerDe"},
+			Mark:        "parquet",
+		},
+		Properties: property.OfParquet, Positional: property.ParquetByPosition,
+		Open: Open, Check: checkTable,
+		Output: &columnar.Output{
+			Prepare:      prepareOutput,
+			Compression:  property.ParquetCompression.Key,
+			Substitution: substitution,
+			ExactTimes:   map[string]string{property.ParquetTimestamp.Key: "int96"}, // as Hive and Athena write them
+		},
+	}
 }
 
 // File implements columnar.File.

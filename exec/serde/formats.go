@@ -4,9 +4,6 @@ import (
 	"io"
 	"strings"
 
-	"github.com/winnowdb/winnow/exec/columnar"
-	"github.com/winnowdb/winnow/exec/parquet"
-
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -14,7 +11,7 @@ import (
 
 // Formats returns all formats.
 func Formats() []*Format {
-	return []*Format{
+	all := []*Format{
 		{
 			Name: "delimited",
 			Classes: []string{
@@ -96,13 +93,11 @@ func Formats() []*Format {
 			Name:  "lines",
 			check: checkLines, decoder: newLines, encoder: newLinesEncoder,
 		},
-		{
-			Name:    ParquetName,
-			Classes: []string{"org.apache.hadoop.hive.ql.io.parquet.serde.ParquetHiveSerDe", "parquet.hive.serde.ParquetHiveSerDe"},
-			keys:    []string{property.ParquetByPosition.Key},
-			check:   checkParquet, ByName: true, Columnar: parquet.Columnar(),
-		},
 	}
+	for _, f := range Columnars() {
+		all = append(all, ofColumnar(f))
+	}
+	return all
 }
 
 // cloudTrailEvents returns the events of a file of AWS CloudTrail, which is one object, as JSON lines.
@@ -135,14 +130,6 @@ func Lookup(name string) (*Format, error) {
 		return nil, err.WithHint("%s; supported: %s", hint, strings.Join(known, ", "))
 	}
 	return nil, err.WithHint("supported: %s", strings.Join(known, ", "))
-}
-
-// Columnar returns the columnar format with the given SerDe class name or short name, or nil if there is none.
-func Columnar(name string) *columnar.Format {
-	if f, err := Lookup(name); err == nil {
-		return f.Columnar
-	}
-	return nil
 }
 
 func writable() (names []string) {

@@ -125,7 +125,7 @@ func TestFormatsAreDocumented(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, f := range Formats() {
-		if f.Name != ParquetName && !strings.Contains(string(page), "| `"+f.Name+"` |") {
+		if f.Columnar == nil && !strings.Contains(string(page), "| `"+f.Name+"` |") {
 			t.Errorf("the table of SerDes in docs/formats.md has no row for format %s", f.Name)
 		}
 	}

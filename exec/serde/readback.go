@@ -187,7 +187,7 @@ func (r *readBack) refuse(rec arrow.Record) error {
 				WithHint("write it to a table without the properties '%s', '%s' and '%s'", property.CommentPrefix.Key, property.SkipBlank.Key, property.Detect.Key)
 		case len(line) > t.MaxLine:
 			return notReadBack("a row has %d bytes, and the table reads at most %d", len(line), t.MaxLine).
-				WithHint("raise the table property '%s', or write to a table that is STORED AS PARQUET", property.MaxLine.Key)
+				WithHint("raise the table property '%s', or write to a table that is %s", property.MaxLine.Key, StoredLosslessly())
 		}
 	}
 	if r.records != int(rec.NumRows()) { // each row alone is a record, but not when it follows another
@@ -221,7 +221,7 @@ func (r *readBack) lineEnd(rec arrow.Record, i int) error {
 		keeps = map[string]string{"delimited": `, or has ROW FORMAT DELIMITED … ESCAPED BY '\\'`, "csv": ", or has the SerDe property 'multiline'='true'"}[t.Format.Name]
 	}
 	return notReadBack("column %s has a line break, which would split the row in this table: %s", t.spec.Columns[c].Name, shownValue(rec.Column(c), i)).
-		WithHint("write to a table that is STORED AS PARQUET%s; or remove the line breaks with regexp_replace", keeps)
+		WithHint("write to a table that is %s%s; or remove the line breaks with regexp_replace", StoredLosslessly(), keeps)
 }
 
 // compare records in lost the values that read back differently. It counts only the first such value in each row, because a delimiter inside one value
@@ -292,9 +292,9 @@ func shownValue(a arrow.Array, i int) string {
 func (l *losses) warnings(t *Table) (out warning.List) {
 	if l.records != l.rows {
 		out.Add(warning.WrittenRows.Newf("write: %d rows are read back as %d, because values have line breaks "+
-			"or look like lines that are skipped: STORED AS PARQUET preserves them", l.rows, l.records))
+			"or look like lines that are skipped: %s preserves them", l.rows, l.records, StoredLosslessly()))
 	}
-	advice := "STORED AS PARQUET keeps all values"
+	advice := StoredLosslessly() + " keeps all values"
 	if l.unescaped {
 		advice = "without ESCAPED BY a value cannot contain a delimiter or equal the NULL marker; " + advice
 	}

@@ -87,7 +87,7 @@ type Encoder interface {
 	Encode(w io.Writer, rec arrow.Record) error
 }
 
-// Format is a text format of tables, called a SerDe in Hive.
+// Format is a format of tables, called a SerDe in Hive.
 type Format struct {
 	Name    string   // winnow's short name
 	Classes []string // Hive's class names

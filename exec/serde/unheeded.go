@@ -26,10 +26,16 @@ const ignoreMalformed = "ignore.malformed.json"
 
 // ReadingProperties returns the subset of properties that affect the rows read from files of the named format. Keys are in lower case.
 func ReadingProperties(name string, properties map[string]string) map[string]string {
+	if f := Columnar(name); f != nil {
+		if f.ByPosition(properties) {
+			return map[string]string{f.Positional.Key: "true"}
+		}
+		return map[string]string{}
+	}
 	out := newProps(properties)
 	maps.DeleteFunc(out, func(key, value string) bool {
 		off := value == "" && key != property.NullFormat.Key || value == "0" && (key == property.Header.Key || key == property.Footer.Key)
-		return off || IsParquet(name) || slices.Contains(neutral, key) || key == EscapeLineEndsProperty || !Heeds(name, key)
+		return off || slices.Contains(neutral, key) || key == EscapeLineEndsProperty || !Heeds(name, key)
 	})
 	return out
 }

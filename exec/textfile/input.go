@@ -213,7 +213,7 @@ func (o *Opener) checkText(path string, head []byte, warn warning.Func) error {
 		return nil
 	}
 	for _, m := range magics {
-		if bytes.HasPrefix(head, []byte(m.magic)) && binaryStart(head) { // a text may begin with the same letters, and a delimiter
+		if HasMagic(head, m.magic) {
 			return bad("not text, but %s", m.name)
 		}
 	}
@@ -271,6 +271,12 @@ func mayHaveOdd(b []byte) bool {
 		odd |= (behindLineFeed&^text | ^notNul | del) &^ x
 	}
 	return odd&high != 0
+}
+
+// HasMagic reports whether head is the start of a binary file that begins with magic. A text may begin with the same
+// letters.
+func HasMagic(head []byte, magic string) bool {
+	return bytes.HasPrefix(head, []byte(magic)) && binaryStart(head)
 }
 
 // binaryStart reports whether the first bytes of head include some that do not occur in UTF-8 text.

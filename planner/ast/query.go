@@ -149,13 +149,12 @@ type Transform struct {
 // FilePath is the fixed placeholder stored in Table.Name when FROM has a quoted file path instead of a table name. The path itself is in Table.Path.
 const FilePath = "file"
 
-// Values of Table.Name for the functions that read files in a specific format.
+// Values of Table.Name for the functions that read files in a specific format. Each columnar format has such a function too.
 const (
-	ReadCSV     = "read_csv"
-	ReadJSON    = "read_json"
-	ReadLog     = "read_log"
-	ReadParquet = "read_parquet"
-	ReadXLSX    = "read_xlsx"
+	ReadCSV  = "read_csv"
+	ReadJSON = "read_json"
+	ReadLog  = "read_log"
+	ReadXLSX = "read_xlsx"
 )
 
 // ListsFiles reports whether the file-reading function called name returns one row per file, as opposed to the rows stored in the files.

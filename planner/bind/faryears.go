@@ -16,7 +16,7 @@ import (
 var longYear = lazyregexp.New(`^\s*([+-]\d{4,}|\d{5,})-`)
 
 const (
-	// maxYear is the last year whose microseconds since 1970 fit in 64 bits, as in Trino, Arrow and Parquet.
+	// maxYear is the last year whose microseconds since 1970 fit in 64 bits, as in Trino and Arrow.
 	maxYear = 290_000
 	// The calendar repeats after cycleYears, which are cycleDays.
 	cycleYears = 400

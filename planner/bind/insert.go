@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -256,6 +257,14 @@ func (b *binder) target(t *ast.InsertTarget, out *Target) error {
 	}
 	if tab.Refused != nil {
 		return diag.Place(tab.Refused, t.Table.Span())
+	}
+	if err := serde.RefuseWriting(tab.Format.Reader(), tab.FullName()); err != nil {
+		err.Hint = "copy its rows to a table that is " + serde.StoredLosslessly()
+		if tab.IsPartitioned() && !tab.PathPartitioned() {
+			err.Hint = "new partitions can be written, and the old ones stay readable, after: alter table " +
+				tab.FullName() + " set fileformat " + serde.DefaultColumnar().Name
+		}
+		return diag.Place(err, t.Table.Span())
 	}
 	out.Table = tab
 	out.Static, out.Dynamic, err = b.partitionSpec(tab, t.Partition)

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/planner/timecolumn"
@@ -150,14 +151,19 @@ func (e *Env) redefine(t *catalog.Table, a ast.AlterAction) (ok bool, err error)
 			return false, nil
 		}
 		t.Format.Props = props(t.Format.Props, a.Props, true)
+		e.dropDelimiters(t, t.Format.Props)
 	case *ast.UnsetProps:
 		if !a.SerDe {
 			return false, nil
 		}
 		err = unset(t.Format.Props, a)
 	case *ast.SetSerDe:
+		if !serde.SameFiles(t.Format.SerDe, a.SerDe) && !t.Format.Links() {
+			setClasses(&t.Format, serde.Columnar(a.SerDe))
+		}
 		t.Format.SerDe = a.SerDe
 		t.Format.Props = props(t.Format.Props, a.Props, true)
+		e.dropDelimiters(t, t.Format.Props)
 	case *ast.SetFileFormat:
 		old := t.Format
 		t.Format.SerDe = ""

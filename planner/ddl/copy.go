@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -34,8 +35,11 @@ func optionsByName(file string) copyOptions {
 		o.delimiter = "\t"
 	case ".json", ".jsonl", ".ndjson":
 		o.format = "json"
-	case ".parquet", ".xlsx", ".orc", ".avro":
+	case ".xlsx", ".avro":
 		o.format = ext[1:]
+	}
+	if f := serde.ColumnarOfPath(file); f != nil {
+		o.format = f.Name
 	}
 	return o
 }
@@ -53,11 +57,14 @@ func (e *Env) CopyTo(st *ast.Unload, fields []logical.Field) (Copy, error) {
 	if o.compression != "" {
 		t.Props["compression"] = o.compression
 	}
-	stored := &ast.Stored{Pos: st.Pos, As: map[string]string{"csv": "textfile", "json": "jsonfile", "parquet": "parquet"}[o.format]}
+	stored := &ast.Stored{Pos: st.Pos, As: map[string]string{"csv": "textfile", "json": "jsonfile"}[o.format]}
+	if f := serde.Columnar(o.format); f != nil {
+		stored.As = f.Name
+	}
 	switch {
 	case stored.As == "":
 		return c, diag.At(st.Span(), diag.Unsupported, "COPY cannot write the format %s", o.format).
-			WithHint("it writes csv, json and parquet; for a workbook, insert into a table that is STORED BY 'xlsx'")
+			WithHint("it writes csv, json and %s; for a workbook, insert into a table that is STORED BY 'xlsx'", serde.DefaultColumnar().Name)
 	case o.format == "csv": // RFC 4180
 		t.Format.SerDe = "org.apache.hadoop.hive.serde2.OpenCSVSerde"
 		t.Format.Props = map[string]string{"separatorChar": o.delimiter, "escapeChar": `"`, "typed": "spark", "multiline": "true"}

@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/catalog/layout"
 	"github.com/winnowdb/winnow/catalog/projection"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -120,8 +121,8 @@ func (e *Env) CreateTable(st *ast.CreateTable, as []logical.Field) (*catalog.Tab
 	if err != nil {
 		return nil, err
 	}
-	if st.Format != nil {
-		e.warnDelimiters(st.Format)
+	if err := e.checkNewFormat(t, st); err != nil {
+		return nil, err
 	}
 	all := t.Properties()
 	isNew := func(key string) bool {
@@ -382,9 +383,10 @@ func (e *Env) format(t *catalog.Table, row *ast.RowFormat, stored *ast.Stored) e
 	if row != nil {
 		ApplyRow(f, row)
 	}
-	if err := parquetClasses(f, row); err != nil {
+	if err := columnarClasses(f, row); err != nil {
 		return err
 	}
+	e.dropDelimiters(t, f.Props)
 	if e.Bind.Session.Athena() && strings.HasSuffix(f.SerDe, ".OpenCSVSerde") && f.Props[property.Typed.Key] == "" {
 		f.Props = props(f.Props, nil, true)
 		f.Props[property.Typed.Key] = "athena" // the table keeps this type, whoever reads it
@@ -401,18 +403,23 @@ func (e *Env) format(t *catalog.Table, row *ast.RowFormat, stored *ast.Stored) e
 
 func (e *Env) stored(t *catalog.Table, s *ast.Stored) error {
 	f := &t.Format
-	switch strings.ToLower(s.As) {
-	case "", "textfile", "log":
-	case "jsonfile":
+	if !serde.HasRecords(f.SerDe) { // copied by LIKE
+		setClasses(f, nil)
+	}
+	switch as, typed := strings.ToLower(s.As), serde.ColumnarOfKeyword(s.As); {
+	case as == "", as == "textfile", as == "log":
+	case as == "jsonfile":
 		f.SerDe = jsonSerDe
-	case "parquet":
-		f.SerDe, f.InputFormat, f.OutputFormat = parquetSerDe, parquetInput, parquetOutput
+	case typed != nil:
+		setClasses(f, typed)
 	default:
-		hint := "write STORED AS TEXTFILE, JSONFILE or PARQUET"
+		best := strings.ToUpper(serde.DefaultColumnar().Name)
+		hint := "write STORED AS TEXTFILE, JSONFILE or " + best
 		if e.Bind.Session.Athena() {
-			hint += ", or WITH (format = 'PARQUET')"
+			hint += ", or WITH (format = '" + best + "')"
 		}
-		return diag.At(s.Span(), diag.Unsupported, "stored as %s is not supported: winnow stores tables as text or Parquet", s.As).WithHint("%s", hint)
+		return diag.At(s.Span(), diag.Unsupported, "stored as %s is not supported: winnow stores tables as %s", s.As, serde.Written()).
+			WithHint("%s", hint)
 	}
 	if s.Input != "" {
 		if err := checkInput(s.Input, s.Span()); err != nil {

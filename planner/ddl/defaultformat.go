@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -16,25 +17,33 @@ import (
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
-// ParquetByDefault reports whether winnow chose Parquet as the format of t because the CREATE statement did not specify a format.
-func ParquetByDefault(t *catalog.Table) bool {
-	return property.DefaultedFormat.Get(t.Props) && serde.IsParquet(t.Format.Reader())
+// ColumnarByDefault reports whether winnow chose a columnar format for t because the CREATE statement did not specify a format.
+func ColumnarByDefault(t *catalog.Table) bool {
+	return property.DefaultedFormat.Get(t.Props) && writesColumnar(t.Format.Reader())
 }
 
-// AsText returns a copy of t, which is Parquet by default, in Hive's default text format.
+func writesColumnar(name string) bool {
+	f := serde.Columnar(name)
+	return f != nil && f.Output != nil
+}
+
+// AsText returns a copy of t, which is columnar by default, in Hive's default text format.
 func AsText(t *catalog.Table) *catalog.Table {
 	text := t.Clone()
-	text.Format.SerDe, text.Format.InputFormat, text.Format.OutputFormat = lazySimple, textInput, textOutput
-	for _, d := range settings.ListOf(property.DefaultedFormat, property.ParquetTimestamp, property.ParquetByPosition) {
-		delete(text.Props, d.Key)
+	setClasses(&text.Format, nil)
+	delete(text.Props, property.DefaultedFormat.Key)
+	format := serde.Columnar(t.Format.Reader())
+	delete(text.Props, format.Positional.Key)
+	for key := range format.Output.ExactTimes {
+		delete(text.Props, key)
 	}
 	return text
 }
 
-// textIfNeeded returns t as a text table if it is Parquet by default and has been given a property that needs text.
+// textIfNeeded returns t as a text table if it is columnar by default and has been given a property that needs text.
 // CREATE TABLE would have chosen the same.
 func (e *Env) textIfNeeded(t *catalog.Table) *catalog.Table {
-	if !ParquetByDefault(t) {
+	if !ColumnarByDefault(t) {
 		return t
 	}
 	if _, err := e.Check(t); diag.KindOf(err) == diag.Unsupported {
@@ -67,14 +76,18 @@ func (e *Env) defaultFormat(t *catalog.Table, st *ast.CreateTable) error {
 	}
 	forRows := st.As != nil || t.Kind == catalog.Managed && st.Location == ""
 	needed := e.Bind.Session.Athena() && forRows || st.As != nil && anyType(t, ambiguousInText)
-	if chosen == "parquet" || chosen == "" && needed {
-		err := e.tryParquet(t)
+	format := serde.Columnar(chosen)
+	if chosen == "" && needed {
+		format = serde.DefaultColumnar()
+	}
+	if format != nil {
+		err := e.tryColumnar(t, format)
 		if err == nil {
 			return nil
 		}
 		if chosen != "" {
-			e.Warn(warning.Definition.New(t.FullName() + " is stored as text, though the session's default is Parquet: " +
-				err.Error()))
+			e.Warn(warning.Definition.New(t.FullName() + " is stored as text, though the session's default is " +
+				format.Title + ": " + err.Error()))
 		}
 	}
 	if err := e.format(t, nil, nil); err != nil {
@@ -92,22 +105,24 @@ func (e *Env) chosenFormat(t *catalog.Table) string {
 	if managed := settings.ManagedFormat.Get(e.Bind.Session.Settings); t.Kind == catalog.Managed && managed != "none" {
 		name = managed
 	}
-	if slices.Contains([]string{"", "textfile", "jsonfile", "parquet"}, name) {
+	if slices.Contains([]string{"", "textfile", "jsonfile"}, name) || writesColumnar(name) {
 		return name
 	}
 	e.Warn(warning.Definition.New("the session's default format " + name + " is not used for " + t.FullName() +
-		": winnow stores tables as text or Parquet"))
+		": winnow stores tables as " + serde.Written()))
 	return ""
 }
 
-// tryParquet makes t a table of Parquet files. It returns an error and changes nothing if t has a type or a property that only text formats support.
-func (e *Env) tryParquet(t *catalog.Table) error {
+// tryColumnar gives t a columnar format. It returns an error and changes nothing if t has a type or a property that only text formats support.
+func (e *Env) tryColumnar(t *catalog.Table, format *columnar.Format) error {
 	next := t.Clone()
-	if err := e.format(next, nil, &ast.Stored{As: "parquet"}); err != nil {
+	if err := e.format(next, nil, &ast.Stored{As: format.Name}); err != nil {
 		return err
 	}
-	if t.Properties()[property.ParquetTimestamp.Key] == "" && anyType(t, isTimestamp) {
-		next.Props[property.ParquetTimestamp.Key] = "int96" // as Hive and Athena write them; no other type has both all years and all digits
+	for key, value := range format.Output.ExactTimes {
+		if t.Properties()[key] == "" && anyType(t, isTimestamp) {
+			next.Props[key] = value
+		}
 	}
 	next.Props[property.DefaultedFormat.Key] = "true"
 	_, err := e.Check(next)

@@ -40,10 +40,13 @@ func (e *Env) bare(location string, fields []logical.Field) *catalog.Table {
 }
 
 // checkExport completes and checks the result of bare once it has its format. Timestamps with time zone become
-// instants in Parquet files, and otherwise text.
+// instants in columnar files, and otherwise text.
 func (e *Env) checkExport(t *catalog.Table, at diag.Span) error {
+	if err := serde.RefuseWriting(t.Format.Reader(), t.Location); err != nil {
+		return diag.Place(err, at)
+	}
 	zoned := datatype.String
-	if serde.IsParquet(t.Format.Reader()) {
+	if !serde.HasRecords(t.Format.Reader()) {
 		zoned = datatype.TimestampLTZ
 	}
 	for i, c := range t.Columns {

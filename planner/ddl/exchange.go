@@ -8,7 +8,6 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/datatype"
-	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -69,9 +68,6 @@ func readingProperties(t *catalog.Table) map[string]string {
 	out := serde.ReadingProperties(t.Format.Reader(), t.Properties())
 	if property.Recursive.Get(t.Props) {
 		out["recursive"] = "true"
-	}
-	if serde.IsParquet(t.Format.Reader()) && parquet.ByPosition(t.Properties()) {
-		out[property.ParquetByPosition.Key] = "true"
 	}
 	return out
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -36,7 +36,7 @@ var textOutputs = []string{
 
 // checkOutput returns an error for an unknown output format. A known one has no effect: winnow writes text.
 func checkOutput(class string, at diag.Span) error {
-	if class == "" || isParquet(class) || slices.ContainsFunc(textOutputs, func(known string) bool { return strings.EqualFold(known, class) }) {
+	if class == "" || serde.ColumnarOfClass(class) != nil || slices.ContainsFunc(textOutputs, func(known string) bool { return strings.EqualFold(known, class) }) {
 		return nil
 	}
 	err := diag.At(at, diag.Unsupported, "unsupported output format %q", class)
@@ -46,38 +46,15 @@ func checkOutput(class string, at diag.Span) error {
 	return err.WithHint("write STORED AS TEXTFILE, which is %s", textOutput)
 }
 
-// The class names that Hive gives to tables of Parquet files.
-const (
-	parquetSerDe  = "org.apache.hadoop.hive.ql.io.parquet.serde.ParquetHiveSerDe"
-	parquetInput  = "org.apache.hadoop.hive.ql.io.parquet.MapredParquetInputFormat"
-	parquetOutput = "org.apache.hadoop.hive.ql.io.parquet.MapredParquetOutputFormat"
-)
-
-// isParquet reports whether a class is one of the Parquet classes, under its current name or its name before Hive 0.13.
-func isParquet(class string) bool { return strings.Contains(strings.ToLower(class), "parquet") }
-
-// parquetClasses sets all three format classes of f to the Parquet classes if its SerDe or input format is Parquet. row is the table's ROW FORMAT clause
-// and may be nil.
-func parquetClasses(f *catalog.Format, row *ast.RowFormat) error {
-	if !isParquet(f.SerDe) && !isParquet(f.InputFormat) {
-		return nil
-	}
-	if row != nil && !isParquet(row.SerDe) {
-		return diag.At(row.Span(), diag.Unsupported, "ROW FORMAT applies only to text files, but the table's files are Parquet").WithHint("leave it out")
-	}
-	f.SerDe, f.InputFormat, f.OutputFormat = parquetSerDe, parquetInput, parquetOutput
-	return nil
-}
-
-// checkInput returns an error for an input format that reads neither text nor Parquet, because its files would be read as lines.
+// checkInput returns an error for an input format that reads neither text nor a columnar format, because its files would be read as lines.
 func checkInput(class string, at diag.Span) error {
-	if isParquet(class) || slices.ContainsFunc(textInputs, func(known string) bool { return strings.EqualFold(known, class) }) {
+	if serde.ColumnarOfClass(class) != nil || slices.ContainsFunc(textInputs, func(known string) bool { return strings.EqualFold(known, class) }) {
 		return nil
 	}
-	for _, binary := range []string{"orc", "avro", "sequencefile", "rcfile", "hudi", "iceberg", "delta"} {
+	for _, binary := range []string{"avro", "sequencefile", "rcfile", "hudi", "iceberg", "delta"} {
 		if strings.Contains(strings.ToLower(class), binary) {
-			return diag.At(at, diag.Unsupported, "input format %s is not supported: winnow reads only text and Parquet", class).
-				WithHint("export the data as Parquet or text")
+			return diag.At(at, diag.Unsupported, "input format %s is not supported: winnow reads only %s", class, serde.Readable()).
+				WithHint("export the data as %s", serde.Written())
 		}
 	}
 	err := diag.At(at, diag.Unsupported, "unsupported input format %q", class)
@@ -89,7 +66,7 @@ func checkInput(class string, at diag.Span) error {
 
 // unread lists the file formats of other engines that winnow cannot read, each identified by a substring of its class names.
 var unread = []struct{ class, name string }{
-	{"orc", "ORC"}, {"avro", "Avro"}, {"rcfile", "RCFile"}, {"columnarserde", "RCFile"}, {"sequencefile", "SequenceFile"}, {"thrift", "Thrift"},
+	{"avro", "Avro"}, {"rcfile", "RCFile"}, {"columnarserde", "RCFile"}, {"sequencefile", "SequenceFile"}, {"thrift", "Thrift"},
 	{"protobuf", "Protocol Buffers"}, {"hbase", "HBase"},
 }
 
@@ -98,10 +75,14 @@ func Unread(t *catalog.Table) error {
 	for _, class := range []string{t.Format.SerDe, t.Format.InputFormat} {
 		for _, u := range unread {
 			if strings.Contains(strings.ToLower(class), u.class) {
-				return diag.Errorf(diag.Unsupported, "%s is stored as %s, but winnow reads only text and Parquet", t.FullName(), u.name).
-					WithHint("offload the query to Trino or Spark (set winnow.engine), or have one of them copy it to a Parquet table")
+				return diag.Errorf(diag.Unsupported, "%s is stored as %s, but winnow reads only %s", t.FullName(), u.name, serde.Readable()).
+					WithHint("offload the query to Trino or Spark (set winnow.engine), or have one of them copy it to a %s table", serde.DefaultColumnar().Title)
 			}
 		}
+	}
+	if typed := serde.ColumnarOfClass(t.Format.InputFormat); typed != nil && !serde.SameFiles(typed.Name, t.Format.SerDe) {
+		return diag.Errorf(diag.Unsupported, "%s is stored as %s, but has the SerDe %q", t.FullName(), typed.Title, t.Format.SerDe).
+			WithHint("set its SerDe to %s, or offload the query (set winnow.engine)", typed.Classes.SerDe)
 	}
 	return checkInput(t.Format.InputFormat, diag.Span{})
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -92,7 +93,7 @@ func (e *Env) AlterPartitions(ctx context.Context, t *catalog.Table, st *ast.Alt
 }
 
 // Follow returns the changes to registered partitions that accompany a change to their table. As in Hive, partitions keep their format when the table
-// changes between text and Parquet, and CASCADE applies the table's columns to partitions that have their own definition.
+// changes to another kind of files, and CASCADE applies the table's columns to partitions that have their own definition.
 func (e *Env) Follow(ctx context.Context, c catalog.ReplaceTable, action ast.AlterAction) ([]catalog.Change, error) {
 	cascade := false
 	switch a := action.(type) {
@@ -101,7 +102,7 @@ func (e *Env) Follow(ctx context.Context, c catalog.ReplaceTable, action ast.Alt
 	case *ast.ChangeColumn:
 		cascade = a.Cascade
 	}
-	if !c.Old.IsPartitioned() || c.Old.PathPartitioned() || !cascade && isParquet(c.Old.Format.SerDe) == isParquet(c.New.Format.SerDe) {
+	if !c.Old.IsPartitioned() || c.Old.PathPartitioned() || !cascade && serde.SameFiles(c.Old.Format.SerDe, c.New.Format.SerDe) {
 		return nil, nil
 	}
 	parts, err := e.Partitions(ctx, c.Old)

@@ -25,15 +25,13 @@ var promises = []struct{ key, instead string }{
 	{"auto.purge", "replaced and dropped files are always retained in the trash for a while"},
 	{"partition.retention.period", "ALTER TABLE … DROP PARTITION drops old ones"},
 	{"has_encrypted_data", "S3 decrypts server-side encrypted objects automatically; client-side encrypted files cannot be read"},
-	{"orc.", "tables are stored as text or Parquet"},
-	{"avro.", "tables are stored as text or Parquet"},
-	{"hbase.", "tables are stored as text or Parquet"},
-	{"kafka.", "tables are stored as text or Parquet"},
-	{"hive.sql.", "tables are stored as text or Parquet"},
+	{"avro.", ofStorage}, {"hbase.", ofStorage}, {"kafka.", ofStorage}, {"hive.sql.", ofStorage},
 	{"skip.header.lines", "skip.header.line.count skips lines at the start of a file"},
 	{"header", "skip.header.line.count skips lines at the start of a file"},
 	{"quotechar", ofSerDe}, {"separatorchar", ofSerDe}, {"escapechar", ofSerDe},
 }
+
+var ofStorage = "tables are stored as " + serde.Written()
 
 const ofSerDe = "it applies only with ROW FORMAT SERDE 'org.apache.hadoop.hive.serde2.OpenCSVSerde'"
 
@@ -42,7 +40,7 @@ const ofSerDe = "it applies only with ROW FORMAT SERDE 'org.apache.hadoop.hive.s
 var tolerant = settings.ListOf(
 	property.AnyCase, property.BadRows, property.Compression, property.CSVMark, property.DotsInKeys,
 	property.ExtendedBooleans, property.MaxLine, property.Multiline, property.NullForInvalid, property.OnBadFile,
-	property.ParquetByPosition, property.PartitionFilter, property.Partitions, property.Projection,
+	serde.DefaultColumnar().Positional, property.PartitionFilter, property.Partitions, property.Projection,
 	property.ReadRestored, property.Recursive, property.RegexAnyCase, property.SkipBlank, property.Strict,
 	property.TakesRest, property.Typed, property.WriteCompression,
 )
@@ -140,8 +138,9 @@ func reads(t *catalog.Table, d *settings.Declaration, inSerDe bool) bool {
 		return d == property.Cache.Declaration || slices.Contains(property.OfHandler(strings.ToLower(t.Handler)), d)
 	case slices.Contains(property.OfLayout, d):
 		return !inSerDe
-	case slices.Contains(property.OfParquet, d):
-		return serde.IsParquet(t.Format.Reader())
+	}
+	if f := serde.Columnar(t.Format.Reader()); f != nil && slices.Contains(f.Properties, d) {
+		return true
 	}
 	return slices.Contains(property.OfFiles, d) || serde.Heeds(t.Format.Reader(), d.Key)
 }
@@ -157,7 +156,8 @@ func unheeded(t *catalog.Table, d *settings.Declaration, key, value string) stri
 			return p.instead
 		}
 	}
-	switch {
+	prefix, _, _ := strings.Cut(key, ".")
+	switch owner := serde.Columnar(prefix); {
 	case t.Handler != "" && d != nil:
 		return "the handler " + t.Handler + " accepts " + strings.Join(property.OfHandler(strings.ToLower(t.Handler)).Keys(), ", ")
 	case t.Handler != "" && property.Schedules.Find(key) != nil:
@@ -166,6 +166,8 @@ func unheeded(t *catalog.Table, d *settings.Declaration, key, value string) stri
 		return diag.DidYouMean(key, property.OfHandler(strings.ToLower(t.Handler)).Keys())
 	case d != nil:
 		return "the table's format does not use it"
+	case owner != nil && owner.Output == nil:
+		return "winnow does not write " + owner.Title + ", and each file says how it was written"
 	case strings.HasPrefix(key, "projection.") && strings.Count(key, ".") > 1:
 		return "a projected column accepts type, values, range, format, interval, interval.unit and digits"
 	}

@@ -48,9 +48,13 @@ func duckDB(x *table) (string, error) {
 		}
 		options = append(options, "delim="+escaped(separator), "quote="+escaped(quote), "escape="+escaped(escape), "auto_detect=false", "header=false",
 			"null_padding=true", "strict_mode=false", "skip="+x.take("skip.header.line.count", "0"), "columns={"+strings.ReplaceAll(x.columnsOf(x.Columns, texts), "\n ", "")+"}")
-	case "parquet":
-		read = "read_parquet"
 	default:
+		read = supportOf[x.format].duckDBReader
+	}
+	switch {
+	case read == "" && x.columnar != nil:
+		return "", x.refuse("that engine cannot read the format %s", x.format)
+	case read == "":
 		return "", x.refuse("that engine reads the format %s differently", x.format)
 	}
 	files := strings.TrimSuffix(x.Location, "/") + strings.Repeat("/*", len(x.Partition)) + "/[!._]*"

@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/javaregex"
-	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -47,7 +47,7 @@ func Table(t *catalog.Table, parts []catalog.PartitionSpec, engine string) (stri
 	if err != nil {
 		return "", err
 	}
-	x.format = f.Name
+	x.format, x.columnar = f.Name, f.Columnar
 	if x.props[property.LineDelimiter.Key] == "\n" {
 		delete(x.props, "line.delim")
 	}
@@ -94,8 +94,8 @@ func decisiveProps(t *catalog.Table) map[string]string {
 			out[property.Regex.Key] = "(?:" + pattern + `)(?:[ \t].*)?`
 		}
 	}
-	if serde.IsParquet(t.Format.Reader()) && parquet.ByPosition(t.Properties()) {
-		out[property.ParquetByPosition.Key] = "true"
+	if f := serde.Columnar(t.Format.Reader()); f != nil && f.ByPosition(t.Properties()) {
+		out[f.Positional.Key] = "true"
 	}
 	return out
 }
@@ -144,6 +144,7 @@ type table struct {
 	*catalog.Table
 	engine    string
 	format    string                  // short name
+	columnar  *columnar.Format        // nil for text
 	props     map[string]string       // the properties that affect the rows, in lower case; an engine removes each one that it writes
 	elsewhere []catalog.PartitionSpec // partitions whose folders are not where their names say
 	projected bool                    // the engine computes the partitions by properties of the table

@@ -42,8 +42,9 @@ func (x *table) hiveClass() (class string, known []string) {
 		return "org.apache.hadoop.hive.serde2.RegexSerDe", []string{"input.regex", "input.regex.case.insensitive"}
 	case "json", "openx":
 		return "org.apache.hive.hcatalog.data.JsonSerDe", nil
-	case "parquet":
-		return "org.apache.hadoop.hive.ql.io.parquet.serde.ParquetHiveSerDe", nil
+	}
+	if x.columnar != nil {
+		return x.columnar.Classes.SerDe, nil
 	}
 	return "", nil
 }
@@ -59,8 +60,8 @@ func (x *table) hiveTable(class string, props, ofTable []string, place func(stri
 	fmt.Fprintf(&b, "\nROW FORMAT SERDE %s", ast.Quote(class))
 	b.WriteString(tableLayout.Clause("\nWITH SERDEPROPERTIES", props))
 	stored := "TEXTFILE"
-	if x.format == "parquet" {
-		stored = "INPUTFORMAT 'org.apache.hadoop.hive.ql.io.parquet.MapredParquetInputFormat' OUTPUTFORMAT 'org.apache.hadoop.hive.ql.io.parquet.MapredParquetOutputFormat'"
+	if f := x.columnar; f != nil {
+		stored = "INPUTFORMAT " + ast.Quote(f.Classes.Input) + " OUTPUTFORMAT " + ast.Quote(f.Classes.Output)
 	}
 	fmt.Fprintf(&b, "\nSTORED AS %s\nLOCATION %s", stored, ast.Quote(place(x.Location)))
 	b.WriteString(tableLayout.Clause("\nTBLPROPERTIES", ofTable))

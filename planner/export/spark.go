@@ -23,8 +23,7 @@ func spark(x *table) (string, error) {
 		}
 	case "json", "openx":
 		note = "-- JSON needs the package org.apache.hive.hcatalog:hive-hcatalog-core:2.3.9: by ADD JAR, or --packages when Spark starts\n"
-	case "parquet": // else Spark refuses dates before 1582 in the files of others
-		props = append(props, "'datetimeRebaseMode' = 'CORRECTED'", "'int96RebaseMode' = 'CORRECTED'")
 	}
+	props = append(props, supportOf[x.format].sparkProps...)
 	return note + x.hiveTable(class, props, nil, hadoopLocation), nil
 }

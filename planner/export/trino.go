@@ -65,10 +65,11 @@ func trino(x *table) (string, error) {
 		texts = x.Columns
 	case "json", "openx":
 		option("format", "'JSON'")
-	case "parquet":
-		option("format", "'PARQUET'")
 	default:
-		return "", x.refuse("that engine cannot read the format %s", x.format)
+		if x.columnar == nil {
+			return "", x.refuse("that engine cannot read the format %s", x.format)
+		}
+		option("format", ast.StandardText(strings.ToUpper(x.format)))
 	}
 	if lines := x.take("skip.header.line.count", "0"); lines != "0" {
 		option("skip_header_line_count", lines)

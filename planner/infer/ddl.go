@@ -114,8 +114,8 @@ func (g *Guess) format(props []Prop) string {
 		return s
 	case g.Handler != "":
 		return "stored by " + ast.Quote(g.Handler) + "\n"
-	case g.SerDe == parquetSerDe:
-		return "stored as parquet\n"
+	case g.isColumnar():
+		return "stored as " + g.Format() + "\n"
 	case g.SerDe != "":
 		s := "row format serde " + ast.Quote(g.SerDe) + "\n"
 		if len(props) > 0 {

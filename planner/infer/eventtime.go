@@ -21,7 +21,7 @@ func (g *Guess) declareEventTime() {
 	for _, p := range g.Table {
 		t.Props[p.Key] = p.Value
 	}
-	if g.SerDe == parquetSerDe || g.Handler != "" || g.Records == 0 || eventtime.Declared(t) {
+	if g.isColumnar() || g.Handler != "" || g.Records == 0 || eventtime.Declared(t) {
 		return
 	}
 	columns := map[string]*Column{}

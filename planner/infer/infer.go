@@ -12,6 +12,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/winnowdb/winnow/exec/colbuf"
+	"github.com/winnowdb/winnow/exec/columnar"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -95,11 +97,12 @@ func (g *Guess) set(key, value string) { g.Props = append(g.Props, Prop{key, val
 
 func (g *Guess) setTable(key, value string) { g.Table = append(g.Table, Prop{key, value}) }
 
-// parquetSerDe is the class of tables of Parquet files.
-const parquetSerDe = "org.apache.hadoop.hive.ql.io.parquet.serde.ParquetHiveSerDe"
+// Columnar returns the table definition for files in the format f. The caller adds the columns, which are in the files.
+func Columnar(f *columnar.Format) *Guess {
+	return &Guess{What: f.Title, Family: f.Name, SerDe: f.Classes.SerDe}
+}
 
-// Parquet returns the table definition for Parquet files. The caller adds the columns, which are in the files.
-func Parquet() *Guess { return &Guess{What: "Parquet", Family: FormatParquet, SerDe: parquetSerDe} }
+func (g *Guess) isColumnar() bool { return serde.Columnar(g.SerDe) != nil }
 
 // Infer returns the table for samples of the files in a folder. It never fails: the result for an unknown format is a table of lines, with a note.
 func Infer(samples []Sample, o Options) *Guess {

@@ -16,13 +16,12 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// The values of Options.Format.
+// The values of Options.Format, besides the names of the columnar formats.
 const (
-	FormatCSV     = "csv"
-	FormatJSON    = "json"
-	FormatLog     = "log"
-	FormatXLSX    = "xlsx"
-	FormatParquet = "parquet"
+	FormatCSV  = "csv"
+	FormatJSON = "json"
+	FormatLog  = "log"
+	FormatXLSX = "xlsx"
 )
 
 // Options holds the format options that the user has specified. With the zero value, everything is inferred.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textvalue"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -18,8 +19,8 @@ import (
 // Format returns the value of Options.Format that corresponds to the files of g.
 func (g *Guess) Format() string {
 	switch {
-	case g.SerDe == parquetSerDe:
-		return FormatParquet
+	case g.isColumnar():
+		return serde.Columnar(g.SerDe).Name
 	case g.Handler != "":
 		return FormatXLSX
 	case g.Kind() == JSONKind || g.Log == "cloudtrail":
@@ -63,7 +64,7 @@ func (g *Guess) State(o Options, location string) error {
 // canBe reports whether g is compatible with the format that the user specified. Every text format is compatible with CSV and with log.
 func (g *Guess) canBe(format string) bool {
 	is := g.Format()
-	return format == "" || format == is || (format == FormatCSV || format == FormatLog) && is != FormatParquet && is != FormatXLSX
+	return format == "" || format == is || (format == FormatCSV || format == FormatLog) && !g.isColumnar() && is != FormatXLSX
 }
 
 // stateEmpty takes the columns of g from the names and types in o. It is used when the files are empty.

@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// estimator estimates the row counts of plan nodes. For Parquet files it uses their statistics. For text files it uses heuristics. The row count of a
+// estimator estimates the row counts of plan nodes. For columnar files it uses their statistics. For text files it uses heuristics. The row count of a
 // table is its size in bytes divided by a row width that depends on the column types. The selectivity of a filter depends on the form of its condition.
 // A key is assumed to have as many distinct values as there are rows in the smallest table that contains it.
 type estimator struct {

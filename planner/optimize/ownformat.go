@@ -98,7 +98,7 @@ func defined(env *Env, s *logical.Scan, own catalog.Own) (logical.Node, error) {
 func computedIn(t *catalog.Table, s *logical.Scan, c logical.ScanColumn, values []expr.Expr) expr.Expr {
 	values = slices.Clone(values)
 	for i, v := range values {
-		if s.Columns[i].Source == logical.Line && serde.IsParquet(t.Format.Reader()) {
+		if s.Columns[i].Source == logical.Line && !serde.HasRecords(t.Format.Reader()) {
 			values[i] = expr.Null(v.Type())
 		}
 	}

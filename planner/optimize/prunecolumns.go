@@ -17,7 +17,7 @@ func pruneColumns(_ context.Context, _ *Env, n logical.Node) (logical.Node, erro
 }
 
 // pruneLineColumns removes the virtual columns that hold the text and the position of a line, if they are unused. It leaves all other columns in place.
-// Parquet files do not have these two columns.
+// Columnar files do not have these two columns.
 func pruneLineColumns(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
 	p := &pruner{only: set{}}
 	_, err := rewrite(n, func(n logical.Node) (logical.Node, error) {

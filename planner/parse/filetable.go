@@ -9,11 +9,6 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// readerSynonyms are DuckDB's alternative names for the functions that read files.
-var readerSynonyms = map[string]string{
-	"read_csv_auto": ast.ReadCSV, "read_json_auto": ast.ReadJSON, "read_ndjson": ast.ReadJSON, "read_ndjson_auto": ast.ReadJSON,
-}
-
 // fileFunction returns the name of the file-reading function whose call begins at the next token, or "".
 func (p *parser) fileFunction() string {
 	t := p.peek()
@@ -21,7 +16,7 @@ func (p *parser) fileFunction() string {
 	case t.kind != kWord && t.kind != kQuoted || !p.ahead(1).is("("):
 		return ""
 	case ast.ListsFiles(t.text) && p.ahead(2).kind == kString,
-		slices.Contains([]string{ast.ReadCSV, ast.ReadJSON, ast.ReadLog, ast.ReadParquet, ast.ReadXLSX}, t.text):
+		slices.Contains(readers, t.text):
 		return t.text
 	}
 	return readerSynonyms[t.text]

@@ -11,18 +11,6 @@ import (
 
 // This file reads WITH (format = 'JSON', partitioned_by = array['day'], …), in which Athena and Trino describe a table, and turns it into Hive's clauses.
 
-// optionProperties maps options of CREATE TABLE … WITH (…) to the table properties that they set.
-var optionProperties = map[string]string{
-	"write_compression": "write.compression", "format_compression": "write.compression", "parquet_compression": "write.compression",
-	"orc_compression": "write.compression", "compression_codec": "write.compression", "compression_level": "compression_level",
-	"skip_header_line_count": "skip.header.line.count", "skip_footer_line_count": "skip.footer.line.count",
-	"null_format": "serialization.null.format", "auto_purge": "auto.purge", "transactional": "transactional",
-	"csv_separator": "separatorChar", "csv_quote": "quoteChar", "csv_escape": "escapeChar",
-}
-
-// optionSerDes maps the formats that have no STORED AS keyword in Hive to their SerDe classes.
-var optionSerDes = map[string]string{"csv": "org.apache.hadoop.hive.serde2.OpenCSVSerde", "openx_json": "org.openx.data.jsonserde.JsonSerDe"}
-
 // tableOptions reads WITH (…) of CREATE TABLE.
 func (p *parser) tableOptions(t *ast.CreateTable) {
 	start := p.next().start

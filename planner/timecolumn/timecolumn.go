@@ -141,7 +141,7 @@ func SameValues(old, t *catalog.Table) bool {
 		return false
 	}
 	format, err := serde.Lookup(t.Format.Reader())
-	byName := err != nil || b.Index < 0 || format.NameDecides(t.Properties(), b.Index) || format.Name == serde.ParquetName
+	byName := err != nil || b.Index < 0 || format.NameDecides(t.Properties(), b.Index)
 	sameFiles := old.PathPartitioned() == t.PathPartitioned() && maps.Equal(readerProps(old), readerProps(t))
 	if t.PathPartitioned() { // registered partitions keep their folders and their format
 		sameFiles = sameFiles && old.Location == t.Location && old.Format.SerDe == t.Format.SerDe && maps.Equal(old.Format.Props, t.Format.Props)

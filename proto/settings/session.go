@@ -55,6 +55,9 @@ var (
 // fileFormats are the formats that Hive's settings can name.
 var fileFormats = []string{"parquet", "textfile", "jsonfile", "orc", "sequencefile", "rcfile", "avro"}
 
+// formatLibraries lists the prefixes of the settings of their Java libraries.
+var formatLibraries = []string{"orc.", "parquet.", "avro."}
+
 // The settings of Hive and Hadoop that have an effect.
 var (
 	DateFormatter = Enum("hive.datetime.formatter", "DATETIME", []string{"datetime", "simple"},

@@ -171,7 +171,7 @@ func Zone(key, def, doc string) Setting[*time.Location] {
 var codecs = strings.Fields("none uncompressed passthrough gzip gz zstd zst zstandard deflate default zlib snappy lz4 lz4_raw lzo lzop bzip2 bzip bz2 brotli xz lzma")
 
 // Codec declares a setting that names a compression codec, optionally by its Java class. The codec need not be one that winnow can write, because a
-// script may set such a codec and then write Parquet, and a table with such a codec may only ever be read. Any class outside Hadoop's own package is
+// script may set such a codec and then write columnar files, and a table with such a codec may only ever be read. Any class outside Hadoop's own package is
 // accepted, because it may be a codec.
 func Codec(key, def, example, doc string) Setting[string] {
 	d := Declaration{Key: key, Default: def, Doc: doc, Example: example, Wanted: "a codec such as gzip or zstd, or the Java class of one", Wrong: "squeeze"}

@@ -7,8 +7,8 @@ import (
 )
 
 // engines lists the prefixes of the settings of Hive, Hadoop and similar engines. Other keys are variables of a script.
-var engines = []string{"hive.", "mapred.", "mapreduce.", "tez.", "yarn.", "spark.", "fs.", "dfs.", "io.", "hadoop.", "javax.jdo.", "datanucleus.",
-	"orc.", "parquet.", "avro.", "llap.", "athena.", "presto.", "trino."}
+var engines = append([]string{"hive.", "mapred.", "mapreduce.", "tez.", "yarn.", "spark.", "fs.", "dfs.", "io.", "hadoop.", "javax.jdo.", "datanucleus.",
+	"llap.", "athena.", "presto.", "trino."}, formatLibraries...)
 
 // instead lists the prefixes of settings that have no effect in winnow, each with advice on how to get the same effect.
 var instead = []struct{ key, write string }{

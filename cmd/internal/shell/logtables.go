@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/sample"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/render"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -238,7 +239,7 @@ func (src *logTables) create(ctx context.Context, kind sample.Named) error {
 	if mayLoseBreaks := !asLines && src.needsBreaks; mayLoseBreaks && stores != nil {
 		asLines = kind.IsIndentedJSON(ctx, stores)
 	}
-	if !asLines || strings.HasSuffix(kind.Location, ".parquet") {
+	if !asLines || serde.ColumnarOfPath(kind.Location) != nil {
 		if made, err := src.infer(ctx, kind); made || err != nil {
 			return err
 		}

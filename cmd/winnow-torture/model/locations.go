@@ -13,7 +13,7 @@ type sharedFolder struct {
 }
 
 var sharedFolders = []sharedFolder{
-	{"flat_text", plainText, false}, {"flat_parquet", parquet, false}, {"parts_text", plainText, true}, {"parts_parquet", parquet, true},
+	{"flat_text", plainText, false}, {"flat_columnar", columnar, false}, {"parts_text", plainText, true}, {"parts_columnar", columnar, true},
 }
 
 func observedNames() (names []string) {
@@ -69,7 +69,7 @@ func (e *effect) resolve(l location) (string, verdict) {
 func (d *draft) sharedLocation(f format, partitioned bool) location {
 	for {
 		s := pick(d, sharedFolders...)
-		if (s.format == parquet) != (f == parquet) || partitioned && !s.partitioned {
+		if (s.format == columnar) != (f == columnar) || partitioned && !s.partitioned {
 			continue
 		}
 		t := table{folder: s.name, shape: shape{partitioned: s.partitioned && !partitioned}}

@@ -153,7 +153,7 @@ func (d *draft) exchangePartition() *Step {
 		}
 		e.register(t)
 		v = max(when(from.format != t.format || from.partitions[p].format != t.format || giver == maskedTable, mayFail), e.handOver(&from, t, p, p))
-		if part := &t.partitions[p]; part.format != parquet && t.format != parquet && part.format != t.format && e.either() {
+		if part := &t.partitions[p]; part.format != columnar && t.format != columnar && part.format != t.format && e.either() {
 			part.format = t.format // text without backslashes is the same with escapes and without
 		}
 		e.tables[giver] = from

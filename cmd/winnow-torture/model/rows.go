@@ -28,12 +28,15 @@ func (f format) holds(rows []row) (v verdict) {
 	return v
 }
 
-func (f format) clause() string {
-	if f == parquet {
-		return " stored as parquet"
+// name returns the name of f in SQL.
+func (f format) name() string {
+	if f == columnar {
+		return "parquet"
 	}
-	return " stored as textfile"
+	return "textfile"
 }
+
+func (f format) clause() string { return " stored as " + f.name() }
 
 // newRows generates random rows with unique ids.
 func (d *draft) newRows(texts []string) []row {

@@ -23,7 +23,7 @@ type format int
 const (
 	plainText   format = iota // cannot hold a line break
 	escapedText               // of CREATE TABLE AS without a format
-	parquet
+	columnar
 )
 
 // file holds the rows that one step has added to a folder.
@@ -232,7 +232,7 @@ func (s *state) defined() bool {
 }
 
 func (s scope) definedTable(name string, t table) bool {
-	if t.renamed && (name == maskedTable || t.format == parquet) { // masks and Parquet go by the names of columns
+	if t.renamed && (name == maskedTable || t.format == columnar) { // masks and columnar files go by the names of columns
 		return false
 	}
 	for p, part := range t.partitions {
@@ -241,7 +241,7 @@ func (s scope) definedTable(name string, t table) bool {
 		}
 		twice := slices.ContainsFunc(t.partitions[:p], func(q partition) bool { return q.folder == part.folder })
 		misread := slices.ContainsFunc(s.files(part.folder), func(f file) bool { return f.format != part.format })
-		if twice || misread || t.renamed && part.format == parquet {
+		if twice || misread || t.renamed && part.format == columnar {
 			return false
 		}
 	}

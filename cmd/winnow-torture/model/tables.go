@@ -56,7 +56,7 @@ func (e *effect) create(name string, t table, at location) (v verdict) {
 }
 
 func (d *draft) newTable() table {
-	return table{external: d.oneIn(3), shape: shape{partitioned: !d.oneIn(3)}, format: pick(d, plainText, plainText, parquet)}
+	return table{external: d.oneIn(3), shape: shape{partitioned: !d.oneIn(3)}, format: pick(d, plainText, plainText, columnar)}
 }
 
 func (d *draft) create() *Step {
@@ -228,14 +228,14 @@ func (d *draft) setLocation() *Step {
 	return step
 }
 
-// setFormat changes a table's format to Parquet. Registered partitions keep their format. A table without partitions must be empty.
+// setFormat changes a table's format to the columnar one. Registered partitions keep their format. A table without partitions must be empty.
 func (d *draft) setFormat() *Step {
-	name, _ := d.table(func(t table) bool { return t.format != parquet })
-	return alteration(name, "alter table "+name+" set fileformat parquet", func(e *effect, t *table) verdict {
+	name, _ := d.table(func(t table) bool { return t.format != columnar })
+	return alteration(name, "alter table "+name+" set fileformat "+columnar.name(), func(e *effect, t *table) verdict {
 		if name == maskedTable { // the mask could come to cover other bytes
 			return fails
 		}
-		t.format = parquet
+		t.format = columnar
 		if !t.partitioned && len(e.files(t.folder)) > 0 {
 			return max(fails, when(t.external, unspecified))
 		}

@@ -164,7 +164,7 @@ type export struct {
 }
 
 func (d *draft) export() export {
-	f := pick(d, plainText, parquet)
+	f := pick(d, plainText, columnar)
 	return export{folder: d.sharedLocation(f, false).shared, format: f}
 }
 
@@ -210,10 +210,7 @@ func (d *draft) directory() *Step {
 func (d *draft) unload() *Step {
 	to, src := d.export(), d.source()
 	to.unload = true
-	columns, options := "id, s", "format = 'textfile'"
-	if to.format == parquet {
-		options = "format = 'parquet'"
-	}
+	columns, options := "id, s", "format = '"+to.format.name()+"'"
 	if top, _, ok := strings.Cut(to.folder, "/"); ok && d.oneIn(2) {
 		to.folder, to.partitioned = d.use(top), true
 		columns, options = columns+", p", options+", partitioned_by = array['p']"
@@ -242,7 +239,7 @@ func (d *draft) load() *Step {
 		v = max(v, e.prepare(&t, to.partition, to))
 		part := t.partitions[to.partition]
 		for _, f := range files {
-			v = max(v, when((f.format == parquet) != (part.format == parquet), fails))
+			v = max(v, when((f.format == columnar) != (part.format == columnar), fails))
 			e.add(part.folder, part.format, f.rows)
 		}
 		e.tables[to.name] = t

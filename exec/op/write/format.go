@@ -5,10 +5,8 @@ import (
 	"io"
 	"strings"
 
-	"github.com/apache/arrow/go/v15/arrow"
-
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/datatype"
-	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/textfile"
@@ -19,16 +17,7 @@ import (
 
 // fileWriter writes the rows of one file.
 type fileWriter interface {
-	Write(recs ...arrow.Record) error
-	// Size returns the approximate size of the file so far.
-	Size() int64
-	// Held returns the bytes of memory that Flush would free.
-	Held() int64
-	Flush() error
-	// Kept returns the bytes of memory that only Close frees.
-	Kept() int64
-	// Close writes the end of the file.
-	Close() error
+	columnar.Writer
 	// Warnings returns warnings about the rows.
 	Warnings() warning.List
 }
@@ -53,8 +42,8 @@ func newFormat(spec *winnowpb.Write, slot *slots.Slot) (format, error) {
 		}
 		columns = append(columns, serde.Column{Name: f.Name, Type: t})
 	}
-	if kind.Name == serde.ParquetName {
-		return parquetFormat(spec, columns, slot)
+	if kind.Columnar != nil {
+		return columnarFormat(kind.Columnar, spec, columns, slot)
 	}
 	table, err := kind.Open(serde.Spec{Props: spec.Properties, Columns: columns})
 	if err != nil {
@@ -72,22 +61,24 @@ func newFormat(spec *winnowpb.Write, slot *slots.Slot) (format, error) {
 	}}, err
 }
 
-func parquetFormat(spec *winnowpb.Write, columns []serde.Column, slot *slots.Slot) (format, error) {
+func columnarFormat(f *columnar.Format, spec *winnowpb.Write, columns []serde.Column, slot *slots.Slot) (format, error) {
+	if err := serde.RefuseWriting(f.Name, "the table"); err != nil {
+		return format{}, err
+	}
 	props := map[string]string{}
 	for k, v := range spec.Properties {
 		props[strings.ToLower(k)] = v
 	}
 	if spec.Compression != "" {
-		props[property.ParquetCompression.Key] = spec.Compression
+		props[f.Output.Compression] = spec.Compression
 	}
-	f, err := parquet.NewFormat(serde.ParquetColumns(columns), props)
+	newWriter, err := f.Output.Prepare(serde.ColumnarColumns(columns), props, slot)
 	if err != nil {
 		return format{}, err
 	}
-	f.Slot = slot
-	return format{".parquet", func(w io.Writer) (fileWriter, error) {
-		out, err := f.NewWriter(w)
-		return parquetFile{out}, err
+	return format{f.Extension(), func(w io.Writer) (fileWriter, error) {
+		out, err := newWriter(w)
+		return columnarFile{out}, err
 	}}, nil
 }
 
@@ -97,8 +88,8 @@ type textFile struct{ *serde.Writer }
 // Kept implements fileWriter.
 func (textFile) Kept() int64 { return 0 }
 
-// parquetFile is the fileWriter of Parquet, which keeps all values.
-type parquetFile struct{ *parquet.Writer }
+// columnarFile is the fileWriter of a columnar format, which keeps all values.
+type columnarFile struct{ columnar.Writer }
 
 // Warnings implements fileWriter.
-func (parquetFile) Warnings() warning.List { return nil }
+func (columnarFile) Warnings() warning.List { return nil }

@@ -10,17 +10,16 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/datatype"
-	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/planner/infer"
 )
 
-// guessParquet infers a table from the footers of a sample of Parquet files. The table has the union of their columns, each with the widest type found.
-func guessParquet(ctx context.Context, store connectors.Store, files []connectors.Object) (*infer.Guess, error) {
-	g := infer.Parquet()
+// guessColumnar infers a table from the footers of a sample of files. The table has the union of their columns, each with the widest type found.
+func guessColumnar(ctx context.Context, format *columnar.Format, store connectors.Store, files []connectors.Object) (*infer.Guess, error) {
+	g := infer.Columnar(format)
 	var types []arrow.DataType // of the columns of g
 	var untyped []int          // how many of their parts have had only NULL
 	for _, o := range spread(files) {
-		f, err := parquet.Columnar().OpenObject(ctx, store, o)
+		f, err := format.OpenObject(ctx, store, o)
 		if err != nil {
 			return nil, err
 		}
