@@ -24,7 +24,10 @@ type DropDatabase struct {
 }
 
 // AlterDatabase replaces the comment, location, properties and owner of a database.
-type AlterDatabase struct{ Database *Database }
+type AlterDatabase struct {
+	Database *Database
+	Old      *Database // as the statement has seen it; an attached catalog stores only the differences
+}
 
 // CreateTable adds a table or view.
 //
@@ -44,7 +47,10 @@ type DropTable struct {
 }
 
 // ReplaceTable replaces Old by New, which may have another name, and keeps the partitions. The error is CONFLICT if the table no longer matches Old.
-type ReplaceTable struct{ Old, New *Table }
+type ReplaceTable struct {
+	Old, New *Table
+	Cascade  bool // in an attached catalog, where each partition has its own columns, all get those of New
+}
 
 // AddPartitions registers all partitions, or none if one of them fails.
 type AddPartitions struct {
@@ -67,6 +73,7 @@ type ReplacePartition struct {
 	Database, Name string
 	Old            []Value
 	New            PartitionSpec
+	Was            *PartitionSpec // as the statement has seen it, for a catalog that caches partitions; nil: not checked
 }
 
 // Into is a check that accompanies a write to Table. It makes the commit fail if the table's format has changed since the files were written.

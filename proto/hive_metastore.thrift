@@ -1,5 +1,6 @@
 // The calls of the Hive metastore that winnow makes, and the parts of their messages that it reads and writes. Names and field numbers
-// are those of Hive's own interface, versions 2.3 to 4.0. A field that is not here is skipped when it is read.
+// are those of Hive's own interface, versions 2.3 to 4.0. The field "unknown" is not Hive's: it holds the fields that are not listed
+// here, so that they survive an update (hmspb/unknown.go).
 
 namespace go hmspb
 
@@ -7,17 +8,20 @@ struct FieldSchema {
   1: string name
   2: string type
   3: optional string comment
+  32767: optional binary unknown
 }
 
 struct SerDeInfo {
   1: optional string name
-  2: string serializationLib
+  2: optional string serializationLib = "" // views have none
   3: map<string, string> parameters
+  32767: optional binary unknown
 }
 
 struct Order {
   1: string col
   2: i32 order // 1: ascending, 0: descending
+  32767: optional binary unknown
 }
 
 struct StorageDescriptor {
@@ -31,7 +35,10 @@ struct StorageDescriptor {
   8: list<string> bucketCols
   9: list<Order> sortCols
   10: map<string, string> parameters
+  32767: optional binary unknown
 }
+
+enum PrincipalType { USER = 1 }
 
 struct Table {
   1: string tableName
@@ -46,6 +53,8 @@ struct Table {
   10: optional string viewOriginalText
   11: optional string viewExpandedText
   12: string tableType
+  18: optional PrincipalType ownerType
+  32767: optional binary unknown
 }
 
 struct Partition {
@@ -56,6 +65,7 @@ struct Partition {
   5: i32 lastAccessTime
   6: StorageDescriptor sd
   7: map<string, string> parameters
+  32767: optional binary unknown
 }
 
 struct Database {
@@ -63,7 +73,12 @@ struct Database {
   2: optional string description
   3: optional string locationUri
   4: map<string, string> parameters
+  6: optional string ownerName
+  7: optional PrincipalType ownerType
+  32767: optional binary unknown
 }
+
+struct EnvironmentContext { 1: map<string, string> properties }
 
 exception MetaException { 1: string message }
 exception NoSuchObjectException { 1: string message }
@@ -133,6 +148,7 @@ service ThriftHiveMetastore {
   Database get_database(1: string name) throws (1: NoSuchObjectException o1, 2: MetaException o2)
   void create_database(1: Database database)
       throws (1: AlreadyExistsException o1, 2: InvalidObjectException o2, 3: MetaException o3)
+  void alter_database(1: string dbname, 2: Database db) throws (1: MetaException o1, 2: NoSuchObjectException o2)
   void drop_database(1: string name, 2: bool deleteData, 3: bool cascade)
       throws (1: NoSuchObjectException o1, 2: InvalidOperationException o2, 3: MetaException o3)
 
@@ -146,6 +162,8 @@ service ThriftHiveMetastore {
       throws (1: MetaException o1, 2: InvalidOperationException o2, 3: UnknownDBException o3)
   void create_table(1: Table tbl)
       throws (1: AlreadyExistsException o1, 2: InvalidObjectException o2, 3: MetaException o3, 4: NoSuchObjectException o4)
+  void alter_table_with_environment_context(1: string dbname, 2: string tbl_name, 3: Table tbl, 4: EnvironmentContext environment_context)
+      throws (1: InvalidOperationException o1, 2: MetaException o2)
   void drop_table(1: string dbname, 2: string name, 3: bool deleteData) throws (1: NoSuchObjectException o1, 3: MetaException o3)
 
   list<string> get_partition_names(1: string db_name, 2: string tbl_name, 3: i16 max_parts)
@@ -158,6 +176,10 @@ service ThriftHiveMetastore {
       throws (1: MetaException o1, 2: NoSuchObjectException o2)
   AddPartitionsResult add_partitions_req(1: AddPartitionsRequest request)
       throws (1: InvalidObjectException o1, 2: AlreadyExistsException o2, 3: MetaException o3)
+  void alter_partitions(1: string db_name, 2: string tbl_name, 3: list<Partition> parts)
+      throws (1: InvalidOperationException o1, 2: MetaException o2)
+  void rename_partition(1: string db_name, 2: string tbl_name, 3: list<string> part_vals, 4: Partition part)
+      throws (1: InvalidOperationException o1, 2: MetaException o2)
   DropPartitionsResult drop_partitions_req(1: DropPartitionsRequest req)
       throws (1: NoSuchObjectException o1, 2: MetaException o2)
 }

@@ -14,8 +14,7 @@ import (
 
 // CreateDatabase implements metastore.Service.
 func (s *Service) CreateDatabase(ctx context.Context, db *hmspb.Database) error {
-	in := &database{Name: db.Name, Description: db.Description, LocationUri: db.LocationUri, Parameters: db.Parameters}
-	_, err := s.call(ctx, "CreateDatabase", "database "+db.Name, false, request{DatabaseInput: in})
+	_, err := s.call(ctx, "CreateDatabase", "database "+db.Name, false, request{DatabaseInput: toDatabase(db)})
 	return err
 }
 
@@ -68,7 +67,7 @@ func (s *Service) AddPartitions(ctx context.Context, t *hmspb.Table, parts []*hm
 func (s *Service) addPage(ctx context.Context, t *hmspb.Table, page []*hmspb.Partition, ifNotExists bool) (added, later []*hmspb.Partition, err error) {
 	in, subject := of(t), "partitions of "+t.DbName+"."+t.TableName
 	for _, p := range page {
-		in.PartitionInputList = append(in.PartitionInputList, partition{Values: p.Values, StorageDescriptor: toStorage(p.Sd), Parameters: p.Parameters})
+		in.PartitionInputList = append(in.PartitionInputList, toPartition(p))
 	}
 	out, err := s.call(ctx, "BatchCreatePartition", subject, false, in)
 	if f := awsclient.Classify(err); f != nil && f.Class == awsclient.Broken {

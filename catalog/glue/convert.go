@@ -104,6 +104,18 @@ func toTable(t *hmspb.Table) *table {
 	}
 }
 
+func fromDatabase(db database) *hmspb.Database {
+	return &hmspb.Database{Name: db.Name, Description: db.Description, LocationUri: db.LocationUri, Parameters: db.Parameters}
+}
+
+func toDatabase(db *hmspb.Database) database {
+	return database{Name: db.Name, Description: db.Description, LocationUri: db.LocationUri, Parameters: db.Parameters}
+}
+
+func toPartition(p *hmspb.Partition) partition {
+	return partition{Values: p.Values, StorageDescriptor: toStorage(p.Sd), Parameters: p.Parameters}
+}
+
 func toStorage(s *hmspb.StorageDescriptor) *storage {
 	if s == nil {
 		return nil
@@ -122,7 +134,7 @@ func toStorage(s *hmspb.StorageDescriptor) *storage {
 func toColumns(cols []*hmspb.FieldSchema) []column {
 	out := make([]column, len(cols))
 	for i, c := range cols {
-		out[i] = column{Name: c.Name, Type: c.Type, Comment: c.Comment}
+		out[i] = column{Name: c.Name, Type: c.Type, Comment: c.Comment, stored: c.Unknown}
 	}
 	return out
 }

@@ -96,28 +96,34 @@ func parse(address string) (account, region string, err error) {
 // call invokes a Glue operation. subject describes the affected object in error messages. If again is set, the operation is idempotent and may be
 // retried.
 func (s *Service) call(ctx context.Context, operation, subject string, again bool, in request) (response, error) {
-	in.CatalogId = s.account
 	var out response
-	err := s.calls.Call(ctx, operation, subject, again, in, &out)
+	err := s.invoke(ctx, operation, subject, again, in, &out)
+	return out, err
+}
+
+// invoke is like call, but decodes the response into out.
+func (s *Service) invoke(ctx context.Context, operation, subject string, again bool, in request, out any) error {
+	in.CatalogId = s.account
+	err := s.calls.Call(ctx, operation, subject, again, in, out)
 	var d *diag.Error
 	if !errors.As(err, &d) {
-		return out, err
+		return err
 	}
 	switch awsclient.Code(err) {
 	case "EntityNotFoundException":
-		return out, fmt.Errorf("%w: %s", metastore.ErrNone, subject)
+		return fmt.Errorf("%w: %s", metastore.ErrNone, subject)
 	case "AccessDeniedException":
-		return out, d.WithHint("the AWS credentials need this permission in IAM, and in Lake Formation if that is used")
+		return d.WithHint("the AWS credentials need this permission in IAM, and in Lake Formation if that is used")
 	case "AlreadyExistsException":
 		d.Kind = diag.Exists
 	case "InvalidInputException", "ValidationException", "OperationNotSupportedException":
 		d.Kind = diag.Unsupported
-	case "ConcurrentModificationException":
+	case "ConcurrentModificationException", "VersionMismatchException":
 		d.Kind = diag.Conflict
 	case "ResourceNumberLimitExceededException":
 		d.Kind = diag.Limit
 	}
-	return out, d
+	return d
 }
 
 // list invokes a paginated operation and passes each page to add.
@@ -148,7 +154,7 @@ func (s *Service) Databases(ctx context.Context) ([]*hmspb.Database, error) {
 	var out []*hmspb.Database
 	err := s.list(ctx, "GetDatabases", "the list of databases", request{}, func(page response) {
 		for _, db := range page.DatabaseList {
-			out = append(out, &hmspb.Database{Name: db.Name, Description: db.Description, LocationUri: db.LocationUri, Parameters: db.Parameters})
+			out = append(out, fromDatabase(db))
 		}
 	})
 	return out, err
@@ -223,20 +229,31 @@ func (s *Service) PartitionNames(ctx context.Context, t *hmspb.Table) ([]string,
 
 // Partitions implements metastore.Service.
 func (s *Service) Partitions(ctx context.Context, t *hmspb.Table, names []string) ([]*hmspb.Partition, error) {
+	found, err := getPartitions[partition](ctx, s, t, names)
 	var out []*hmspb.Partition
+	for _, p := range found {
+		out = append(out, fromPartition(t, &p))
+	}
+	return out, err
+}
+
+// getPartitions fetches the named partitions, and decodes each as a P.
+func getPartitions[P any](ctx context.Context, s *Service, t *hmspb.Table, names []string) ([]P, error) {
+	var out []P
 	in, subject := of(t), "partitions of "+t.DbName+"."+t.TableName
 	for in.PartitionsToGet = valuesOf(names); len(in.PartitionsToGet) > 0; {
 		err := s.calls.Insist(ctx, subject, func() (int, error) {
-			page, err := s.call(ctx, "BatchGetPartition", subject, true, in)
-			if err != nil {
+			var page struct {
+				Partitions      []P
+				UnprocessedKeys []values
+			}
+			if err := s.invoke(ctx, "BatchGetPartition", subject, true, in, &page); err != nil {
 				return 0, err
 			}
 			if len(page.UnprocessedKeys) >= len(in.PartitionsToGet) {
 				return len(in.PartitionsToGet), nil
 			}
-			for _, p := range page.Partitions {
-				out = append(out, fromPartition(t, &p))
-			}
+			out = append(out, page.Partitions...)
 			in.PartitionsToGet = page.UnprocessedKeys // a response has limited room, so the rest can be requested without a delay
 			return 0, nil
 		})

@@ -22,7 +22,8 @@ type table struct {
 	ViewExpandedText  *string `json:",omitempty"`
 	TargetTable       *target `json:",omitempty"` // only of links that Lake Formation does not follow for these credentials
 
-	IsRegisteredWithLakeFormation bool `json:",omitempty"` // only in responses
+	VersionId                     string `json:",omitempty"` // only in responses
+	IsRegisteredWithLakeFormation bool   `json:",omitempty"` // only in responses
 }
 
 type target struct{ CatalogId, DatabaseName, Name string }
@@ -49,6 +50,7 @@ type serde struct {
 type column struct {
 	Name, Type string
 	Comment    *string `json:",omitempty"`
+	stored     []byte  // its JSON before an update; nil: it is new
 }
 
 type order struct {
@@ -65,9 +67,15 @@ type partition struct {
 // values holds the values of one partition.
 type values struct{ Values []string }
 
+type partitionUpdate struct {
+	PartitionValueList []string
+	PartitionInput     object
+}
+
 type partitionError struct {
-	PartitionValues []string
-	ErrorDetail     struct{ ErrorCode, ErrorMessage string }
+	PartitionValueList []string // of an update
+	PartitionValues    []string
+	ErrorDetail        struct{ ErrorCode, ErrorMessage string }
 }
 
 // request holds the input fields of all operations that winnow calls.
@@ -84,11 +92,14 @@ type request struct {
 	Expression          string   `json:",omitempty"`
 	AttributesToGet     []string `json:",omitempty"`
 
-	DatabaseInput      *database   `json:",omitempty"`
-	TableInput         *table      `json:",omitempty"`
-	PartitionsToGet    []values    `json:",omitempty"`
-	PartitionInputList []partition `json:",omitempty"`
-	PartitionsToDelete []values    `json:",omitempty"`
+	DatabaseInput      any               `json:",omitempty"`
+	TableInput         any               `json:",omitempty"`
+	VersionId          string            `json:",omitempty"`
+	PartitionInput     object            `json:",omitempty"`
+	Entries            []partitionUpdate `json:",omitempty"`
+	PartitionsToGet    []values          `json:",omitempty"`
+	PartitionInputList []partition       `json:",omitempty"`
+	PartitionsToDelete []values          `json:",omitempty"`
 }
 
 // segment identifies one part of a partition listing. Glue lets clients read the parts in parallel.
@@ -96,11 +107,10 @@ type segment struct{ SegmentNumber, TotalSegments int }
 
 // response holds the output fields of all operations that winnow calls.
 type response struct {
-	NextToken       string
-	DatabaseList    []database
-	TableList       []table
-	Table           *table
-	Partitions      []partition
-	UnprocessedKeys []values
-	Errors          []partitionError
+	NextToken    string
+	DatabaseList []database
+	TableList    []table
+	Table        *table
+	Partitions   []partition
+	Errors       []partitionError
 }

@@ -29,7 +29,7 @@ func (s *Source) Apply(ctx context.Context, w *catalog.Write, changes ...catalog
 	}
 	var undo []func(context.Context) error
 	var err error
-	for _, c := range there {
+	for _, c := range batched(there) {
 		var back func(context.Context) error
 		if back, err = s.change(ctx, c); err != nil {
 			break
@@ -103,6 +103,9 @@ func (s *Source) change(ctx context.Context, c catalog.Change) (undo func(contex
 	case catalog.DropDatabase:
 		return nil, s.dropDatabase(ctx, c)
 	case catalog.CreateTable:
+		if c.Table.Kind == catalog.View {
+			return s.createView(ctx, c)
+		}
 		return s.createTable(ctx, c)
 	case catalog.DropTable:
 		return nil, s.dropTable(ctx, c)
@@ -110,6 +113,12 @@ func (s *Source) change(ctx context.Context, c catalog.Change) (undo func(contex
 		return s.addPartitions(ctx, c)
 	case catalog.DropPartitions:
 		return nil, s.dropPartitions(ctx, c)
+	case catalog.AlterDatabase:
+		return nil, s.alterDatabase(ctx, c)
+	case catalog.ReplaceTable:
+		return s.replaceTable(ctx, c)
+	case *partitionBatch:
+		return s.replacePartitions(ctx, c)
 	case catalog.Into:
 		return nil, s.into(ctx, c)
 	case catalog.ChangeGrants:
@@ -226,6 +235,9 @@ func (s *Source) addPartitions(ctx context.Context, c catalog.AddPartitions) (fu
 	parts := make([]*hmspb.Partition, len(put))
 	for i, p := range put {
 		parts[i] = toPartition(d.there, p)
+		if err := d.redefinePartition(parts[i], catalog.PartitionSpec{Values: p.Values}, p); err != nil {
+			return nil, err
+		}
 	}
 	added, err := s.service.AddPartitions(ctx, d.there, parts, c.IfNotExists) // without those that somebody else has added meanwhile
 	s.changedPartitions(d, added, nil)
@@ -297,6 +309,7 @@ func textsOf(values []catalog.Value) []string {
 // toPartition returns the metastore definition of p, with the same format as its table.
 func toPartition(t *hmspb.Table, p catalog.PartitionSpec) *hmspb.Partition {
 	sd := *t.Sd
+	sd.Unknown = nil // such as the folders of skewed values
 	location := toLocation(p.Location)
 	sd.Location = &location
 	return &hmspb.Partition{Values: textsOf(p.Values), DbName: t.DbName, TableName: t.TableName, Sd: &sd, Parameters: map[string]string{}}
@@ -308,29 +321,51 @@ const jsonSerDe = "org.apache.hive.hcatalog.data.JsonSerDe"
 // mixedCase are the SerDe properties that Hive recognizes only with exactly this capitalization.
 var mixedCase = []string{"separatorChar", "quoteChar", "escapeChar", "input.grokCustomPatterns"}
 
+// serDeKeys returns the keys under which other engines look for a SerDe property.
+func serDeKeys(key string) []string {
+	items := []string{property.ItemDelimiter.Key, "colelction.delim"} // Hive 2 and Spark know only the second spelling
+	if slices.Contains(items, key) {
+		return items
+	}
+	if i := slices.IndexFunc(mixedCase, func(m string) bool { return strings.EqualFold(m, key) }); i >= 0 {
+		key = mixedCase[i]
+	}
+	return []string{key}
+}
+
+// toClass returns the class by which other engines know a SerDe.
+func toClass(serDe string) (string, error) {
+	if !strings.Contains(serDe, ".") {
+		return "", diag.Errorf(diag.Unsupported, "a table in the metastore cannot have the format %q: other engines do not support it", serDe).
+			WithHint("use a Hive SerDe class, or create the table in a winnow database")
+	}
+	if serDe == "org.apache.hadoop.hive.serde2.JsonSerDe" { // that of STORED AS JSONFILE, which Spark and Athena lack
+		return jsonSerDe, nil
+	}
+	return serDe, nil
+}
+
+func checkFolder(location string) error {
+	if _, pattern := connectors.Glob(location); pattern != nil {
+		return diag.Errorf(diag.Unsupported, "the location of a table in %s must be a folder, not a glob pattern", Catalog).
+			WithHint("create the table in a winnow database")
+	}
+	return nil
+}
+
 // toTable returns the definition of an external table for the metastore.
 func toTable(t *catalog.Table) (*hmspb.Table, error) {
-	if !strings.Contains(t.Format.SerDe, ".") {
-		return nil, diag.Errorf(diag.Unsupported, "cannot create the table in the metastore: other engines do not support the format %q", t.Format.SerDe).WithHint("use a Hive SerDe class, or create the table in a winnow database")
-	}
-	if _, pattern := connectors.Glob(t.Location); pattern != nil {
-		return nil, diag.Errorf(diag.Unsupported, "the location of a table in %s must be a folder, not a glob pattern", Catalog).WithHint("create the table in a winnow database")
-	}
-	class := t.Format.SerDe
-	if class == "org.apache.hadoop.hive.serde2.JsonSerDe" { // that of STORED AS JSONFILE, which Spark and Athena lack
-		class = jsonSerDe
+	class, err := toClass(t.Format.SerDe)
+	if err := cmp.Or(err, checkFolder(t.Location)); err != nil {
+		return nil, err
 	}
 	db := t.DatabaseThere()
 	location := toLocation(t.Location)
 	props := map[string]string{}
-	for k, v := range t.Format.Props {
-		if i := slices.IndexFunc(mixedCase, func(m string) bool { return strings.EqualFold(m, k) }); i >= 0 {
-			k = mixedCase[i]
+	for _, key := range slices.Sorted(maps.Keys(t.Format.Props)) {
+		for _, stored := range serDeKeys(key) {
+			props[stored] = t.Format.Props[key]
 		}
-		props[k] = v
-	}
-	if items := cmp.Or(props[property.ItemDelimiter.Key], props["colelction.delim"]); items != "" { // Hive 2 and Spark know only the second spelling
-		props[property.ItemDelimiter.Key], props["colelction.delim"] = items, items
 	}
 	out := &hmspb.Table{
 		TableName: t.Name, DbName: db, Owner: &t.Owner, CreateTime: int32(t.Created.Unix()), TableType: string(catalog.External),

@@ -254,7 +254,7 @@ func (c *client) dial(ctx context.Context, server int) (*connection, error) {
 	if mechanism != nil {
 		stream = &thriftsasl.Conn{Conn: raw, Mechanism: mechanism}
 	}
-	protocol := thrift.NewTBinaryProtocolConf(thrift.NewStreamTransportRW(stream), limits)
+	protocol := hmspb.NewProtocol(stream, limits)
 	conn := &connection{raw, server, hmspb.NewThriftHiveMetastoreClient(thrift.NewTStandardClient(protocol, protocol))}
 	if mechanism != nil { // folders are created as the authenticated user
 		if err := c.login(ctx, conn, mechanism); err != nil {
@@ -337,6 +337,10 @@ func (c *client) release(conn *connection) {
 	defer c.mu.Unlock()
 	c.first, c.known = conn.server, true
 	c.idle = append(c.idle, conn)
+	if len(c.idle) > mostConnections { // each change has opened a new one
+		c.idle[0].Close()
+		c.idle = slices.Delete(c.idle, 0, 1)
+	}
 }
 
 // answered reports whether a call that returned err got a response from the metastore. If so, the connection can be reused. err may be nil.

@@ -81,8 +81,11 @@ func fromTable(prefix string, t *hmspb.Table, check func(*catalog.Table) error) 
 	}
 	delete(out.Props, "comment")
 	if err := define(prefix, out, t, check); err != nil {
+		if out.Kind != catalog.View {
+			out.Kind = catalog.External
+		}
 		return &catalog.Table{
-			Database: out.Database, Catalog: Catalog, Name: out.Name, Kind: catalog.External, Location: out.Location,
+			Database: out.Database, Catalog: Catalog, Name: out.Name, Kind: out.Kind, Location: out.Location,
 			Damaged: diag.Errorf(diag.KindOf(err), "the metastore's definition of %s: %s", out.FullName(), messageOf(err)),
 		}
 	}

@@ -112,15 +112,20 @@ func (d *definition) specsOf(found []*hmspb.Partition, check func(*catalog.Table
 		if err != nil {
 			return nil, err
 		}
-		specs[i] = catalog.PartitionSpec{Values: values, Location: at.location}
-		if at.location == inFolder {
-			specs[i].Location = d.PartitionLocation(values)
-		}
-		if at.own != nil {
-			specs[i].Own = at.own.own
-		}
+		specs[i] = d.specAt(values, at)
 	}
 	return catalog.NewRegistry(specs).Parts(), nil
+}
+
+func (d *definition) specAt(values []catalog.Value, at place) catalog.PartitionSpec {
+	spec := catalog.PartitionSpec{Values: values, Location: at.location}
+	if at.location == inFolder {
+		spec.Location = d.PartitionLocation(values)
+	}
+	if at.own != nil {
+		spec.Own = at.own.own
+	}
+	return spec
 }
 
 // Partition implements catalog.Source.

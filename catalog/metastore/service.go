@@ -36,6 +36,14 @@ type Service interface {
 	AddPartitions(ctx context.Context, t *hmspb.Table, parts []*hmspb.Partition, ifNotExists bool) ([]*hmspb.Partition, error)
 	// DropPartitions skips partitions that no longer exist.
 	DropPartitions(ctx context.Context, t *hmspb.Table, names []string) error
+
+	// The Alter methods fetch the current definition, let edit change it in place, and store it together with all fields
+	// that winnow does not know. A column keeps those in its field Unknown. If the service detects that the definition
+	// has changed in between, the error is Conflict.
+	AlterDatabase(ctx context.Context, name string, edit func(*hmspb.Database) error) error
+	AlterTable(ctx context.Context, db, name string, edit func(*hmspb.Table) error) error
+	// AlterPartitions skips partitions that no longer exist. After an error, some may have been altered.
+	AlterPartitions(ctx context.Context, t *hmspb.Table, names []string, edit func(*hmspb.Partition) error) error
 }
 
 // Selector is a Service that can find partitions by conditions, so that a query need not wait for the full list of names.

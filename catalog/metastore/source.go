@@ -49,6 +49,7 @@ type Source struct {
 	databases   kept[map[string]*catalog.Database] // by full name, without tables
 	definitions atomic.Uint64                      // the last Table.Changed
 	filling     sync.Mutex                         // held by the one table whose partitions are read in the background
+	altering    sync.Mutex                         // held from reading a definition to writing it back, as not every service has versions
 
 	mu     sync.Mutex
 	tables map[string]*table // by full name

@@ -75,7 +75,7 @@ func numbered(props map[string]string, prefix string) (values []string) {
 
 // sparkColumns sets the data and partition columns of t from the Spark schema in its properties, if there is one.
 func sparkColumns(t *catalog.Table) error {
-	text := cmp.Or(t.Props[sparkSchema], strings.Join(numbered(t.Props, sparkSchema+".part."), ""))
+	text := sparkSchemaOf(t.Props)
 	if text == "" {
 		return nil
 	}

@@ -2,7 +2,6 @@ package metastore
 
 import (
 	"encoding/base64"
-	"encoding/json"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -19,23 +18,32 @@ const (
 
 // prestoView is the JSON definition of a Presto or Trino view.
 type prestoView struct {
-	OriginalSQL string `json:"originalSql"`
-	Catalog     string `json:"catalog"`
-	Schema      string `json:"schema"`
-	Invoker     bool   `json:"runAsInvoker"`
-	Columns     []struct {
-		Name string `json:"name"`
-		Type string `json:"type"`
-	} `json:"columns"`
+	OriginalSQL string         `json:"originalSql"`
+	Catalog     string         `json:"catalog"`
+	Schema      string         `json:"schema"`
+	Invoker     bool           `json:"runAsInvoker"`
+	Owner       string         `json:"owner,omitempty"`
+	Comment     string         `json:"comment,omitempty"`
+	Columns     []prestoColumn `json:"columns"`
 }
+
+type prestoColumn struct {
+	Name    string `json:"name"`
+	Type    string `json:"type"`
+	Comment string `json:"comment,omitempty"`
+}
+
+// prestoDialect is the dialect of the query in a prestoView.
+const prestoDialect = "athena"
 
 // fromView reads the query and the columns of a view from its metastore definition t, and stores them in out. The query's default database is named as
 // in the metastore, without the catalog prefix; "" means the database of the view.
 func fromView(out *catalog.Table, t *hmspb.Table) (err error) {
 	out.View = catalog.ViewDef{Original: t.GetViewOriginalText(), Text: t.GetViewExpandedText()}
 	if text, ok := strings.CutPrefix(out.View.Original, prestoBegin); ok {
-		return fromPresto(out, strings.TrimSuffix(text, prestoEnd))
+		return fromPresto(out, text)
 	}
+	out.View.Invoker = out.Props[invokerFlag] == "true"
 	if out.View.Text == "" {
 		out.View.Text = out.View.Original
 	}
@@ -63,23 +71,34 @@ func sparkView(out *catalog.Table) error {
 	return sparkColumns(out)
 }
 
-func fromPresto(out *catalog.Table, text string) error {
-	var v prestoView
-	b, err := base64.StdEncoding.DecodeString(text)
+// decodePresto decodes the text that follows prestoBegin.
+func decodePresto(text string, into any) error {
+	b, err := base64.StdEncoding.DecodeString(strings.TrimSuffix(text, prestoEnd))
 	if err == nil {
-		err = json.Unmarshal(b, &v)
+		err = decode(string(b), into)
 	}
 	if err != nil {
 		return diag.Errorf(diag.Protocol, "its text is not a valid Presto or Trino view: %w", err)
 	}
-	out.View = catalog.ViewDef{Original: v.OriginalSQL, Text: v.OriginalSQL, Database: strings.ToLower(v.Schema), Dialect: "athena", TrinoForms: true,
+	return nil
+}
+
+func fromPresto(out *catalog.Table, text string) error {
+	var v prestoView
+	if err := decodePresto(text, &v); err != nil {
+		return err
+	}
+	if out.Comment == prestoComment || v.Comment != "" {
+		out.Comment = v.Comment
+	}
+	out.View = catalog.ViewDef{Original: v.OriginalSQL, Text: v.OriginalSQL, Database: strings.ToLower(v.Schema), Dialect: prestoDialect, TrinoForms: true,
 		Catalog: strings.ToLower(v.Catalog), Invoker: v.Invoker}
 	for _, c := range v.Columns {
 		typ, err := datatype.Parse(hiveType(c.Type))
 		if err != nil {
 			return diag.Errorf(diag.KindOf(err), "column %s: %s", c.Name, messageOf(err))
 		}
-		out.Columns = append(out.Columns, catalog.Column{Name: strings.ToLower(c.Name), Type: typ})
+		out.Columns = append(out.Columns, catalog.Column{Name: strings.ToLower(c.Name), Type: typ, Comment: c.Comment})
 	}
 	return nil
 }

@@ -55,6 +55,7 @@ func (e *Env) AlterDatabase(st *ast.AlterDatabase) (catalog.Change, error) {
 		err.Span = st.Name.Span()
 		return nil, err
 	}
+	old := db
 	db = db.Clone()
 	if st.Location != "" {
 		var err error
@@ -62,11 +63,11 @@ func (e *Env) AlterDatabase(st *ast.AlterDatabase) (catalog.Change, error) {
 			return nil, err
 		}
 	}
-	if st.Owner != "" && e.Bind.Rights != nil {
+	if st.Owner != "" && (e.Bind.Rights != nil || db.Catalog != "") {
 		db.Owner = st.Owner
 	}
 	db.Props = props(db.Props, st.Props, false)
-	return catalog.AlterDatabase{Database: db}, nil
+	return catalog.AlterDatabase{Database: db, Old: old}, nil
 }
 
 // CreateTable validates CREATE TABLE and returns the new table definition. For CREATE TABLE AS, the second argument holds the columns of the query;

@@ -20,6 +20,59 @@ var _ = context.Background
 var _ = time.Now
 var _ = bytes.Equal
 
+type PrincipalType int64
+
+const (
+	PrincipalType_USER PrincipalType = 1
+)
+
+func (p PrincipalType) String() string {
+	switch p {
+	case PrincipalType_USER:
+		return "USER"
+	}
+	return "<UNSET>"
+}
+
+func PrincipalTypeFromString(s string) (PrincipalType, error) {
+	switch s {
+	case "USER":
+		return PrincipalType_USER, nil
+	}
+	return PrincipalType(0), fmt.Errorf("not a valid PrincipalType string")
+}
+
+func PrincipalTypePtr(v PrincipalType) *PrincipalType { return &v }
+
+func (p PrincipalType) MarshalText() ([]byte, error) {
+	return []byte(p.String()), nil
+}
+
+func (p *PrincipalType) UnmarshalText(text []byte) error {
+	q, err := PrincipalTypeFromString(string(text))
+	if err != nil {
+		return err
+	}
+	*p = q
+	return nil
+}
+
+func (p *PrincipalType) Scan(value interface{}) error {
+	v, ok := value.(int64)
+	if !ok {
+		return errors.New("Scan value is not int64")
+	}
+	*p = PrincipalType(v)
+	return nil
+}
+
+func (p *PrincipalType) Value() (driver.Value, error) {
+	if p == nil {
+		return nil, nil
+	}
+	return int64(*p), nil
+}
+
 type ClientCapability int64
 
 const (
@@ -82,10 +135,13 @@ func (p *ClientCapability) Value() (driver.Value, error) {
 //   - Name
 //   - Type
 //   - Comment
+//   - Unknown
 type FieldSchema struct {
 	Name    string  `thrift:"name,1" db:"name" json:"name"`
 	Type    string  `thrift:"type,2" db:"type" json:"type"`
 	Comment *string `thrift:"comment,3" db:"comment" json:"comment,omitempty"`
+	// unused fields # 4 to 32766
+	Unknown []byte `thrift:"unknown,32767" db:"unknown" json:"unknown,omitempty"`
 }
 
 func NewFieldSchema() *FieldSchema {
@@ -108,8 +164,18 @@ func (p *FieldSchema) GetComment() string {
 	}
 	return *p.Comment
 }
+
+var FieldSchema_Unknown_DEFAULT []byte
+
+func (p *FieldSchema) GetUnknown() []byte {
+	return p.Unknown
+}
 func (p *FieldSchema) IsSetComment() bool {
 	return p.Comment != nil
+}
+
+func (p *FieldSchema) IsSetUnknown() bool {
+	return p.Unknown != nil
 }
 
 func (p *FieldSchema) Read(ctx context.Context, iprot thrift.TProtocol) error {
@@ -149,6 +215,16 @@ func (p *FieldSchema) Read(ctx context.Context, iprot thrift.TProtocol) error {
 		case 3:
 			if fieldTypeId == thrift.STRING {
 				if err := p.ReadField3(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		case 32767:
+			if fieldTypeId == thrift.STRING {
+				if err := p.ReadField32767(ctx, iprot); err != nil {
 					return err
 				}
 			} else {
@@ -198,6 +274,15 @@ func (p *FieldSchema) ReadField3(ctx context.Context, iprot thrift.TProtocol) er
 	return nil
 }
 
+func (p *FieldSchema) ReadField32767(ctx context.Context, iprot thrift.TProtocol) error {
+	if v, err := iprot.ReadBinary(ctx); err != nil {
+		return thrift.PrependError("error reading field 32767: ", err)
+	} else {
+		p.Unknown = v
+	}
+	return nil
+}
+
 func (p *FieldSchema) Write(ctx context.Context, oprot thrift.TProtocol) error {
 	if err := oprot.WriteStructBegin(ctx, "FieldSchema"); err != nil {
 		return thrift.PrependError(fmt.Sprintf("%T write struct begin error: ", p), err)
@@ -210,6 +295,9 @@ func (p *FieldSchema) Write(ctx context.Context, oprot thrift.TProtocol) error {
 			return err
 		}
 		if err := p.writeField3(ctx, oprot); err != nil {
+			return err
+		}
+		if err := p.writeField32767(ctx, oprot); err != nil {
 			return err
 		}
 	}
@@ -263,6 +351,21 @@ func (p *FieldSchema) writeField3(ctx context.Context, oprot thrift.TProtocol) (
 	return err
 }
 
+func (p *FieldSchema) writeField32767(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if p.IsSetUnknown() {
+		if err := oprot.WriteFieldBegin(ctx, "unknown", thrift.STRING, 32767); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field begin error 32767:unknown: ", p), err)
+		}
+		if err := oprot.WriteBinary(ctx, p.Unknown); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T.unknown (32767) field write error: ", p), err)
+		}
+		if err := oprot.WriteFieldEnd(ctx); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field end error 32767:unknown: ", p), err)
+		}
+	}
+	return err
+}
+
 func (p *FieldSchema) Equals(other *FieldSchema) bool {
 	if p == other {
 		return true
@@ -283,6 +386,9 @@ func (p *FieldSchema) Equals(other *FieldSchema) bool {
 			return false
 		}
 	}
+	if bytes.Compare(p.Unknown, other.Unknown) != 0 {
+		return false
+	}
 	return true
 }
 
@@ -297,10 +403,13 @@ func (p *FieldSchema) String() string {
 //   - Name
 //   - SerializationLib
 //   - Parameters
+//   - Unknown
 type SerDeInfo struct {
 	Name             *string           `thrift:"name,1" db:"name" json:"name,omitempty"`
 	SerializationLib string            `thrift:"serializationLib,2" db:"serializationLib" json:"serializationLib"`
 	Parameters       map[string]string `thrift:"parameters,3" db:"parameters" json:"parameters"`
+	// unused fields # 4 to 32766
+	Unknown []byte `thrift:"unknown,32767" db:"unknown" json:"unknown,omitempty"`
 }
 
 func NewSerDeInfo() *SerDeInfo {
@@ -316,6 +425,8 @@ func (p *SerDeInfo) GetName() string {
 	return *p.Name
 }
 
+var SerDeInfo_SerializationLib_DEFAULT string = ""
+
 func (p *SerDeInfo) GetSerializationLib() string {
 	return p.SerializationLib
 }
@@ -323,8 +434,22 @@ func (p *SerDeInfo) GetSerializationLib() string {
 func (p *SerDeInfo) GetParameters() map[string]string {
 	return p.Parameters
 }
+
+var SerDeInfo_Unknown_DEFAULT []byte
+
+func (p *SerDeInfo) GetUnknown() []byte {
+	return p.Unknown
+}
 func (p *SerDeInfo) IsSetName() bool {
 	return p.Name != nil
+}
+
+func (p *SerDeInfo) IsSetSerializationLib() bool {
+	return p.SerializationLib != SerDeInfo_SerializationLib_DEFAULT
+}
+
+func (p *SerDeInfo) IsSetUnknown() bool {
+	return p.Unknown != nil
 }
 
 func (p *SerDeInfo) Read(ctx context.Context, iprot thrift.TProtocol) error {
@@ -364,6 +489,16 @@ func (p *SerDeInfo) Read(ctx context.Context, iprot thrift.TProtocol) error {
 		case 3:
 			if fieldTypeId == thrift.MAP {
 				if err := p.ReadField3(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		case 32767:
+			if fieldTypeId == thrift.STRING {
+				if err := p.ReadField32767(ctx, iprot); err != nil {
 					return err
 				}
 			} else {
@@ -432,6 +567,15 @@ func (p *SerDeInfo) ReadField3(ctx context.Context, iprot thrift.TProtocol) erro
 	return nil
 }
 
+func (p *SerDeInfo) ReadField32767(ctx context.Context, iprot thrift.TProtocol) error {
+	if v, err := iprot.ReadBinary(ctx); err != nil {
+		return thrift.PrependError("error reading field 32767: ", err)
+	} else {
+		p.Unknown = v
+	}
+	return nil
+}
+
 func (p *SerDeInfo) Write(ctx context.Context, oprot thrift.TProtocol) error {
 	if err := oprot.WriteStructBegin(ctx, "SerDeInfo"); err != nil {
 		return thrift.PrependError(fmt.Sprintf("%T write struct begin error: ", p), err)
@@ -444,6 +588,9 @@ func (p *SerDeInfo) Write(ctx context.Context, oprot thrift.TProtocol) error {
 			return err
 		}
 		if err := p.writeField3(ctx, oprot); err != nil {
+			return err
+		}
+		if err := p.writeField32767(ctx, oprot); err != nil {
 			return err
 		}
 	}
@@ -472,14 +619,16 @@ func (p *SerDeInfo) writeField1(ctx context.Context, oprot thrift.TProtocol) (er
 }
 
 func (p *SerDeInfo) writeField2(ctx context.Context, oprot thrift.TProtocol) (err error) {
-	if err := oprot.WriteFieldBegin(ctx, "serializationLib", thrift.STRING, 2); err != nil {
-		return thrift.PrependError(fmt.Sprintf("%T write field begin error 2:serializationLib: ", p), err)
-	}
-	if err := oprot.WriteString(ctx, string(p.SerializationLib)); err != nil {
-		return thrift.PrependError(fmt.Sprintf("%T.serializationLib (2) field write error: ", p), err)
-	}
-	if err := oprot.WriteFieldEnd(ctx); err != nil {
-		return thrift.PrependError(fmt.Sprintf("%T write field end error 2:serializationLib: ", p), err)
+	if p.IsSetSerializationLib() {
+		if err := oprot.WriteFieldBegin(ctx, "serializationLib", thrift.STRING, 2); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field begin error 2:serializationLib: ", p), err)
+		}
+		if err := oprot.WriteString(ctx, string(p.SerializationLib)); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T.serializationLib (2) field write error: ", p), err)
+		}
+		if err := oprot.WriteFieldEnd(ctx); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field end error 2:serializationLib: ", p), err)
+		}
 	}
 	return err
 }
@@ -504,6 +653,21 @@ func (p *SerDeInfo) writeField3(ctx context.Context, oprot thrift.TProtocol) (er
 	}
 	if err := oprot.WriteFieldEnd(ctx); err != nil {
 		return thrift.PrependError(fmt.Sprintf("%T write field end error 3:parameters: ", p), err)
+	}
+	return err
+}
+
+func (p *SerDeInfo) writeField32767(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if p.IsSetUnknown() {
+		if err := oprot.WriteFieldBegin(ctx, "unknown", thrift.STRING, 32767); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field begin error 32767:unknown: ", p), err)
+		}
+		if err := oprot.WriteBinary(ctx, p.Unknown); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T.unknown (32767) field write error: ", p), err)
+		}
+		if err := oprot.WriteFieldEnd(ctx); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field end error 32767:unknown: ", p), err)
+		}
 	}
 	return err
 }
@@ -534,6 +698,9 @@ func (p *SerDeInfo) Equals(other *SerDeInfo) bool {
 			return false
 		}
 	}
+	if bytes.Compare(p.Unknown, other.Unknown) != 0 {
+		return false
+	}
 	return true
 }
 
@@ -547,9 +714,12 @@ func (p *SerDeInfo) String() string {
 // Attributes:
 //   - Col
 //   - Order
+//   - Unknown
 type Order struct {
 	Col   string `thrift:"col,1" db:"col" json:"col"`
 	Order int32  `thrift:"order,2" db:"order" json:"order"`
+	// unused fields # 3 to 32766
+	Unknown []byte `thrift:"unknown,32767" db:"unknown" json:"unknown,omitempty"`
 }
 
 func NewOrder() *Order {
@@ -563,6 +733,16 @@ func (p *Order) GetCol() string {
 func (p *Order) GetOrder() int32 {
 	return p.Order
 }
+
+var Order_Unknown_DEFAULT []byte
+
+func (p *Order) GetUnknown() []byte {
+	return p.Unknown
+}
+func (p *Order) IsSetUnknown() bool {
+	return p.Unknown != nil
+}
+
 func (p *Order) Read(ctx context.Context, iprot thrift.TProtocol) error {
 	if _, err := iprot.ReadStructBegin(ctx); err != nil {
 		return thrift.PrependError(fmt.Sprintf("%T read error: ", p), err)
@@ -590,6 +770,16 @@ func (p *Order) Read(ctx context.Context, iprot thrift.TProtocol) error {
 		case 2:
 			if fieldTypeId == thrift.I32 {
 				if err := p.ReadField2(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		case 32767:
+			if fieldTypeId == thrift.STRING {
+				if err := p.ReadField32767(ctx, iprot); err != nil {
 					return err
 				}
 			} else {
@@ -630,6 +820,15 @@ func (p *Order) ReadField2(ctx context.Context, iprot thrift.TProtocol) error {
 	return nil
 }
 
+func (p *Order) ReadField32767(ctx context.Context, iprot thrift.TProtocol) error {
+	if v, err := iprot.ReadBinary(ctx); err != nil {
+		return thrift.PrependError("error reading field 32767: ", err)
+	} else {
+		p.Unknown = v
+	}
+	return nil
+}
+
 func (p *Order) Write(ctx context.Context, oprot thrift.TProtocol) error {
 	if err := oprot.WriteStructBegin(ctx, "Order"); err != nil {
 		return thrift.PrependError(fmt.Sprintf("%T write struct begin error: ", p), err)
@@ -639,6 +838,9 @@ func (p *Order) Write(ctx context.Context, oprot thrift.TProtocol) error {
 			return err
 		}
 		if err := p.writeField2(ctx, oprot); err != nil {
+			return err
+		}
+		if err := p.writeField32767(ctx, oprot); err != nil {
 			return err
 		}
 	}
@@ -677,6 +879,21 @@ func (p *Order) writeField2(ctx context.Context, oprot thrift.TProtocol) (err er
 	return err
 }
 
+func (p *Order) writeField32767(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if p.IsSetUnknown() {
+		if err := oprot.WriteFieldBegin(ctx, "unknown", thrift.STRING, 32767); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field begin error 32767:unknown: ", p), err)
+		}
+		if err := oprot.WriteBinary(ctx, p.Unknown); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T.unknown (32767) field write error: ", p), err)
+		}
+		if err := oprot.WriteFieldEnd(ctx); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field end error 32767:unknown: ", p), err)
+		}
+	}
+	return err
+}
+
 func (p *Order) Equals(other *Order) bool {
 	if p == other {
 		return true
@@ -687,6 +904,9 @@ func (p *Order) Equals(other *Order) bool {
 		return false
 	}
 	if p.Order != other.Order {
+		return false
+	}
+	if bytes.Compare(p.Unknown, other.Unknown) != 0 {
 		return false
 	}
 	return true
@@ -710,6 +930,7 @@ func (p *Order) String() string {
 //   - BucketCols
 //   - SortCols
 //   - Parameters
+//   - Unknown
 type StorageDescriptor struct {
 	Cols         []*FieldSchema    `thrift:"cols,1" db:"cols" json:"cols"`
 	Location     *string           `thrift:"location,2" db:"location" json:"location,omitempty"`
@@ -721,6 +942,8 @@ type StorageDescriptor struct {
 	BucketCols   []string          `thrift:"bucketCols,8" db:"bucketCols" json:"bucketCols"`
 	SortCols     []*Order          `thrift:"sortCols,9" db:"sortCols" json:"sortCols"`
 	Parameters   map[string]string `thrift:"parameters,10" db:"parameters" json:"parameters"`
+	// unused fields # 11 to 32766
+	Unknown []byte `thrift:"unknown,32767" db:"unknown" json:"unknown,omitempty"`
 }
 
 func NewStorageDescriptor() *StorageDescriptor {
@@ -786,6 +1009,12 @@ func (p *StorageDescriptor) GetSortCols() []*Order {
 func (p *StorageDescriptor) GetParameters() map[string]string {
 	return p.Parameters
 }
+
+var StorageDescriptor_Unknown_DEFAULT []byte
+
+func (p *StorageDescriptor) GetUnknown() []byte {
+	return p.Unknown
+}
 func (p *StorageDescriptor) IsSetLocation() bool {
 	return p.Location != nil
 }
@@ -800,6 +1029,10 @@ func (p *StorageDescriptor) IsSetOutputFormat() bool {
 
 func (p *StorageDescriptor) IsSetSerdeInfo() bool {
 	return p.SerdeInfo != nil
+}
+
+func (p *StorageDescriptor) IsSetUnknown() bool {
+	return p.Unknown != nil
 }
 
 func (p *StorageDescriptor) Read(ctx context.Context, iprot thrift.TProtocol) error {
@@ -909,6 +1142,16 @@ func (p *StorageDescriptor) Read(ctx context.Context, iprot thrift.TProtocol) er
 		case 10:
 			if fieldTypeId == thrift.MAP {
 				if err := p.ReadField10(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		case 32767:
+			if fieldTypeId == thrift.STRING {
+				if err := p.ReadField32767(ctx, iprot); err != nil {
 					return err
 				}
 			} else {
@@ -1074,6 +1317,15 @@ func (p *StorageDescriptor) ReadField10(ctx context.Context, iprot thrift.TProto
 	return nil
 }
 
+func (p *StorageDescriptor) ReadField32767(ctx context.Context, iprot thrift.TProtocol) error {
+	if v, err := iprot.ReadBinary(ctx); err != nil {
+		return thrift.PrependError("error reading field 32767: ", err)
+	} else {
+		p.Unknown = v
+	}
+	return nil
+}
+
 func (p *StorageDescriptor) Write(ctx context.Context, oprot thrift.TProtocol) error {
 	if err := oprot.WriteStructBegin(ctx, "StorageDescriptor"); err != nil {
 		return thrift.PrependError(fmt.Sprintf("%T write struct begin error: ", p), err)
@@ -1107,6 +1359,9 @@ func (p *StorageDescriptor) Write(ctx context.Context, oprot thrift.TProtocol) e
 			return err
 		}
 		if err := p.writeField10(ctx, oprot); err != nil {
+			return err
+		}
+		if err := p.writeField32767(ctx, oprot); err != nil {
 			return err
 		}
 	}
@@ -1290,6 +1545,21 @@ func (p *StorageDescriptor) writeField10(ctx context.Context, oprot thrift.TProt
 	return err
 }
 
+func (p *StorageDescriptor) writeField32767(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if p.IsSetUnknown() {
+		if err := oprot.WriteFieldBegin(ctx, "unknown", thrift.STRING, 32767); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field begin error 32767:unknown: ", p), err)
+		}
+		if err := oprot.WriteBinary(ctx, p.Unknown); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T.unknown (32767) field write error: ", p), err)
+		}
+		if err := oprot.WriteFieldEnd(ctx); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field end error 32767:unknown: ", p), err)
+		}
+	}
+	return err
+}
+
 func (p *StorageDescriptor) Equals(other *StorageDescriptor) bool {
 	if p == other {
 		return true
@@ -1365,6 +1635,9 @@ func (p *StorageDescriptor) Equals(other *StorageDescriptor) bool {
 			return false
 		}
 	}
+	if bytes.Compare(p.Unknown, other.Unknown) != 0 {
+		return false
+	}
 	return true
 }
 
@@ -1388,6 +1661,8 @@ func (p *StorageDescriptor) String() string {
 //   - ViewOriginalText
 //   - ViewExpandedText
 //   - TableType
+//   - OwnerType
+//   - Unknown
 type Table struct {
 	TableName        string             `thrift:"tableName,1" db:"tableName" json:"tableName"`
 	DbName           string             `thrift:"dbName,2" db:"dbName" json:"dbName"`
@@ -1401,6 +1676,10 @@ type Table struct {
 	ViewOriginalText *string            `thrift:"viewOriginalText,10" db:"viewOriginalText" json:"viewOriginalText,omitempty"`
 	ViewExpandedText *string            `thrift:"viewExpandedText,11" db:"viewExpandedText" json:"viewExpandedText,omitempty"`
 	TableType        string             `thrift:"tableType,12" db:"tableType" json:"tableType"`
+	// unused fields # 13 to 17
+	OwnerType *PrincipalType `thrift:"ownerType,18" db:"ownerType" json:"ownerType,omitempty"`
+	// unused fields # 19 to 32766
+	Unknown []byte `thrift:"unknown,32767" db:"unknown" json:"unknown,omitempty"`
 }
 
 func NewTable() *Table {
@@ -1474,6 +1753,21 @@ func (p *Table) GetViewExpandedText() string {
 func (p *Table) GetTableType() string {
 	return p.TableType
 }
+
+var Table_OwnerType_DEFAULT PrincipalType
+
+func (p *Table) GetOwnerType() PrincipalType {
+	if !p.IsSetOwnerType() {
+		return Table_OwnerType_DEFAULT
+	}
+	return *p.OwnerType
+}
+
+var Table_Unknown_DEFAULT []byte
+
+func (p *Table) GetUnknown() []byte {
+	return p.Unknown
+}
 func (p *Table) IsSetOwner() bool {
 	return p.Owner != nil
 }
@@ -1488,6 +1782,14 @@ func (p *Table) IsSetViewOriginalText() bool {
 
 func (p *Table) IsSetViewExpandedText() bool {
 	return p.ViewExpandedText != nil
+}
+
+func (p *Table) IsSetOwnerType() bool {
+	return p.OwnerType != nil
+}
+
+func (p *Table) IsSetUnknown() bool {
+	return p.Unknown != nil
 }
 
 func (p *Table) Read(ctx context.Context, iprot thrift.TProtocol) error {
@@ -1617,6 +1919,26 @@ func (p *Table) Read(ctx context.Context, iprot thrift.TProtocol) error {
 		case 12:
 			if fieldTypeId == thrift.STRING {
 				if err := p.ReadField12(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		case 18:
+			if fieldTypeId == thrift.I32 {
+				if err := p.ReadField18(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		case 32767:
+			if fieldTypeId == thrift.STRING {
+				if err := p.ReadField32767(ctx, iprot); err != nil {
 					return err
 				}
 			} else {
@@ -1776,6 +2098,25 @@ func (p *Table) ReadField12(ctx context.Context, iprot thrift.TProtocol) error {
 	return nil
 }
 
+func (p *Table) ReadField18(ctx context.Context, iprot thrift.TProtocol) error {
+	if v, err := iprot.ReadI32(ctx); err != nil {
+		return thrift.PrependError("error reading field 18: ", err)
+	} else {
+		temp := PrincipalType(v)
+		p.OwnerType = &temp
+	}
+	return nil
+}
+
+func (p *Table) ReadField32767(ctx context.Context, iprot thrift.TProtocol) error {
+	if v, err := iprot.ReadBinary(ctx); err != nil {
+		return thrift.PrependError("error reading field 32767: ", err)
+	} else {
+		p.Unknown = v
+	}
+	return nil
+}
+
 func (p *Table) Write(ctx context.Context, oprot thrift.TProtocol) error {
 	if err := oprot.WriteStructBegin(ctx, "Table"); err != nil {
 		return thrift.PrependError(fmt.Sprintf("%T write struct begin error: ", p), err)
@@ -1815,6 +2156,12 @@ func (p *Table) Write(ctx context.Context, oprot thrift.TProtocol) error {
 			return err
 		}
 		if err := p.writeField12(ctx, oprot); err != nil {
+			return err
+		}
+		if err := p.writeField18(ctx, oprot); err != nil {
+			return err
+		}
+		if err := p.writeField32767(ctx, oprot); err != nil {
 			return err
 		}
 	}
@@ -2008,6 +2355,36 @@ func (p *Table) writeField12(ctx context.Context, oprot thrift.TProtocol) (err e
 	return err
 }
 
+func (p *Table) writeField18(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if p.IsSetOwnerType() {
+		if err := oprot.WriteFieldBegin(ctx, "ownerType", thrift.I32, 18); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field begin error 18:ownerType: ", p), err)
+		}
+		if err := oprot.WriteI32(ctx, int32(*p.OwnerType)); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T.ownerType (18) field write error: ", p), err)
+		}
+		if err := oprot.WriteFieldEnd(ctx); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field end error 18:ownerType: ", p), err)
+		}
+	}
+	return err
+}
+
+func (p *Table) writeField32767(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if p.IsSetUnknown() {
+		if err := oprot.WriteFieldBegin(ctx, "unknown", thrift.STRING, 32767); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field begin error 32767:unknown: ", p), err)
+		}
+		if err := oprot.WriteBinary(ctx, p.Unknown); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T.unknown (32767) field write error: ", p), err)
+		}
+		if err := oprot.WriteFieldEnd(ctx); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field end error 32767:unknown: ", p), err)
+		}
+	}
+	return err
+}
+
 func (p *Table) Equals(other *Table) bool {
 	if p == other {
 		return true
@@ -2077,6 +2454,17 @@ func (p *Table) Equals(other *Table) bool {
 	if p.TableType != other.TableType {
 		return false
 	}
+	if p.OwnerType != other.OwnerType {
+		if p.OwnerType == nil || other.OwnerType == nil {
+			return false
+		}
+		if (*p.OwnerType) != (*other.OwnerType) {
+			return false
+		}
+	}
+	if bytes.Compare(p.Unknown, other.Unknown) != 0 {
+		return false
+	}
 	return true
 }
 
@@ -2095,6 +2483,7 @@ func (p *Table) String() string {
 //   - LastAccessTime
 //   - Sd
 //   - Parameters
+//   - Unknown
 type Partition struct {
 	Values         []string           `thrift:"values,1" db:"values" json:"values"`
 	DbName         string             `thrift:"dbName,2" db:"dbName" json:"dbName"`
@@ -2103,6 +2492,8 @@ type Partition struct {
 	LastAccessTime int32              `thrift:"lastAccessTime,5" db:"lastAccessTime" json:"lastAccessTime"`
 	Sd             *StorageDescriptor `thrift:"sd,6" db:"sd" json:"sd"`
 	Parameters     map[string]string  `thrift:"parameters,7" db:"parameters" json:"parameters"`
+	// unused fields # 8 to 32766
+	Unknown []byte `thrift:"unknown,32767" db:"unknown" json:"unknown,omitempty"`
 }
 
 func NewPartition() *Partition {
@@ -2141,8 +2532,18 @@ func (p *Partition) GetSd() *StorageDescriptor {
 func (p *Partition) GetParameters() map[string]string {
 	return p.Parameters
 }
+
+var Partition_Unknown_DEFAULT []byte
+
+func (p *Partition) GetUnknown() []byte {
+	return p.Unknown
+}
 func (p *Partition) IsSetSd() bool {
 	return p.Sd != nil
+}
+
+func (p *Partition) IsSetUnknown() bool {
+	return p.Unknown != nil
 }
 
 func (p *Partition) Read(ctx context.Context, iprot thrift.TProtocol) error {
@@ -2222,6 +2623,16 @@ func (p *Partition) Read(ctx context.Context, iprot thrift.TProtocol) error {
 		case 7:
 			if fieldTypeId == thrift.MAP {
 				if err := p.ReadField7(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		case 32767:
+			if fieldTypeId == thrift.STRING {
+				if err := p.ReadField32767(ctx, iprot); err != nil {
 					return err
 				}
 			} else {
@@ -2338,6 +2749,15 @@ func (p *Partition) ReadField7(ctx context.Context, iprot thrift.TProtocol) erro
 	return nil
 }
 
+func (p *Partition) ReadField32767(ctx context.Context, iprot thrift.TProtocol) error {
+	if v, err := iprot.ReadBinary(ctx); err != nil {
+		return thrift.PrependError("error reading field 32767: ", err)
+	} else {
+		p.Unknown = v
+	}
+	return nil
+}
+
 func (p *Partition) Write(ctx context.Context, oprot thrift.TProtocol) error {
 	if err := oprot.WriteStructBegin(ctx, "Partition"); err != nil {
 		return thrift.PrependError(fmt.Sprintf("%T write struct begin error: ", p), err)
@@ -2362,6 +2782,9 @@ func (p *Partition) Write(ctx context.Context, oprot thrift.TProtocol) error {
 			return err
 		}
 		if err := p.writeField7(ctx, oprot); err != nil {
+			return err
+		}
+		if err := p.writeField32767(ctx, oprot); err != nil {
 			return err
 		}
 	}
@@ -2484,6 +2907,21 @@ func (p *Partition) writeField7(ctx context.Context, oprot thrift.TProtocol) (er
 	return err
 }
 
+func (p *Partition) writeField32767(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if p.IsSetUnknown() {
+		if err := oprot.WriteFieldBegin(ctx, "unknown", thrift.STRING, 32767); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field begin error 32767:unknown: ", p), err)
+		}
+		if err := oprot.WriteBinary(ctx, p.Unknown); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T.unknown (32767) field write error: ", p), err)
+		}
+		if err := oprot.WriteFieldEnd(ctx); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field end error 32767:unknown: ", p), err)
+		}
+	}
+	return err
+}
+
 func (p *Partition) Equals(other *Partition) bool {
 	if p == other {
 		return true
@@ -2523,6 +2961,9 @@ func (p *Partition) Equals(other *Partition) bool {
 			return false
 		}
 	}
+	if bytes.Compare(p.Unknown, other.Unknown) != 0 {
+		return false
+	}
 	return true
 }
 
@@ -2538,11 +2979,19 @@ func (p *Partition) String() string {
 //   - Description
 //   - LocationUri
 //   - Parameters
+//   - OwnerName
+//   - OwnerType
+//   - Unknown
 type Database struct {
 	Name        string            `thrift:"name,1" db:"name" json:"name"`
 	Description *string           `thrift:"description,2" db:"description" json:"description,omitempty"`
 	LocationUri *string           `thrift:"locationUri,3" db:"locationUri" json:"locationUri,omitempty"`
 	Parameters  map[string]string `thrift:"parameters,4" db:"parameters" json:"parameters"`
+	// unused field # 5
+	OwnerName *string        `thrift:"ownerName,6" db:"ownerName" json:"ownerName,omitempty"`
+	OwnerType *PrincipalType `thrift:"ownerType,7" db:"ownerType" json:"ownerType,omitempty"`
+	// unused fields # 8 to 32766
+	Unknown []byte `thrift:"unknown,32767" db:"unknown" json:"unknown,omitempty"`
 }
 
 func NewDatabase() *Database {
@@ -2574,12 +3023,48 @@ func (p *Database) GetLocationUri() string {
 func (p *Database) GetParameters() map[string]string {
 	return p.Parameters
 }
+
+var Database_OwnerName_DEFAULT string
+
+func (p *Database) GetOwnerName() string {
+	if !p.IsSetOwnerName() {
+		return Database_OwnerName_DEFAULT
+	}
+	return *p.OwnerName
+}
+
+var Database_OwnerType_DEFAULT PrincipalType
+
+func (p *Database) GetOwnerType() PrincipalType {
+	if !p.IsSetOwnerType() {
+		return Database_OwnerType_DEFAULT
+	}
+	return *p.OwnerType
+}
+
+var Database_Unknown_DEFAULT []byte
+
+func (p *Database) GetUnknown() []byte {
+	return p.Unknown
+}
 func (p *Database) IsSetDescription() bool {
 	return p.Description != nil
 }
 
 func (p *Database) IsSetLocationUri() bool {
 	return p.LocationUri != nil
+}
+
+func (p *Database) IsSetOwnerName() bool {
+	return p.OwnerName != nil
+}
+
+func (p *Database) IsSetOwnerType() bool {
+	return p.OwnerType != nil
+}
+
+func (p *Database) IsSetUnknown() bool {
+	return p.Unknown != nil
 }
 
 func (p *Database) Read(ctx context.Context, iprot thrift.TProtocol) error {
@@ -2629,6 +3114,36 @@ func (p *Database) Read(ctx context.Context, iprot thrift.TProtocol) error {
 		case 4:
 			if fieldTypeId == thrift.MAP {
 				if err := p.ReadField4(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		case 6:
+			if fieldTypeId == thrift.STRING {
+				if err := p.ReadField6(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		case 7:
+			if fieldTypeId == thrift.I32 {
+				if err := p.ReadField7(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		case 32767:
+			if fieldTypeId == thrift.STRING {
+				if err := p.ReadField32767(ctx, iprot); err != nil {
 					return err
 				}
 			} else {
@@ -2706,6 +3221,34 @@ func (p *Database) ReadField4(ctx context.Context, iprot thrift.TProtocol) error
 	return nil
 }
 
+func (p *Database) ReadField6(ctx context.Context, iprot thrift.TProtocol) error {
+	if v, err := iprot.ReadString(ctx); err != nil {
+		return thrift.PrependError("error reading field 6: ", err)
+	} else {
+		p.OwnerName = &v
+	}
+	return nil
+}
+
+func (p *Database) ReadField7(ctx context.Context, iprot thrift.TProtocol) error {
+	if v, err := iprot.ReadI32(ctx); err != nil {
+		return thrift.PrependError("error reading field 7: ", err)
+	} else {
+		temp := PrincipalType(v)
+		p.OwnerType = &temp
+	}
+	return nil
+}
+
+func (p *Database) ReadField32767(ctx context.Context, iprot thrift.TProtocol) error {
+	if v, err := iprot.ReadBinary(ctx); err != nil {
+		return thrift.PrependError("error reading field 32767: ", err)
+	} else {
+		p.Unknown = v
+	}
+	return nil
+}
+
 func (p *Database) Write(ctx context.Context, oprot thrift.TProtocol) error {
 	if err := oprot.WriteStructBegin(ctx, "Database"); err != nil {
 		return thrift.PrependError(fmt.Sprintf("%T write struct begin error: ", p), err)
@@ -2721,6 +3264,15 @@ func (p *Database) Write(ctx context.Context, oprot thrift.TProtocol) error {
 			return err
 		}
 		if err := p.writeField4(ctx, oprot); err != nil {
+			return err
+		}
+		if err := p.writeField6(ctx, oprot); err != nil {
+			return err
+		}
+		if err := p.writeField7(ctx, oprot); err != nil {
+			return err
+		}
+		if err := p.writeField32767(ctx, oprot); err != nil {
 			return err
 		}
 	}
@@ -2800,6 +3352,51 @@ func (p *Database) writeField4(ctx context.Context, oprot thrift.TProtocol) (err
 	return err
 }
 
+func (p *Database) writeField6(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if p.IsSetOwnerName() {
+		if err := oprot.WriteFieldBegin(ctx, "ownerName", thrift.STRING, 6); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field begin error 6:ownerName: ", p), err)
+		}
+		if err := oprot.WriteString(ctx, string(*p.OwnerName)); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T.ownerName (6) field write error: ", p), err)
+		}
+		if err := oprot.WriteFieldEnd(ctx); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field end error 6:ownerName: ", p), err)
+		}
+	}
+	return err
+}
+
+func (p *Database) writeField7(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if p.IsSetOwnerType() {
+		if err := oprot.WriteFieldBegin(ctx, "ownerType", thrift.I32, 7); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field begin error 7:ownerType: ", p), err)
+		}
+		if err := oprot.WriteI32(ctx, int32(*p.OwnerType)); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T.ownerType (7) field write error: ", p), err)
+		}
+		if err := oprot.WriteFieldEnd(ctx); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field end error 7:ownerType: ", p), err)
+		}
+	}
+	return err
+}
+
+func (p *Database) writeField32767(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if p.IsSetUnknown() {
+		if err := oprot.WriteFieldBegin(ctx, "unknown", thrift.STRING, 32767); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field begin error 32767:unknown: ", p), err)
+		}
+		if err := oprot.WriteBinary(ctx, p.Unknown); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T.unknown (32767) field write error: ", p), err)
+		}
+		if err := oprot.WriteFieldEnd(ctx); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field end error 32767:unknown: ", p), err)
+		}
+	}
+	return err
+}
+
 func (p *Database) Equals(other *Database) bool {
 	if p == other {
 		return true
@@ -2834,6 +3431,25 @@ func (p *Database) Equals(other *Database) bool {
 			return false
 		}
 	}
+	if p.OwnerName != other.OwnerName {
+		if p.OwnerName == nil || other.OwnerName == nil {
+			return false
+		}
+		if (*p.OwnerName) != (*other.OwnerName) {
+			return false
+		}
+	}
+	if p.OwnerType != other.OwnerType {
+		if p.OwnerType == nil || other.OwnerType == nil {
+			return false
+		}
+		if (*p.OwnerType) != (*other.OwnerType) {
+			return false
+		}
+	}
+	if bytes.Compare(p.Unknown, other.Unknown) != 0 {
+		return false
+	}
 	return true
 }
 
@@ -2842,6 +3458,153 @@ func (p *Database) String() string {
 		return "<nil>"
 	}
 	return fmt.Sprintf("Database(%+v)", *p)
+}
+
+// Attributes:
+//   - Properties
+type EnvironmentContext struct {
+	Properties map[string]string `thrift:"properties,1" db:"properties" json:"properties"`
+}
+
+func NewEnvironmentContext() *EnvironmentContext {
+	return &EnvironmentContext{}
+}
+
+func (p *EnvironmentContext) GetProperties() map[string]string {
+	return p.Properties
+}
+func (p *EnvironmentContext) Read(ctx context.Context, iprot thrift.TProtocol) error {
+	if _, err := iprot.ReadStructBegin(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T read error: ", p), err)
+	}
+
+	for {
+		_, fieldTypeId, fieldId, err := iprot.ReadFieldBegin(ctx)
+		if err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T field %d read error: ", p, fieldId), err)
+		}
+		if fieldTypeId == thrift.STOP {
+			break
+		}
+		switch fieldId {
+		case 1:
+			if fieldTypeId == thrift.MAP {
+				if err := p.ReadField1(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		default:
+			if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+				return err
+			}
+		}
+		if err := iprot.ReadFieldEnd(ctx); err != nil {
+			return err
+		}
+	}
+	if err := iprot.ReadStructEnd(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T read struct end error: ", p), err)
+	}
+	return nil
+}
+
+func (p *EnvironmentContext) ReadField1(ctx context.Context, iprot thrift.TProtocol) error {
+	_, _, size, err := iprot.ReadMapBegin(ctx)
+	if err != nil {
+		return thrift.PrependError("error reading map begin: ", err)
+	}
+	tMap := make(map[string]string, size)
+	p.Properties = tMap
+	for i := 0; i < size; i++ {
+		var _key25 string
+		if v, err := iprot.ReadString(ctx); err != nil {
+			return thrift.PrependError("error reading field 0: ", err)
+		} else {
+			_key25 = v
+		}
+		var _val26 string
+		if v, err := iprot.ReadString(ctx); err != nil {
+			return thrift.PrependError("error reading field 0: ", err)
+		} else {
+			_val26 = v
+		}
+		p.Properties[_key25] = _val26
+	}
+	if err := iprot.ReadMapEnd(ctx); err != nil {
+		return thrift.PrependError("error reading map end: ", err)
+	}
+	return nil
+}
+
+func (p *EnvironmentContext) Write(ctx context.Context, oprot thrift.TProtocol) error {
+	if err := oprot.WriteStructBegin(ctx, "EnvironmentContext"); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write struct begin error: ", p), err)
+	}
+	if p != nil {
+		if err := p.writeField1(ctx, oprot); err != nil {
+			return err
+		}
+	}
+	if err := oprot.WriteFieldStop(ctx); err != nil {
+		return thrift.PrependError("write field stop error: ", err)
+	}
+	if err := oprot.WriteStructEnd(ctx); err != nil {
+		return thrift.PrependError("write struct stop error: ", err)
+	}
+	return nil
+}
+
+func (p *EnvironmentContext) writeField1(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if err := oprot.WriteFieldBegin(ctx, "properties", thrift.MAP, 1); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field begin error 1:properties: ", p), err)
+	}
+	if err := oprot.WriteMapBegin(ctx, thrift.STRING, thrift.STRING, len(p.Properties)); err != nil {
+		return thrift.PrependError("error writing map begin: ", err)
+	}
+	for k, v := range p.Properties {
+		if err := oprot.WriteString(ctx, string(k)); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T. (0) field write error: ", p), err)
+		}
+		if err := oprot.WriteString(ctx, string(v)); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T. (0) field write error: ", p), err)
+		}
+	}
+	if err := oprot.WriteMapEnd(ctx); err != nil {
+		return thrift.PrependError("error writing map end: ", err)
+	}
+	if err := oprot.WriteFieldEnd(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field end error 1:properties: ", p), err)
+	}
+	return err
+}
+
+func (p *EnvironmentContext) Equals(other *EnvironmentContext) bool {
+	if p == other {
+		return true
+	} else if p == nil || other == nil {
+		return false
+	}
+	if len(p.Properties) != len(other.Properties) {
+		return false
+	}
+	for k, _tgt := range p.Properties {
+		_src27 := other.Properties[k]
+		if _tgt != _src27 {
+			return false
+		}
+	}
+	return true
+}
+
+func (p *EnvironmentContext) String() string {
+	if p == nil {
+		return "<nil>"
+	}
+	return fmt.Sprintf("EnvironmentContext(%+v)", *p)
 }
 
 // Attributes:
@@ -3636,14 +4399,14 @@ func (p *ClientCapabilities) ReadField1(ctx context.Context, iprot thrift.TProto
 	tSlice := make([]ClientCapability, 0, size)
 	p.Values = tSlice
 	for i := 0; i < size; i++ {
-		var _elem25 ClientCapability
+		var _elem28 ClientCapability
 		if v, err := iprot.ReadI32(ctx); err != nil {
 			return thrift.PrependError("error reading field 0: ", err)
 		} else {
 			temp := ClientCapability(v)
-			_elem25 = temp
+			_elem28 = temp
 		}
-		p.Values = append(p.Values, _elem25)
+		p.Values = append(p.Values, _elem28)
 	}
 	if err := iprot.ReadListEnd(ctx); err != nil {
 		return thrift.PrependError("error reading list end: ", err)
@@ -3700,8 +4463,8 @@ func (p *ClientCapabilities) Equals(other *ClientCapabilities) bool {
 		return false
 	}
 	for i, _tgt := range p.Values {
-		_src26 := other.Values[i]
-		if _tgt != _src26 {
+		_src29 := other.Values[i]
+		if _tgt != _src29 {
 			return false
 		}
 	}
@@ -4182,13 +4945,13 @@ func (p *GetTablesRequest) ReadField2(ctx context.Context, iprot thrift.TProtoco
 	tSlice := make([]string, 0, size)
 	p.TblNames = tSlice
 	for i := 0; i < size; i++ {
-		var _elem27 string
+		var _elem30 string
 		if v, err := iprot.ReadString(ctx); err != nil {
 			return thrift.PrependError("error reading field 0: ", err)
 		} else {
-			_elem27 = v
+			_elem30 = v
 		}
-		p.TblNames = append(p.TblNames, _elem27)
+		p.TblNames = append(p.TblNames, _elem30)
 	}
 	if err := iprot.ReadListEnd(ctx); err != nil {
 		return thrift.PrependError("error reading list end: ", err)
@@ -4292,8 +5055,8 @@ func (p *GetTablesRequest) Equals(other *GetTablesRequest) bool {
 		return false
 	}
 	for i, _tgt := range p.TblNames {
-		_src28 := other.TblNames[i]
-		if _tgt != _src28 {
+		_src31 := other.TblNames[i]
+		if _tgt != _src31 {
 			return false
 		}
 	}
@@ -4376,11 +5139,11 @@ func (p *GetTablesResult_) ReadField1(ctx context.Context, iprot thrift.TProtoco
 	tSlice := make([]*Table, 0, size)
 	p.Tables = tSlice
 	for i := 0; i < size; i++ {
-		_elem29 := &Table{}
-		if err := _elem29.Read(ctx, iprot); err != nil {
-			return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", _elem29), err)
+		_elem32 := &Table{}
+		if err := _elem32.Read(ctx, iprot); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", _elem32), err)
 		}
-		p.Tables = append(p.Tables, _elem29)
+		p.Tables = append(p.Tables, _elem32)
 	}
 	if err := iprot.ReadListEnd(ctx); err != nil {
 		return thrift.PrependError("error reading list end: ", err)
@@ -4437,8 +5200,8 @@ func (p *GetTablesResult_) Equals(other *GetTablesResult_) bool {
 		return false
 	}
 	for i, _tgt := range p.Tables {
-		_src30 := other.Tables[i]
-		if !_tgt.Equals(_src30) {
+		_src33 := other.Tables[i]
+		if !_tgt.Equals(_src33) {
 			return false
 		}
 	}
@@ -4579,13 +5342,13 @@ func (p *GetPartitionsByNamesRequest) ReadField3(ctx context.Context, iprot thri
 	tSlice := make([]string, 0, size)
 	p.Names = tSlice
 	for i := 0; i < size; i++ {
-		var _elem31 string
+		var _elem34 string
 		if v, err := iprot.ReadString(ctx); err != nil {
 			return thrift.PrependError("error reading field 0: ", err)
 		} else {
-			_elem31 = v
+			_elem34 = v
 		}
-		p.Names = append(p.Names, _elem31)
+		p.Names = append(p.Names, _elem34)
 	}
 	if err := iprot.ReadListEnd(ctx); err != nil {
 		return thrift.PrependError("error reading list end: ", err)
@@ -4682,8 +5445,8 @@ func (p *GetPartitionsByNamesRequest) Equals(other *GetPartitionsByNamesRequest)
 		return false
 	}
 	for i, _tgt := range p.Names {
-		_src32 := other.Names[i]
-		if _tgt != _src32 {
+		_src35 := other.Names[i]
+		if _tgt != _src35 {
 			return false
 		}
 	}
@@ -4763,11 +5526,11 @@ func (p *GetPartitionsByNamesResult_) ReadField1(ctx context.Context, iprot thri
 	tSlice := make([]*Partition, 0, size)
 	p.Partitions = tSlice
 	for i := 0; i < size; i++ {
-		_elem33 := &Partition{}
-		if err := _elem33.Read(ctx, iprot); err != nil {
-			return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", _elem33), err)
+		_elem36 := &Partition{}
+		if err := _elem36.Read(ctx, iprot); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", _elem36), err)
 		}
-		p.Partitions = append(p.Partitions, _elem33)
+		p.Partitions = append(p.Partitions, _elem36)
 	}
 	if err := iprot.ReadListEnd(ctx); err != nil {
 		return thrift.PrependError("error reading list end: ", err)
@@ -4824,8 +5587,8 @@ func (p *GetPartitionsByNamesResult_) Equals(other *GetPartitionsByNamesResult_)
 		return false
 	}
 	for i, _tgt := range p.Partitions {
-		_src34 := other.Partitions[i]
-		if !_tgt.Equals(_src34) {
+		_src37 := other.Partitions[i]
+		if !_tgt.Equals(_src37) {
 			return false
 		}
 	}
@@ -5011,11 +5774,11 @@ func (p *AddPartitionsRequest) ReadField3(ctx context.Context, iprot thrift.TPro
 	tSlice := make([]*Partition, 0, size)
 	p.Parts = tSlice
 	for i := 0; i < size; i++ {
-		_elem35 := &Partition{}
-		if err := _elem35.Read(ctx, iprot); err != nil {
-			return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", _elem35), err)
+		_elem38 := &Partition{}
+		if err := _elem38.Read(ctx, iprot); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", _elem38), err)
 		}
-		p.Parts = append(p.Parts, _elem35)
+		p.Parts = append(p.Parts, _elem38)
 	}
 	if err := iprot.ReadListEnd(ctx); err != nil {
 		return thrift.PrependError("error reading list end: ", err)
@@ -5162,8 +5925,8 @@ func (p *AddPartitionsRequest) Equals(other *AddPartitionsRequest) bool {
 		return false
 	}
 	for i, _tgt := range p.Parts {
-		_src36 := other.Parts[i]
-		if !_tgt.Equals(_src36) {
+		_src39 := other.Parts[i]
+		if !_tgt.Equals(_src39) {
 			return false
 		}
 	}
@@ -5254,11 +6017,11 @@ func (p *AddPartitionsResult_) ReadField1(ctx context.Context, iprot thrift.TPro
 	tSlice := make([]*Partition, 0, size)
 	p.Partitions = tSlice
 	for i := 0; i < size; i++ {
-		_elem37 := &Partition{}
-		if err := _elem37.Read(ctx, iprot); err != nil {
-			return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", _elem37), err)
+		_elem40 := &Partition{}
+		if err := _elem40.Read(ctx, iprot); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", _elem40), err)
 		}
-		p.Partitions = append(p.Partitions, _elem37)
+		p.Partitions = append(p.Partitions, _elem40)
 	}
 	if err := iprot.ReadListEnd(ctx); err != nil {
 		return thrift.PrependError("error reading list end: ", err)
@@ -5317,8 +6080,8 @@ func (p *AddPartitionsResult_) Equals(other *AddPartitionsResult_) bool {
 		return false
 	}
 	for i, _tgt := range p.Partitions {
-		_src38 := other.Partitions[i]
-		if !_tgt.Equals(_src38) {
+		_src41 := other.Partitions[i]
+		if !_tgt.Equals(_src41) {
 			return false
 		}
 	}
@@ -5407,13 +6170,13 @@ func (p *RequestPartsSpec) ReadField1(ctx context.Context, iprot thrift.TProtoco
 	tSlice := make([]string, 0, size)
 	p.Names = tSlice
 	for i := 0; i < size; i++ {
-		var _elem39 string
+		var _elem42 string
 		if v, err := iprot.ReadString(ctx); err != nil {
 			return thrift.PrependError("error reading field 0: ", err)
 		} else {
-			_elem39 = v
+			_elem42 = v
 		}
-		p.Names = append(p.Names, _elem39)
+		p.Names = append(p.Names, _elem42)
 	}
 	if err := iprot.ReadListEnd(ctx); err != nil {
 		return thrift.PrependError("error reading list end: ", err)
@@ -5475,8 +6238,8 @@ func (p *RequestPartsSpec) Equals(other *RequestPartsSpec) bool {
 		return false
 	}
 	for i, _tgt := range p.Names {
-		_src40 := other.Names[i]
-		if _tgt != _src40 {
+		_src43 := other.Names[i]
+		if _tgt != _src43 {
 			return false
 		}
 	}
@@ -5971,6 +6734,10 @@ type ThriftHiveMetastore interface {
 	//  - Database
 	CreateDatabase(ctx context.Context, database *Database) (_err error)
 	// Parameters:
+	//  - Dbname
+	//  - Db
+	AlterDatabase(ctx context.Context, dbname string, db *Database) (_err error)
+	// Parameters:
 	//  - Name
 	//  - DeleteData
 	//  - Cascade
@@ -5995,6 +6762,12 @@ type ThriftHiveMetastore interface {
 	// Parameters:
 	//  - Tbl
 	CreateTable(ctx context.Context, tbl *Table) (_err error)
+	// Parameters:
+	//  - Dbname
+	//  - TblName
+	//  - Tbl
+	//  - EnvironmentContext
+	AlterTableWithEnvironmentContext(ctx context.Context, dbname string, tbl_name string, tbl *Table, environment_context *EnvironmentContext) (_err error)
 	// Parameters:
 	//  - Dbname
 	//  - Name
@@ -6022,6 +6795,17 @@ type ThriftHiveMetastore interface {
 	// Parameters:
 	//  - Request
 	AddPartitionsReq(ctx context.Context, request *AddPartitionsRequest) (_r *AddPartitionsResult_, _err error)
+	// Parameters:
+	//  - DbName
+	//  - TblName
+	//  - Parts
+	AlterPartitions(ctx context.Context, db_name string, tbl_name string, parts []*Partition) (_err error)
+	// Parameters:
+	//  - DbName
+	//  - TblName
+	//  - PartVals
+	//  - Part
+	RenamePartition(ctx context.Context, db_name string, tbl_name string, part_vals []string, part *Partition) (_err error)
 	// Parameters:
 	//  - Req
 	DropPartitionsReq(ctx context.Context, req *DropPartitionsRequest) (_r *DropPartitionsResult_, _err error)
@@ -6066,29 +6850,12 @@ func (p *ThriftHiveMetastoreClient) SetLastResponseMeta_(meta thrift.ResponseMet
 //   - UserName
 //   - GroupNames
 func (p *ThriftHiveMetastoreClient) SetUgi(ctx context.Context, user_name string, group_names []string) (_r []string, _err error) {
-	var _args41 ThriftHiveMetastoreSetUgiArgs
-	_args41.UserName = user_name
-	_args41.GroupNames = group_names
-	var _result43 ThriftHiveMetastoreSetUgiResult
-	var _meta42 thrift.ResponseMeta
-	_meta42, _err = p.Client_().Call(ctx, "set_ugi", &_args41, &_result43)
-	p.SetLastResponseMeta_(_meta42)
-	if _err != nil {
-		return
-	}
-	switch {
-	case _result43.O1 != nil:
-		return _r, _result43.O1
-	}
-
-	return _result43.GetSuccess(), nil
-}
-
-func (p *ThriftHiveMetastoreClient) GetAllDatabases(ctx context.Context) (_r []string, _err error) {
-	var _args44 ThriftHiveMetastoreGetAllDatabasesArgs
-	var _result46 ThriftHiveMetastoreGetAllDatabasesResult
+	var _args44 ThriftHiveMetastoreSetUgiArgs
+	_args44.UserName = user_name
+	_args44.GroupNames = group_names
+	var _result46 ThriftHiveMetastoreSetUgiResult
 	var _meta45 thrift.ResponseMeta
-	_meta45, _err = p.Client_().Call(ctx, "get_all_databases", &_args44, &_result46)
+	_meta45, _err = p.Client_().Call(ctx, "set_ugi", &_args44, &_result46)
 	p.SetLastResponseMeta_(_meta45)
 	if _err != nil {
 		return
@@ -6101,14 +6868,11 @@ func (p *ThriftHiveMetastoreClient) GetAllDatabases(ctx context.Context) (_r []s
 	return _result46.GetSuccess(), nil
 }
 
-// Parameters:
-//   - Name
-func (p *ThriftHiveMetastoreClient) GetDatabase(ctx context.Context, name string) (_r *Database, _err error) {
-	var _args47 ThriftHiveMetastoreGetDatabaseArgs
-	_args47.Name = name
-	var _result49 ThriftHiveMetastoreGetDatabaseResult
+func (p *ThriftHiveMetastoreClient) GetAllDatabases(ctx context.Context) (_r []string, _err error) {
+	var _args47 ThriftHiveMetastoreGetAllDatabasesArgs
+	var _result49 ThriftHiveMetastoreGetAllDatabasesResult
 	var _meta48 thrift.ResponseMeta
-	_meta48, _err = p.Client_().Call(ctx, "get_database", &_args47, &_result49)
+	_meta48, _err = p.Client_().Call(ctx, "get_all_databases", &_args47, &_result49)
 	p.SetLastResponseMeta_(_meta48)
 	if _err != nil {
 		return
@@ -6116,12 +6880,32 @@ func (p *ThriftHiveMetastoreClient) GetDatabase(ctx context.Context, name string
 	switch {
 	case _result49.O1 != nil:
 		return _r, _result49.O1
-	case _result49.O2 != nil:
-		return _r, _result49.O2
 	}
 
-	if _ret50 := _result49.GetSuccess(); _ret50 != nil {
-		return _ret50, nil
+	return _result49.GetSuccess(), nil
+}
+
+// Parameters:
+//   - Name
+func (p *ThriftHiveMetastoreClient) GetDatabase(ctx context.Context, name string) (_r *Database, _err error) {
+	var _args50 ThriftHiveMetastoreGetDatabaseArgs
+	_args50.Name = name
+	var _result52 ThriftHiveMetastoreGetDatabaseResult
+	var _meta51 thrift.ResponseMeta
+	_meta51, _err = p.Client_().Call(ctx, "get_database", &_args50, &_result52)
+	p.SetLastResponseMeta_(_meta51)
+	if _err != nil {
+		return
+	}
+	switch {
+	case _result52.O1 != nil:
+		return _r, _result52.O1
+	case _result52.O2 != nil:
+		return _r, _result52.O2
+	}
+
+	if _ret53 := _result52.GetSuccess(); _ret53 != nil {
+		return _ret53, nil
 	}
 	return nil, thrift.NewTApplicationException(thrift.MISSING_RESULT, "get_database failed: unknown result")
 }
@@ -6129,39 +6913,11 @@ func (p *ThriftHiveMetastoreClient) GetDatabase(ctx context.Context, name string
 // Parameters:
 //   - Database
 func (p *ThriftHiveMetastoreClient) CreateDatabase(ctx context.Context, database *Database) (_err error) {
-	var _args51 ThriftHiveMetastoreCreateDatabaseArgs
-	_args51.Database = database
-	var _result53 ThriftHiveMetastoreCreateDatabaseResult
-	var _meta52 thrift.ResponseMeta
-	_meta52, _err = p.Client_().Call(ctx, "create_database", &_args51, &_result53)
-	p.SetLastResponseMeta_(_meta52)
-	if _err != nil {
-		return
-	}
-	switch {
-	case _result53.O1 != nil:
-		return _result53.O1
-	case _result53.O2 != nil:
-		return _result53.O2
-	case _result53.O3 != nil:
-		return _result53.O3
-	}
-
-	return nil
-}
-
-// Parameters:
-//   - Name
-//   - DeleteData
-//   - Cascade
-func (p *ThriftHiveMetastoreClient) DropDatabase(ctx context.Context, name string, deleteData bool, cascade bool) (_err error) {
-	var _args54 ThriftHiveMetastoreDropDatabaseArgs
-	_args54.Name = name
-	_args54.DeleteData = deleteData
-	_args54.Cascade = cascade
-	var _result56 ThriftHiveMetastoreDropDatabaseResult
+	var _args54 ThriftHiveMetastoreCreateDatabaseArgs
+	_args54.Database = database
+	var _result56 ThriftHiveMetastoreCreateDatabaseResult
 	var _meta55 thrift.ResponseMeta
-	_meta55, _err = p.Client_().Call(ctx, "drop_database", &_args54, &_result56)
+	_meta55, _err = p.Client_().Call(ctx, "create_database", &_args54, &_result56)
 	p.SetLastResponseMeta_(_meta55)
 	if _err != nil {
 		return
@@ -6179,46 +6935,98 @@ func (p *ThriftHiveMetastoreClient) DropDatabase(ctx context.Context, name strin
 }
 
 // Parameters:
-//   - DbName
-func (p *ThriftHiveMetastoreClient) GetAllTables(ctx context.Context, db_name string) (_r []string, _err error) {
-	var _args57 ThriftHiveMetastoreGetAllTablesArgs
-	_args57.DbName = db_name
-	var _result59 ThriftHiveMetastoreGetAllTablesResult
+//   - Dbname
+//   - Db
+func (p *ThriftHiveMetastoreClient) AlterDatabase(ctx context.Context, dbname string, db *Database) (_err error) {
+	var _args57 ThriftHiveMetastoreAlterDatabaseArgs
+	_args57.Dbname = dbname
+	_args57.Db = db
+	var _result59 ThriftHiveMetastoreAlterDatabaseResult
 	var _meta58 thrift.ResponseMeta
-	_meta58, _err = p.Client_().Call(ctx, "get_all_tables", &_args57, &_result59)
+	_meta58, _err = p.Client_().Call(ctx, "alter_database", &_args57, &_result59)
 	p.SetLastResponseMeta_(_meta58)
 	if _err != nil {
 		return
 	}
 	switch {
 	case _result59.O1 != nil:
-		return _r, _result59.O1
+		return _result59.O1
+	case _result59.O2 != nil:
+		return _result59.O2
 	}
 
-	return _result59.GetSuccess(), nil
+	return nil
 }
 
 // Parameters:
-//   - Req
-func (p *ThriftHiveMetastoreClient) GetTableReq(ctx context.Context, req *GetTableRequest) (_r *GetTableResult_, _err error) {
-	var _args60 ThriftHiveMetastoreGetTableReqArgs
-	_args60.Req = req
-	var _result62 ThriftHiveMetastoreGetTableReqResult
+//   - Name
+//   - DeleteData
+//   - Cascade
+func (p *ThriftHiveMetastoreClient) DropDatabase(ctx context.Context, name string, deleteData bool, cascade bool) (_err error) {
+	var _args60 ThriftHiveMetastoreDropDatabaseArgs
+	_args60.Name = name
+	_args60.DeleteData = deleteData
+	_args60.Cascade = cascade
+	var _result62 ThriftHiveMetastoreDropDatabaseResult
 	var _meta61 thrift.ResponseMeta
-	_meta61, _err = p.Client_().Call(ctx, "get_table_req", &_args60, &_result62)
+	_meta61, _err = p.Client_().Call(ctx, "drop_database", &_args60, &_result62)
 	p.SetLastResponseMeta_(_meta61)
 	if _err != nil {
 		return
 	}
 	switch {
 	case _result62.O1 != nil:
-		return _r, _result62.O1
+		return _result62.O1
 	case _result62.O2 != nil:
-		return _r, _result62.O2
+		return _result62.O2
+	case _result62.O3 != nil:
+		return _result62.O3
 	}
 
-	if _ret63 := _result62.GetSuccess(); _ret63 != nil {
-		return _ret63, nil
+	return nil
+}
+
+// Parameters:
+//   - DbName
+func (p *ThriftHiveMetastoreClient) GetAllTables(ctx context.Context, db_name string) (_r []string, _err error) {
+	var _args63 ThriftHiveMetastoreGetAllTablesArgs
+	_args63.DbName = db_name
+	var _result65 ThriftHiveMetastoreGetAllTablesResult
+	var _meta64 thrift.ResponseMeta
+	_meta64, _err = p.Client_().Call(ctx, "get_all_tables", &_args63, &_result65)
+	p.SetLastResponseMeta_(_meta64)
+	if _err != nil {
+		return
+	}
+	switch {
+	case _result65.O1 != nil:
+		return _r, _result65.O1
+	}
+
+	return _result65.GetSuccess(), nil
+}
+
+// Parameters:
+//   - Req
+func (p *ThriftHiveMetastoreClient) GetTableReq(ctx context.Context, req *GetTableRequest) (_r *GetTableResult_, _err error) {
+	var _args66 ThriftHiveMetastoreGetTableReqArgs
+	_args66.Req = req
+	var _result68 ThriftHiveMetastoreGetTableReqResult
+	var _meta67 thrift.ResponseMeta
+	_meta67, _err = p.Client_().Call(ctx, "get_table_req", &_args66, &_result68)
+	p.SetLastResponseMeta_(_meta67)
+	if _err != nil {
+		return
+	}
+	switch {
+	case _result68.O1 != nil:
+		return _r, _result68.O1
+	case _result68.O2 != nil:
+		return _r, _result68.O2
+	}
+
+	if _ret69 := _result68.GetSuccess(); _ret69 != nil {
+		return _ret69, nil
 	}
 	return nil, thrift.NewTApplicationException(thrift.MISSING_RESULT, "get_table_req failed: unknown result")
 }
@@ -6227,25 +7035,25 @@ func (p *ThriftHiveMetastoreClient) GetTableReq(ctx context.Context, req *GetTab
 //   - Dbname
 //   - TblName
 func (p *ThriftHiveMetastoreClient) GetTable(ctx context.Context, dbname string, tbl_name string) (_r *Table, _err error) {
-	var _args64 ThriftHiveMetastoreGetTableArgs
-	_args64.Dbname = dbname
-	_args64.TblName = tbl_name
-	var _result66 ThriftHiveMetastoreGetTableResult
-	var _meta65 thrift.ResponseMeta
-	_meta65, _err = p.Client_().Call(ctx, "get_table", &_args64, &_result66)
-	p.SetLastResponseMeta_(_meta65)
+	var _args70 ThriftHiveMetastoreGetTableArgs
+	_args70.Dbname = dbname
+	_args70.TblName = tbl_name
+	var _result72 ThriftHiveMetastoreGetTableResult
+	var _meta71 thrift.ResponseMeta
+	_meta71, _err = p.Client_().Call(ctx, "get_table", &_args70, &_result72)
+	p.SetLastResponseMeta_(_meta71)
 	if _err != nil {
 		return
 	}
 	switch {
-	case _result66.O1 != nil:
-		return _r, _result66.O1
-	case _result66.O2 != nil:
-		return _r, _result66.O2
+	case _result72.O1 != nil:
+		return _r, _result72.O1
+	case _result72.O2 != nil:
+		return _r, _result72.O2
 	}
 
-	if _ret67 := _result66.GetSuccess(); _ret67 != nil {
-		return _ret67, nil
+	if _ret73 := _result72.GetSuccess(); _ret73 != nil {
+		return _ret73, nil
 	}
 	return nil, thrift.NewTApplicationException(thrift.MISSING_RESULT, "get_table failed: unknown result")
 }
@@ -6253,26 +7061,26 @@ func (p *ThriftHiveMetastoreClient) GetTable(ctx context.Context, dbname string,
 // Parameters:
 //   - Req
 func (p *ThriftHiveMetastoreClient) GetTableObjectsByNameReq(ctx context.Context, req *GetTablesRequest) (_r *GetTablesResult_, _err error) {
-	var _args68 ThriftHiveMetastoreGetTableObjectsByNameReqArgs
-	_args68.Req = req
-	var _result70 ThriftHiveMetastoreGetTableObjectsByNameReqResult
-	var _meta69 thrift.ResponseMeta
-	_meta69, _err = p.Client_().Call(ctx, "get_table_objects_by_name_req", &_args68, &_result70)
-	p.SetLastResponseMeta_(_meta69)
+	var _args74 ThriftHiveMetastoreGetTableObjectsByNameReqArgs
+	_args74.Req = req
+	var _result76 ThriftHiveMetastoreGetTableObjectsByNameReqResult
+	var _meta75 thrift.ResponseMeta
+	_meta75, _err = p.Client_().Call(ctx, "get_table_objects_by_name_req", &_args74, &_result76)
+	p.SetLastResponseMeta_(_meta75)
 	if _err != nil {
 		return
 	}
 	switch {
-	case _result70.O1 != nil:
-		return _r, _result70.O1
-	case _result70.O2 != nil:
-		return _r, _result70.O2
-	case _result70.O3 != nil:
-		return _r, _result70.O3
+	case _result76.O1 != nil:
+		return _r, _result76.O1
+	case _result76.O2 != nil:
+		return _r, _result76.O2
+	case _result76.O3 != nil:
+		return _r, _result76.O3
 	}
 
-	if _ret71 := _result70.GetSuccess(); _ret71 != nil {
-		return _ret71, nil
+	if _ret77 := _result76.GetSuccess(); _ret77 != nil {
+		return _ret77, nil
 	}
 	return nil, thrift.NewTApplicationException(thrift.MISSING_RESULT, "get_table_objects_by_name_req failed: unknown result")
 }
@@ -6281,49 +7089,77 @@ func (p *ThriftHiveMetastoreClient) GetTableObjectsByNameReq(ctx context.Context
 //   - Dbname
 //   - TblNames
 func (p *ThriftHiveMetastoreClient) GetTableObjectsByName(ctx context.Context, dbname string, tbl_names []string) (_r []*Table, _err error) {
-	var _args72 ThriftHiveMetastoreGetTableObjectsByNameArgs
-	_args72.Dbname = dbname
-	_args72.TblNames = tbl_names
-	var _result74 ThriftHiveMetastoreGetTableObjectsByNameResult
-	var _meta73 thrift.ResponseMeta
-	_meta73, _err = p.Client_().Call(ctx, "get_table_objects_by_name", &_args72, &_result74)
-	p.SetLastResponseMeta_(_meta73)
+	var _args78 ThriftHiveMetastoreGetTableObjectsByNameArgs
+	_args78.Dbname = dbname
+	_args78.TblNames = tbl_names
+	var _result80 ThriftHiveMetastoreGetTableObjectsByNameResult
+	var _meta79 thrift.ResponseMeta
+	_meta79, _err = p.Client_().Call(ctx, "get_table_objects_by_name", &_args78, &_result80)
+	p.SetLastResponseMeta_(_meta79)
 	if _err != nil {
 		return
 	}
 	switch {
-	case _result74.O1 != nil:
-		return _r, _result74.O1
-	case _result74.O2 != nil:
-		return _r, _result74.O2
-	case _result74.O3 != nil:
-		return _r, _result74.O3
+	case _result80.O1 != nil:
+		return _r, _result80.O1
+	case _result80.O2 != nil:
+		return _r, _result80.O2
+	case _result80.O3 != nil:
+		return _r, _result80.O3
 	}
 
-	return _result74.GetSuccess(), nil
+	return _result80.GetSuccess(), nil
 }
 
 // Parameters:
 //   - Tbl
 func (p *ThriftHiveMetastoreClient) CreateTable(ctx context.Context, tbl *Table) (_err error) {
-	var _args75 ThriftHiveMetastoreCreateTableArgs
-	_args75.Tbl = tbl
-	var _result77 ThriftHiveMetastoreCreateTableResult
-	var _meta76 thrift.ResponseMeta
-	_meta76, _err = p.Client_().Call(ctx, "create_table", &_args75, &_result77)
-	p.SetLastResponseMeta_(_meta76)
+	var _args81 ThriftHiveMetastoreCreateTableArgs
+	_args81.Tbl = tbl
+	var _result83 ThriftHiveMetastoreCreateTableResult
+	var _meta82 thrift.ResponseMeta
+	_meta82, _err = p.Client_().Call(ctx, "create_table", &_args81, &_result83)
+	p.SetLastResponseMeta_(_meta82)
 	if _err != nil {
 		return
 	}
 	switch {
-	case _result77.O1 != nil:
-		return _result77.O1
-	case _result77.O2 != nil:
-		return _result77.O2
-	case _result77.O3 != nil:
-		return _result77.O3
-	case _result77.O4 != nil:
-		return _result77.O4
+	case _result83.O1 != nil:
+		return _result83.O1
+	case _result83.O2 != nil:
+		return _result83.O2
+	case _result83.O3 != nil:
+		return _result83.O3
+	case _result83.O4 != nil:
+		return _result83.O4
+	}
+
+	return nil
+}
+
+// Parameters:
+//   - Dbname
+//   - TblName
+//   - Tbl
+//   - EnvironmentContext
+func (p *ThriftHiveMetastoreClient) AlterTableWithEnvironmentContext(ctx context.Context, dbname string, tbl_name string, tbl *Table, environment_context *EnvironmentContext) (_err error) {
+	var _args84 ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs
+	_args84.Dbname = dbname
+	_args84.TblName = tbl_name
+	_args84.Tbl = tbl
+	_args84.EnvironmentContext = environment_context
+	var _result86 ThriftHiveMetastoreAlterTableWithEnvironmentContextResult
+	var _meta85 thrift.ResponseMeta
+	_meta85, _err = p.Client_().Call(ctx, "alter_table_with_environment_context", &_args84, &_result86)
+	p.SetLastResponseMeta_(_meta85)
+	if _err != nil {
+		return
+	}
+	switch {
+	case _result86.O1 != nil:
+		return _result86.O1
+	case _result86.O2 != nil:
+		return _result86.O2
 	}
 
 	return nil
@@ -6334,22 +7170,22 @@ func (p *ThriftHiveMetastoreClient) CreateTable(ctx context.Context, tbl *Table)
 //   - Name
 //   - DeleteData
 func (p *ThriftHiveMetastoreClient) DropTable(ctx context.Context, dbname string, name string, deleteData bool) (_err error) {
-	var _args78 ThriftHiveMetastoreDropTableArgs
-	_args78.Dbname = dbname
-	_args78.Name = name
-	_args78.DeleteData = deleteData
-	var _result80 ThriftHiveMetastoreDropTableResult
-	var _meta79 thrift.ResponseMeta
-	_meta79, _err = p.Client_().Call(ctx, "drop_table", &_args78, &_result80)
-	p.SetLastResponseMeta_(_meta79)
+	var _args87 ThriftHiveMetastoreDropTableArgs
+	_args87.Dbname = dbname
+	_args87.Name = name
+	_args87.DeleteData = deleteData
+	var _result89 ThriftHiveMetastoreDropTableResult
+	var _meta88 thrift.ResponseMeta
+	_meta88, _err = p.Client_().Call(ctx, "drop_table", &_args87, &_result89)
+	p.SetLastResponseMeta_(_meta88)
 	if _err != nil {
 		return
 	}
 	switch {
-	case _result80.O1 != nil:
-		return _result80.O1
-	case _result80.O3 != nil:
-		return _result80.O3
+	case _result89.O1 != nil:
+		return _result89.O1
+	case _result89.O3 != nil:
+		return _result89.O3
 	}
 
 	return nil
@@ -6360,48 +7196,48 @@ func (p *ThriftHiveMetastoreClient) DropTable(ctx context.Context, dbname string
 //   - TblName
 //   - MaxParts
 func (p *ThriftHiveMetastoreClient) GetPartitionNames(ctx context.Context, db_name string, tbl_name string, max_parts int16) (_r []string, _err error) {
-	var _args81 ThriftHiveMetastoreGetPartitionNamesArgs
-	_args81.DbName = db_name
-	_args81.TblName = tbl_name
-	_args81.MaxParts = max_parts
-	var _result83 ThriftHiveMetastoreGetPartitionNamesResult
-	var _meta82 thrift.ResponseMeta
-	_meta82, _err = p.Client_().Call(ctx, "get_partition_names", &_args81, &_result83)
-	p.SetLastResponseMeta_(_meta82)
+	var _args90 ThriftHiveMetastoreGetPartitionNamesArgs
+	_args90.DbName = db_name
+	_args90.TblName = tbl_name
+	_args90.MaxParts = max_parts
+	var _result92 ThriftHiveMetastoreGetPartitionNamesResult
+	var _meta91 thrift.ResponseMeta
+	_meta91, _err = p.Client_().Call(ctx, "get_partition_names", &_args90, &_result92)
+	p.SetLastResponseMeta_(_meta91)
 	if _err != nil {
 		return
 	}
 	switch {
-	case _result83.O1 != nil:
-		return _r, _result83.O1
-	case _result83.O2 != nil:
-		return _r, _result83.O2
+	case _result92.O1 != nil:
+		return _r, _result92.O1
+	case _result92.O2 != nil:
+		return _r, _result92.O2
 	}
 
-	return _result83.GetSuccess(), nil
+	return _result92.GetSuccess(), nil
 }
 
 // Parameters:
 //   - Req
 func (p *ThriftHiveMetastoreClient) GetPartitionsByNamesReq(ctx context.Context, req *GetPartitionsByNamesRequest) (_r *GetPartitionsByNamesResult_, _err error) {
-	var _args84 ThriftHiveMetastoreGetPartitionsByNamesReqArgs
-	_args84.Req = req
-	var _result86 ThriftHiveMetastoreGetPartitionsByNamesReqResult
-	var _meta85 thrift.ResponseMeta
-	_meta85, _err = p.Client_().Call(ctx, "get_partitions_by_names_req", &_args84, &_result86)
-	p.SetLastResponseMeta_(_meta85)
+	var _args93 ThriftHiveMetastoreGetPartitionsByNamesReqArgs
+	_args93.Req = req
+	var _result95 ThriftHiveMetastoreGetPartitionsByNamesReqResult
+	var _meta94 thrift.ResponseMeta
+	_meta94, _err = p.Client_().Call(ctx, "get_partitions_by_names_req", &_args93, &_result95)
+	p.SetLastResponseMeta_(_meta94)
 	if _err != nil {
 		return
 	}
 	switch {
-	case _result86.O1 != nil:
-		return _r, _result86.O1
-	case _result86.O2 != nil:
-		return _r, _result86.O2
+	case _result95.O1 != nil:
+		return _r, _result95.O1
+	case _result95.O2 != nil:
+		return _r, _result95.O2
 	}
 
-	if _ret87 := _result86.GetSuccess(); _ret87 != nil {
-		return _ret87, nil
+	if _ret96 := _result95.GetSuccess(); _ret96 != nil {
+		return _ret96, nil
 	}
 	return nil, thrift.NewTApplicationException(thrift.MISSING_RESULT, "get_partitions_by_names_req failed: unknown result")
 }
@@ -6411,25 +7247,25 @@ func (p *ThriftHiveMetastoreClient) GetPartitionsByNamesReq(ctx context.Context,
 //   - TblName
 //   - Names
 func (p *ThriftHiveMetastoreClient) GetPartitionsByNames(ctx context.Context, db_name string, tbl_name string, names []string) (_r []*Partition, _err error) {
-	var _args88 ThriftHiveMetastoreGetPartitionsByNamesArgs
-	_args88.DbName = db_name
-	_args88.TblName = tbl_name
-	_args88.Names = names
-	var _result90 ThriftHiveMetastoreGetPartitionsByNamesResult
-	var _meta89 thrift.ResponseMeta
-	_meta89, _err = p.Client_().Call(ctx, "get_partitions_by_names", &_args88, &_result90)
-	p.SetLastResponseMeta_(_meta89)
+	var _args97 ThriftHiveMetastoreGetPartitionsByNamesArgs
+	_args97.DbName = db_name
+	_args97.TblName = tbl_name
+	_args97.Names = names
+	var _result99 ThriftHiveMetastoreGetPartitionsByNamesResult
+	var _meta98 thrift.ResponseMeta
+	_meta98, _err = p.Client_().Call(ctx, "get_partitions_by_names", &_args97, &_result99)
+	p.SetLastResponseMeta_(_meta98)
 	if _err != nil {
 		return
 	}
 	switch {
-	case _result90.O1 != nil:
-		return _r, _result90.O1
-	case _result90.O2 != nil:
-		return _r, _result90.O2
+	case _result99.O1 != nil:
+		return _r, _result99.O1
+	case _result99.O2 != nil:
+		return _r, _result99.O2
 	}
 
-	return _result90.GetSuccess(), nil
+	return _result99.GetSuccess(), nil
 }
 
 // Parameters:
@@ -6438,76 +7274,130 @@ func (p *ThriftHiveMetastoreClient) GetPartitionsByNames(ctx context.Context, db
 //   - Filter
 //   - MaxParts
 func (p *ThriftHiveMetastoreClient) GetPartitionsByFilter(ctx context.Context, db_name string, tbl_name string, filter string, max_parts int16) (_r []*Partition, _err error) {
-	var _args91 ThriftHiveMetastoreGetPartitionsByFilterArgs
-	_args91.DbName = db_name
-	_args91.TblName = tbl_name
-	_args91.Filter = filter
-	_args91.MaxParts = max_parts
-	var _result93 ThriftHiveMetastoreGetPartitionsByFilterResult
-	var _meta92 thrift.ResponseMeta
-	_meta92, _err = p.Client_().Call(ctx, "get_partitions_by_filter", &_args91, &_result93)
-	p.SetLastResponseMeta_(_meta92)
+	var _args100 ThriftHiveMetastoreGetPartitionsByFilterArgs
+	_args100.DbName = db_name
+	_args100.TblName = tbl_name
+	_args100.Filter = filter
+	_args100.MaxParts = max_parts
+	var _result102 ThriftHiveMetastoreGetPartitionsByFilterResult
+	var _meta101 thrift.ResponseMeta
+	_meta101, _err = p.Client_().Call(ctx, "get_partitions_by_filter", &_args100, &_result102)
+	p.SetLastResponseMeta_(_meta101)
 	if _err != nil {
 		return
 	}
 	switch {
-	case _result93.O1 != nil:
-		return _r, _result93.O1
-	case _result93.O2 != nil:
-		return _r, _result93.O2
+	case _result102.O1 != nil:
+		return _r, _result102.O1
+	case _result102.O2 != nil:
+		return _r, _result102.O2
 	}
 
-	return _result93.GetSuccess(), nil
+	return _result102.GetSuccess(), nil
 }
 
 // Parameters:
 //   - Request
 func (p *ThriftHiveMetastoreClient) AddPartitionsReq(ctx context.Context, request *AddPartitionsRequest) (_r *AddPartitionsResult_, _err error) {
-	var _args94 ThriftHiveMetastoreAddPartitionsReqArgs
-	_args94.Request = request
-	var _result96 ThriftHiveMetastoreAddPartitionsReqResult
-	var _meta95 thrift.ResponseMeta
-	_meta95, _err = p.Client_().Call(ctx, "add_partitions_req", &_args94, &_result96)
-	p.SetLastResponseMeta_(_meta95)
+	var _args103 ThriftHiveMetastoreAddPartitionsReqArgs
+	_args103.Request = request
+	var _result105 ThriftHiveMetastoreAddPartitionsReqResult
+	var _meta104 thrift.ResponseMeta
+	_meta104, _err = p.Client_().Call(ctx, "add_partitions_req", &_args103, &_result105)
+	p.SetLastResponseMeta_(_meta104)
 	if _err != nil {
 		return
 	}
 	switch {
-	case _result96.O1 != nil:
-		return _r, _result96.O1
-	case _result96.O2 != nil:
-		return _r, _result96.O2
-	case _result96.O3 != nil:
-		return _r, _result96.O3
+	case _result105.O1 != nil:
+		return _r, _result105.O1
+	case _result105.O2 != nil:
+		return _r, _result105.O2
+	case _result105.O3 != nil:
+		return _r, _result105.O3
 	}
 
-	if _ret97 := _result96.GetSuccess(); _ret97 != nil {
-		return _ret97, nil
+	if _ret106 := _result105.GetSuccess(); _ret106 != nil {
+		return _ret106, nil
 	}
 	return nil, thrift.NewTApplicationException(thrift.MISSING_RESULT, "add_partitions_req failed: unknown result")
 }
 
 // Parameters:
-//   - Req
-func (p *ThriftHiveMetastoreClient) DropPartitionsReq(ctx context.Context, req *DropPartitionsRequest) (_r *DropPartitionsResult_, _err error) {
-	var _args98 ThriftHiveMetastoreDropPartitionsReqArgs
-	_args98.Req = req
-	var _result100 ThriftHiveMetastoreDropPartitionsReqResult
-	var _meta99 thrift.ResponseMeta
-	_meta99, _err = p.Client_().Call(ctx, "drop_partitions_req", &_args98, &_result100)
-	p.SetLastResponseMeta_(_meta99)
+//   - DbName
+//   - TblName
+//   - Parts
+func (p *ThriftHiveMetastoreClient) AlterPartitions(ctx context.Context, db_name string, tbl_name string, parts []*Partition) (_err error) {
+	var _args107 ThriftHiveMetastoreAlterPartitionsArgs
+	_args107.DbName = db_name
+	_args107.TblName = tbl_name
+	_args107.Parts = parts
+	var _result109 ThriftHiveMetastoreAlterPartitionsResult
+	var _meta108 thrift.ResponseMeta
+	_meta108, _err = p.Client_().Call(ctx, "alter_partitions", &_args107, &_result109)
+	p.SetLastResponseMeta_(_meta108)
 	if _err != nil {
 		return
 	}
 	switch {
-	case _result100.O1 != nil:
-		return _r, _result100.O1
-	case _result100.O2 != nil:
-		return _r, _result100.O2
+	case _result109.O1 != nil:
+		return _result109.O1
+	case _result109.O2 != nil:
+		return _result109.O2
 	}
 
-	if _ret101 := _result100.GetSuccess(); _ret101 != nil {
-		return _ret101, nil
+	return nil
+}
+
+// Parameters:
+//   - DbName
+//   - TblName
+//   - PartVals
+//   - Part
+func (p *ThriftHiveMetastoreClient) RenamePartition(ctx context.Context, db_name string, tbl_name string, part_vals []string, part *Partition) (_err error) {
+	var _args110 ThriftHiveMetastoreRenamePartitionArgs
+	_args110.DbName = db_name
+	_args110.TblName = tbl_name
+	_args110.PartVals = part_vals
+	_args110.Part = part
+	var _result112 ThriftHiveMetastoreRenamePartitionResult
+	var _meta111 thrift.ResponseMeta
+	_meta111, _err = p.Client_().Call(ctx, "rename_partition", &_args110, &_result112)
+	p.SetLastResponseMeta_(_meta111)
+	if _err != nil {
+		return
+	}
+	switch {
+	case _result112.O1 != nil:
+		return _result112.O1
+	case _result112.O2 != nil:
+		return _result112.O2
+	}
+
+	return nil
+}
+
+// Parameters:
+//   - Req
+func (p *ThriftHiveMetastoreClient) DropPartitionsReq(ctx context.Context, req *DropPartitionsRequest) (_r *DropPartitionsResult_, _err error) {
+	var _args113 ThriftHiveMetastoreDropPartitionsReqArgs
+	_args113.Req = req
+	var _result115 ThriftHiveMetastoreDropPartitionsReqResult
+	var _meta114 thrift.ResponseMeta
+	_meta114, _err = p.Client_().Call(ctx, "drop_partitions_req", &_args113, &_result115)
+	p.SetLastResponseMeta_(_meta114)
+	if _err != nil {
+		return
+	}
+	switch {
+	case _result115.O1 != nil:
+		return _r, _result115.O1
+	case _result115.O2 != nil:
+		return _r, _result115.O2
+	}
+
+	if _ret116 := _result115.GetSuccess(); _ret116 != nil {
+		return _ret116, nil
 	}
 	return nil, thrift.NewTApplicationException(thrift.MISSING_RESULT, "drop_partitions_req failed: unknown result")
 }
@@ -6532,26 +7422,30 @@ func (p *ThriftHiveMetastoreProcessor) ProcessorMap() map[string]thrift.TProcess
 
 func NewThriftHiveMetastoreProcessor(handler ThriftHiveMetastore) *ThriftHiveMetastoreProcessor {
 
-	self102 := &ThriftHiveMetastoreProcessor{handler: handler, processorMap: make(map[string]thrift.TProcessorFunction)}
-	self102.processorMap["set_ugi"] = &thriftHiveMetastoreProcessorSetUgi{handler: handler}
-	self102.processorMap["get_all_databases"] = &thriftHiveMetastoreProcessorGetAllDatabases{handler: handler}
-	self102.processorMap["get_database"] = &thriftHiveMetastoreProcessorGetDatabase{handler: handler}
-	self102.processorMap["create_database"] = &thriftHiveMetastoreProcessorCreateDatabase{handler: handler}
-	self102.processorMap["drop_database"] = &thriftHiveMetastoreProcessorDropDatabase{handler: handler}
-	self102.processorMap["get_all_tables"] = &thriftHiveMetastoreProcessorGetAllTables{handler: handler}
-	self102.processorMap["get_table_req"] = &thriftHiveMetastoreProcessorGetTableReq{handler: handler}
-	self102.processorMap["get_table"] = &thriftHiveMetastoreProcessorGetTable{handler: handler}
-	self102.processorMap["get_table_objects_by_name_req"] = &thriftHiveMetastoreProcessorGetTableObjectsByNameReq{handler: handler}
-	self102.processorMap["get_table_objects_by_name"] = &thriftHiveMetastoreProcessorGetTableObjectsByName{handler: handler}
-	self102.processorMap["create_table"] = &thriftHiveMetastoreProcessorCreateTable{handler: handler}
-	self102.processorMap["drop_table"] = &thriftHiveMetastoreProcessorDropTable{handler: handler}
-	self102.processorMap["get_partition_names"] = &thriftHiveMetastoreProcessorGetPartitionNames{handler: handler}
-	self102.processorMap["get_partitions_by_names_req"] = &thriftHiveMetastoreProcessorGetPartitionsByNamesReq{handler: handler}
-	self102.processorMap["get_partitions_by_names"] = &thriftHiveMetastoreProcessorGetPartitionsByNames{handler: handler}
-	self102.processorMap["get_partitions_by_filter"] = &thriftHiveMetastoreProcessorGetPartitionsByFilter{handler: handler}
-	self102.processorMap["add_partitions_req"] = &thriftHiveMetastoreProcessorAddPartitionsReq{handler: handler}
-	self102.processorMap["drop_partitions_req"] = &thriftHiveMetastoreProcessorDropPartitionsReq{handler: handler}
-	return self102
+	self117 := &ThriftHiveMetastoreProcessor{handler: handler, processorMap: make(map[string]thrift.TProcessorFunction)}
+	self117.processorMap["set_ugi"] = &thriftHiveMetastoreProcessorSetUgi{handler: handler}
+	self117.processorMap["get_all_databases"] = &thriftHiveMetastoreProcessorGetAllDatabases{handler: handler}
+	self117.processorMap["get_database"] = &thriftHiveMetastoreProcessorGetDatabase{handler: handler}
+	self117.processorMap["create_database"] = &thriftHiveMetastoreProcessorCreateDatabase{handler: handler}
+	self117.processorMap["alter_database"] = &thriftHiveMetastoreProcessorAlterDatabase{handler: handler}
+	self117.processorMap["drop_database"] = &thriftHiveMetastoreProcessorDropDatabase{handler: handler}
+	self117.processorMap["get_all_tables"] = &thriftHiveMetastoreProcessorGetAllTables{handler: handler}
+	self117.processorMap["get_table_req"] = &thriftHiveMetastoreProcessorGetTableReq{handler: handler}
+	self117.processorMap["get_table"] = &thriftHiveMetastoreProcessorGetTable{handler: handler}
+	self117.processorMap["get_table_objects_by_name_req"] = &thriftHiveMetastoreProcessorGetTableObjectsByNameReq{handler: handler}
+	self117.processorMap["get_table_objects_by_name"] = &thriftHiveMetastoreProcessorGetTableObjectsByName{handler: handler}
+	self117.processorMap["create_table"] = &thriftHiveMetastoreProcessorCreateTable{handler: handler}
+	self117.processorMap["alter_table_with_environment_context"] = &thriftHiveMetastoreProcessorAlterTableWithEnvironmentContext{handler: handler}
+	self117.processorMap["drop_table"] = &thriftHiveMetastoreProcessorDropTable{handler: handler}
+	self117.processorMap["get_partition_names"] = &thriftHiveMetastoreProcessorGetPartitionNames{handler: handler}
+	self117.processorMap["get_partitions_by_names_req"] = &thriftHiveMetastoreProcessorGetPartitionsByNamesReq{handler: handler}
+	self117.processorMap["get_partitions_by_names"] = &thriftHiveMetastoreProcessorGetPartitionsByNames{handler: handler}
+	self117.processorMap["get_partitions_by_filter"] = &thriftHiveMetastoreProcessorGetPartitionsByFilter{handler: handler}
+	self117.processorMap["add_partitions_req"] = &thriftHiveMetastoreProcessorAddPartitionsReq{handler: handler}
+	self117.processorMap["alter_partitions"] = &thriftHiveMetastoreProcessorAlterPartitions{handler: handler}
+	self117.processorMap["rename_partition"] = &thriftHiveMetastoreProcessorRenamePartition{handler: handler}
+	self117.processorMap["drop_partitions_req"] = &thriftHiveMetastoreProcessorDropPartitionsReq{handler: handler}
+	return self117
 }
 
 func (p *ThriftHiveMetastoreProcessor) Process(ctx context.Context, iprot, oprot thrift.TProtocol) (success bool, err thrift.TException) {
@@ -6564,12 +7458,12 @@ func (p *ThriftHiveMetastoreProcessor) Process(ctx context.Context, iprot, oprot
 	}
 	iprot.Skip(ctx, thrift.STRUCT)
 	iprot.ReadMessageEnd(ctx)
-	x103 := thrift.NewTApplicationException(thrift.UNKNOWN_METHOD, "Unknown function "+name)
+	x118 := thrift.NewTApplicationException(thrift.UNKNOWN_METHOD, "Unknown function "+name)
 	oprot.WriteMessageBegin(ctx, name, thrift.EXCEPTION, seqId)
-	x103.Write(ctx, oprot)
+	x118.Write(ctx, oprot)
 	oprot.WriteMessageEnd(ctx)
 	oprot.Flush(ctx)
-	return false, x103
+	return false, x118
 
 }
 
@@ -6578,7 +7472,7 @@ type thriftHiveMetastoreProcessorSetUgi struct {
 }
 
 func (p *thriftHiveMetastoreProcessorSetUgi) Process(ctx context.Context, seqId int32, iprot, oprot thrift.TProtocol) (success bool, err thrift.TException) {
-	var _write_err104 error
+	var _write_err119 error
 	args := ThriftHiveMetastoreSetUgiArgs{}
 	if err2 := args.Read(ctx, iprot); err2 != nil {
 		iprot.ReadMessageEnd(ctx)
@@ -6628,21 +7522,21 @@ func (p *thriftHiveMetastoreProcessorSetUgi) Process(ctx context.Context, seqId 
 			if errors.Is(err2, thrift.ErrAbandonRequest) {
 				return false, thrift.WrapTException(err2)
 			}
-			_exc105 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing set_ugi: "+err2.Error())
+			_exc120 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing set_ugi: "+err2.Error())
 			if err2 := oprot.WriteMessageBegin(ctx, "set_ugi", thrift.EXCEPTION, seqId); err2 != nil {
-				_write_err104 = thrift.WrapTException(err2)
+				_write_err119 = thrift.WrapTException(err2)
 			}
-			if err2 := _exc105.Write(ctx, oprot); _write_err104 == nil && err2 != nil {
-				_write_err104 = thrift.WrapTException(err2)
+			if err2 := _exc120.Write(ctx, oprot); _write_err119 == nil && err2 != nil {
+				_write_err119 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.WriteMessageEnd(ctx); _write_err104 == nil && err2 != nil {
-				_write_err104 = thrift.WrapTException(err2)
+			if err2 := oprot.WriteMessageEnd(ctx); _write_err119 == nil && err2 != nil {
+				_write_err119 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.Flush(ctx); _write_err104 == nil && err2 != nil {
-				_write_err104 = thrift.WrapTException(err2)
+			if err2 := oprot.Flush(ctx); _write_err119 == nil && err2 != nil {
+				_write_err119 = thrift.WrapTException(err2)
 			}
-			if _write_err104 != nil {
-				return false, thrift.WrapTException(_write_err104)
+			if _write_err119 != nil {
+				return false, thrift.WrapTException(_write_err119)
 			}
 			return true, err
 		}
@@ -6651,19 +7545,19 @@ func (p *thriftHiveMetastoreProcessorSetUgi) Process(ctx context.Context, seqId 
 	}
 	tickerCancel()
 	if err2 := oprot.WriteMessageBegin(ctx, "set_ugi", thrift.REPLY, seqId); err2 != nil {
-		_write_err104 = thrift.WrapTException(err2)
+		_write_err119 = thrift.WrapTException(err2)
 	}
-	if err2 := result.Write(ctx, oprot); _write_err104 == nil && err2 != nil {
-		_write_err104 = thrift.WrapTException(err2)
+	if err2 := result.Write(ctx, oprot); _write_err119 == nil && err2 != nil {
+		_write_err119 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.WriteMessageEnd(ctx); _write_err104 == nil && err2 != nil {
-		_write_err104 = thrift.WrapTException(err2)
+	if err2 := oprot.WriteMessageEnd(ctx); _write_err119 == nil && err2 != nil {
+		_write_err119 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.Flush(ctx); _write_err104 == nil && err2 != nil {
-		_write_err104 = thrift.WrapTException(err2)
+	if err2 := oprot.Flush(ctx); _write_err119 == nil && err2 != nil {
+		_write_err119 = thrift.WrapTException(err2)
 	}
-	if _write_err104 != nil {
-		return false, thrift.WrapTException(_write_err104)
+	if _write_err119 != nil {
+		return false, thrift.WrapTException(_write_err119)
 	}
 	return true, err
 }
@@ -6673,7 +7567,7 @@ type thriftHiveMetastoreProcessorGetAllDatabases struct {
 }
 
 func (p *thriftHiveMetastoreProcessorGetAllDatabases) Process(ctx context.Context, seqId int32, iprot, oprot thrift.TProtocol) (success bool, err thrift.TException) {
-	var _write_err106 error
+	var _write_err121 error
 	args := ThriftHiveMetastoreGetAllDatabasesArgs{}
 	if err2 := args.Read(ctx, iprot); err2 != nil {
 		iprot.ReadMessageEnd(ctx)
@@ -6723,21 +7617,21 @@ func (p *thriftHiveMetastoreProcessorGetAllDatabases) Process(ctx context.Contex
 			if errors.Is(err2, thrift.ErrAbandonRequest) {
 				return false, thrift.WrapTException(err2)
 			}
-			_exc107 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing get_all_databases: "+err2.Error())
+			_exc122 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing get_all_databases: "+err2.Error())
 			if err2 := oprot.WriteMessageBegin(ctx, "get_all_databases", thrift.EXCEPTION, seqId); err2 != nil {
-				_write_err106 = thrift.WrapTException(err2)
+				_write_err121 = thrift.WrapTException(err2)
 			}
-			if err2 := _exc107.Write(ctx, oprot); _write_err106 == nil && err2 != nil {
-				_write_err106 = thrift.WrapTException(err2)
+			if err2 := _exc122.Write(ctx, oprot); _write_err121 == nil && err2 != nil {
+				_write_err121 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.WriteMessageEnd(ctx); _write_err106 == nil && err2 != nil {
-				_write_err106 = thrift.WrapTException(err2)
+			if err2 := oprot.WriteMessageEnd(ctx); _write_err121 == nil && err2 != nil {
+				_write_err121 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.Flush(ctx); _write_err106 == nil && err2 != nil {
-				_write_err106 = thrift.WrapTException(err2)
+			if err2 := oprot.Flush(ctx); _write_err121 == nil && err2 != nil {
+				_write_err121 = thrift.WrapTException(err2)
 			}
-			if _write_err106 != nil {
-				return false, thrift.WrapTException(_write_err106)
+			if _write_err121 != nil {
+				return false, thrift.WrapTException(_write_err121)
 			}
 			return true, err
 		}
@@ -6746,19 +7640,19 @@ func (p *thriftHiveMetastoreProcessorGetAllDatabases) Process(ctx context.Contex
 	}
 	tickerCancel()
 	if err2 := oprot.WriteMessageBegin(ctx, "get_all_databases", thrift.REPLY, seqId); err2 != nil {
-		_write_err106 = thrift.WrapTException(err2)
+		_write_err121 = thrift.WrapTException(err2)
 	}
-	if err2 := result.Write(ctx, oprot); _write_err106 == nil && err2 != nil {
-		_write_err106 = thrift.WrapTException(err2)
+	if err2 := result.Write(ctx, oprot); _write_err121 == nil && err2 != nil {
+		_write_err121 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.WriteMessageEnd(ctx); _write_err106 == nil && err2 != nil {
-		_write_err106 = thrift.WrapTException(err2)
+	if err2 := oprot.WriteMessageEnd(ctx); _write_err121 == nil && err2 != nil {
+		_write_err121 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.Flush(ctx); _write_err106 == nil && err2 != nil {
-		_write_err106 = thrift.WrapTException(err2)
+	if err2 := oprot.Flush(ctx); _write_err121 == nil && err2 != nil {
+		_write_err121 = thrift.WrapTException(err2)
 	}
-	if _write_err106 != nil {
-		return false, thrift.WrapTException(_write_err106)
+	if _write_err121 != nil {
+		return false, thrift.WrapTException(_write_err121)
 	}
 	return true, err
 }
@@ -6768,7 +7662,7 @@ type thriftHiveMetastoreProcessorGetDatabase struct {
 }
 
 func (p *thriftHiveMetastoreProcessorGetDatabase) Process(ctx context.Context, seqId int32, iprot, oprot thrift.TProtocol) (success bool, err thrift.TException) {
-	var _write_err108 error
+	var _write_err123 error
 	args := ThriftHiveMetastoreGetDatabaseArgs{}
 	if err2 := args.Read(ctx, iprot); err2 != nil {
 		iprot.ReadMessageEnd(ctx)
@@ -6820,21 +7714,21 @@ func (p *thriftHiveMetastoreProcessorGetDatabase) Process(ctx context.Context, s
 			if errors.Is(err2, thrift.ErrAbandonRequest) {
 				return false, thrift.WrapTException(err2)
 			}
-			_exc109 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing get_database: "+err2.Error())
+			_exc124 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing get_database: "+err2.Error())
 			if err2 := oprot.WriteMessageBegin(ctx, "get_database", thrift.EXCEPTION, seqId); err2 != nil {
-				_write_err108 = thrift.WrapTException(err2)
+				_write_err123 = thrift.WrapTException(err2)
 			}
-			if err2 := _exc109.Write(ctx, oprot); _write_err108 == nil && err2 != nil {
-				_write_err108 = thrift.WrapTException(err2)
+			if err2 := _exc124.Write(ctx, oprot); _write_err123 == nil && err2 != nil {
+				_write_err123 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.WriteMessageEnd(ctx); _write_err108 == nil && err2 != nil {
-				_write_err108 = thrift.WrapTException(err2)
+			if err2 := oprot.WriteMessageEnd(ctx); _write_err123 == nil && err2 != nil {
+				_write_err123 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.Flush(ctx); _write_err108 == nil && err2 != nil {
-				_write_err108 = thrift.WrapTException(err2)
+			if err2 := oprot.Flush(ctx); _write_err123 == nil && err2 != nil {
+				_write_err123 = thrift.WrapTException(err2)
 			}
-			if _write_err108 != nil {
-				return false, thrift.WrapTException(_write_err108)
+			if _write_err123 != nil {
+				return false, thrift.WrapTException(_write_err123)
 			}
 			return true, err
 		}
@@ -6843,19 +7737,19 @@ func (p *thriftHiveMetastoreProcessorGetDatabase) Process(ctx context.Context, s
 	}
 	tickerCancel()
 	if err2 := oprot.WriteMessageBegin(ctx, "get_database", thrift.REPLY, seqId); err2 != nil {
-		_write_err108 = thrift.WrapTException(err2)
+		_write_err123 = thrift.WrapTException(err2)
 	}
-	if err2 := result.Write(ctx, oprot); _write_err108 == nil && err2 != nil {
-		_write_err108 = thrift.WrapTException(err2)
+	if err2 := result.Write(ctx, oprot); _write_err123 == nil && err2 != nil {
+		_write_err123 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.WriteMessageEnd(ctx); _write_err108 == nil && err2 != nil {
-		_write_err108 = thrift.WrapTException(err2)
+	if err2 := oprot.WriteMessageEnd(ctx); _write_err123 == nil && err2 != nil {
+		_write_err123 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.Flush(ctx); _write_err108 == nil && err2 != nil {
-		_write_err108 = thrift.WrapTException(err2)
+	if err2 := oprot.Flush(ctx); _write_err123 == nil && err2 != nil {
+		_write_err123 = thrift.WrapTException(err2)
 	}
-	if _write_err108 != nil {
-		return false, thrift.WrapTException(_write_err108)
+	if _write_err123 != nil {
+		return false, thrift.WrapTException(_write_err123)
 	}
 	return true, err
 }
@@ -6865,7 +7759,7 @@ type thriftHiveMetastoreProcessorCreateDatabase struct {
 }
 
 func (p *thriftHiveMetastoreProcessorCreateDatabase) Process(ctx context.Context, seqId int32, iprot, oprot thrift.TProtocol) (success bool, err thrift.TException) {
-	var _write_err110 error
+	var _write_err125 error
 	args := ThriftHiveMetastoreCreateDatabaseArgs{}
 	if err2 := args.Read(ctx, iprot); err2 != nil {
 		iprot.ReadMessageEnd(ctx)
@@ -6919,40 +7813,135 @@ func (p *thriftHiveMetastoreProcessorCreateDatabase) Process(ctx context.Context
 			if errors.Is(err2, thrift.ErrAbandonRequest) {
 				return false, thrift.WrapTException(err2)
 			}
-			_exc111 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing create_database: "+err2.Error())
+			_exc126 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing create_database: "+err2.Error())
 			if err2 := oprot.WriteMessageBegin(ctx, "create_database", thrift.EXCEPTION, seqId); err2 != nil {
-				_write_err110 = thrift.WrapTException(err2)
+				_write_err125 = thrift.WrapTException(err2)
 			}
-			if err2 := _exc111.Write(ctx, oprot); _write_err110 == nil && err2 != nil {
-				_write_err110 = thrift.WrapTException(err2)
+			if err2 := _exc126.Write(ctx, oprot); _write_err125 == nil && err2 != nil {
+				_write_err125 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.WriteMessageEnd(ctx); _write_err110 == nil && err2 != nil {
-				_write_err110 = thrift.WrapTException(err2)
+			if err2 := oprot.WriteMessageEnd(ctx); _write_err125 == nil && err2 != nil {
+				_write_err125 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.Flush(ctx); _write_err110 == nil && err2 != nil {
-				_write_err110 = thrift.WrapTException(err2)
+			if err2 := oprot.Flush(ctx); _write_err125 == nil && err2 != nil {
+				_write_err125 = thrift.WrapTException(err2)
 			}
-			if _write_err110 != nil {
-				return false, thrift.WrapTException(_write_err110)
+			if _write_err125 != nil {
+				return false, thrift.WrapTException(_write_err125)
 			}
 			return true, err
 		}
 	}
 	tickerCancel()
 	if err2 := oprot.WriteMessageBegin(ctx, "create_database", thrift.REPLY, seqId); err2 != nil {
-		_write_err110 = thrift.WrapTException(err2)
+		_write_err125 = thrift.WrapTException(err2)
 	}
-	if err2 := result.Write(ctx, oprot); _write_err110 == nil && err2 != nil {
-		_write_err110 = thrift.WrapTException(err2)
+	if err2 := result.Write(ctx, oprot); _write_err125 == nil && err2 != nil {
+		_write_err125 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.WriteMessageEnd(ctx); _write_err110 == nil && err2 != nil {
-		_write_err110 = thrift.WrapTException(err2)
+	if err2 := oprot.WriteMessageEnd(ctx); _write_err125 == nil && err2 != nil {
+		_write_err125 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.Flush(ctx); _write_err110 == nil && err2 != nil {
-		_write_err110 = thrift.WrapTException(err2)
+	if err2 := oprot.Flush(ctx); _write_err125 == nil && err2 != nil {
+		_write_err125 = thrift.WrapTException(err2)
 	}
-	if _write_err110 != nil {
-		return false, thrift.WrapTException(_write_err110)
+	if _write_err125 != nil {
+		return false, thrift.WrapTException(_write_err125)
+	}
+	return true, err
+}
+
+type thriftHiveMetastoreProcessorAlterDatabase struct {
+	handler ThriftHiveMetastore
+}
+
+func (p *thriftHiveMetastoreProcessorAlterDatabase) Process(ctx context.Context, seqId int32, iprot, oprot thrift.TProtocol) (success bool, err thrift.TException) {
+	var _write_err127 error
+	args := ThriftHiveMetastoreAlterDatabaseArgs{}
+	if err2 := args.Read(ctx, iprot); err2 != nil {
+		iprot.ReadMessageEnd(ctx)
+		x := thrift.NewTApplicationException(thrift.PROTOCOL_ERROR, err2.Error())
+		oprot.WriteMessageBegin(ctx, "alter_database", thrift.EXCEPTION, seqId)
+		x.Write(ctx, oprot)
+		oprot.WriteMessageEnd(ctx)
+		oprot.Flush(ctx)
+		return false, thrift.WrapTException(err2)
+	}
+	iprot.ReadMessageEnd(ctx)
+
+	tickerCancel := func() {}
+	// Start a goroutine to do server side connectivity check.
+	if thrift.ServerConnectivityCheckInterval > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithCancel(ctx)
+		defer cancel()
+		var tickerCtx context.Context
+		tickerCtx, tickerCancel = context.WithCancel(context.Background())
+		defer tickerCancel()
+		go func(ctx context.Context, cancel context.CancelFunc) {
+			ticker := time.NewTicker(thrift.ServerConnectivityCheckInterval)
+			defer ticker.Stop()
+			for {
+				select {
+				case <-ctx.Done():
+					return
+				case <-ticker.C:
+					if !iprot.Transport().IsOpen() {
+						cancel()
+						return
+					}
+				}
+			}
+		}(tickerCtx, cancel)
+	}
+
+	result := ThriftHiveMetastoreAlterDatabaseResult{}
+	if err2 := p.handler.AlterDatabase(ctx, args.Dbname, args.Db); err2 != nil {
+		tickerCancel()
+		err = thrift.WrapTException(err2)
+		switch v := err2.(type) {
+		case *MetaException:
+			result.O1 = v
+		case *NoSuchObjectException:
+			result.O2 = v
+		default:
+			if errors.Is(err2, thrift.ErrAbandonRequest) {
+				return false, thrift.WrapTException(err2)
+			}
+			_exc128 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing alter_database: "+err2.Error())
+			if err2 := oprot.WriteMessageBegin(ctx, "alter_database", thrift.EXCEPTION, seqId); err2 != nil {
+				_write_err127 = thrift.WrapTException(err2)
+			}
+			if err2 := _exc128.Write(ctx, oprot); _write_err127 == nil && err2 != nil {
+				_write_err127 = thrift.WrapTException(err2)
+			}
+			if err2 := oprot.WriteMessageEnd(ctx); _write_err127 == nil && err2 != nil {
+				_write_err127 = thrift.WrapTException(err2)
+			}
+			if err2 := oprot.Flush(ctx); _write_err127 == nil && err2 != nil {
+				_write_err127 = thrift.WrapTException(err2)
+			}
+			if _write_err127 != nil {
+				return false, thrift.WrapTException(_write_err127)
+			}
+			return true, err
+		}
+	}
+	tickerCancel()
+	if err2 := oprot.WriteMessageBegin(ctx, "alter_database", thrift.REPLY, seqId); err2 != nil {
+		_write_err127 = thrift.WrapTException(err2)
+	}
+	if err2 := result.Write(ctx, oprot); _write_err127 == nil && err2 != nil {
+		_write_err127 = thrift.WrapTException(err2)
+	}
+	if err2 := oprot.WriteMessageEnd(ctx); _write_err127 == nil && err2 != nil {
+		_write_err127 = thrift.WrapTException(err2)
+	}
+	if err2 := oprot.Flush(ctx); _write_err127 == nil && err2 != nil {
+		_write_err127 = thrift.WrapTException(err2)
+	}
+	if _write_err127 != nil {
+		return false, thrift.WrapTException(_write_err127)
 	}
 	return true, err
 }
@@ -6962,7 +7951,7 @@ type thriftHiveMetastoreProcessorDropDatabase struct {
 }
 
 func (p *thriftHiveMetastoreProcessorDropDatabase) Process(ctx context.Context, seqId int32, iprot, oprot thrift.TProtocol) (success bool, err thrift.TException) {
-	var _write_err112 error
+	var _write_err129 error
 	args := ThriftHiveMetastoreDropDatabaseArgs{}
 	if err2 := args.Read(ctx, iprot); err2 != nil {
 		iprot.ReadMessageEnd(ctx)
@@ -7016,40 +8005,40 @@ func (p *thriftHiveMetastoreProcessorDropDatabase) Process(ctx context.Context, 
 			if errors.Is(err2, thrift.ErrAbandonRequest) {
 				return false, thrift.WrapTException(err2)
 			}
-			_exc113 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing drop_database: "+err2.Error())
+			_exc130 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing drop_database: "+err2.Error())
 			if err2 := oprot.WriteMessageBegin(ctx, "drop_database", thrift.EXCEPTION, seqId); err2 != nil {
-				_write_err112 = thrift.WrapTException(err2)
+				_write_err129 = thrift.WrapTException(err2)
 			}
-			if err2 := _exc113.Write(ctx, oprot); _write_err112 == nil && err2 != nil {
-				_write_err112 = thrift.WrapTException(err2)
+			if err2 := _exc130.Write(ctx, oprot); _write_err129 == nil && err2 != nil {
+				_write_err129 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.WriteMessageEnd(ctx); _write_err112 == nil && err2 != nil {
-				_write_err112 = thrift.WrapTException(err2)
+			if err2 := oprot.WriteMessageEnd(ctx); _write_err129 == nil && err2 != nil {
+				_write_err129 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.Flush(ctx); _write_err112 == nil && err2 != nil {
-				_write_err112 = thrift.WrapTException(err2)
+			if err2 := oprot.Flush(ctx); _write_err129 == nil && err2 != nil {
+				_write_err129 = thrift.WrapTException(err2)
 			}
-			if _write_err112 != nil {
-				return false, thrift.WrapTException(_write_err112)
+			if _write_err129 != nil {
+				return false, thrift.WrapTException(_write_err129)
 			}
 			return true, err
 		}
 	}
 	tickerCancel()
 	if err2 := oprot.WriteMessageBegin(ctx, "drop_database", thrift.REPLY, seqId); err2 != nil {
-		_write_err112 = thrift.WrapTException(err2)
+		_write_err129 = thrift.WrapTException(err2)
 	}
-	if err2 := result.Write(ctx, oprot); _write_err112 == nil && err2 != nil {
-		_write_err112 = thrift.WrapTException(err2)
+	if err2 := result.Write(ctx, oprot); _write_err129 == nil && err2 != nil {
+		_write_err129 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.WriteMessageEnd(ctx); _write_err112 == nil && err2 != nil {
-		_write_err112 = thrift.WrapTException(err2)
+	if err2 := oprot.WriteMessageEnd(ctx); _write_err129 == nil && err2 != nil {
+		_write_err129 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.Flush(ctx); _write_err112 == nil && err2 != nil {
-		_write_err112 = thrift.WrapTException(err2)
+	if err2 := oprot.Flush(ctx); _write_err129 == nil && err2 != nil {
+		_write_err129 = thrift.WrapTException(err2)
 	}
-	if _write_err112 != nil {
-		return false, thrift.WrapTException(_write_err112)
+	if _write_err129 != nil {
+		return false, thrift.WrapTException(_write_err129)
 	}
 	return true, err
 }
@@ -7059,7 +8048,7 @@ type thriftHiveMetastoreProcessorGetAllTables struct {
 }
 
 func (p *thriftHiveMetastoreProcessorGetAllTables) Process(ctx context.Context, seqId int32, iprot, oprot thrift.TProtocol) (success bool, err thrift.TException) {
-	var _write_err114 error
+	var _write_err131 error
 	args := ThriftHiveMetastoreGetAllTablesArgs{}
 	if err2 := args.Read(ctx, iprot); err2 != nil {
 		iprot.ReadMessageEnd(ctx)
@@ -7109,21 +8098,21 @@ func (p *thriftHiveMetastoreProcessorGetAllTables) Process(ctx context.Context, 
 			if errors.Is(err2, thrift.ErrAbandonRequest) {
 				return false, thrift.WrapTException(err2)
 			}
-			_exc115 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing get_all_tables: "+err2.Error())
+			_exc132 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing get_all_tables: "+err2.Error())
 			if err2 := oprot.WriteMessageBegin(ctx, "get_all_tables", thrift.EXCEPTION, seqId); err2 != nil {
-				_write_err114 = thrift.WrapTException(err2)
+				_write_err131 = thrift.WrapTException(err2)
 			}
-			if err2 := _exc115.Write(ctx, oprot); _write_err114 == nil && err2 != nil {
-				_write_err114 = thrift.WrapTException(err2)
+			if err2 := _exc132.Write(ctx, oprot); _write_err131 == nil && err2 != nil {
+				_write_err131 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.WriteMessageEnd(ctx); _write_err114 == nil && err2 != nil {
-				_write_err114 = thrift.WrapTException(err2)
+			if err2 := oprot.WriteMessageEnd(ctx); _write_err131 == nil && err2 != nil {
+				_write_err131 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.Flush(ctx); _write_err114 == nil && err2 != nil {
-				_write_err114 = thrift.WrapTException(err2)
+			if err2 := oprot.Flush(ctx); _write_err131 == nil && err2 != nil {
+				_write_err131 = thrift.WrapTException(err2)
 			}
-			if _write_err114 != nil {
-				return false, thrift.WrapTException(_write_err114)
+			if _write_err131 != nil {
+				return false, thrift.WrapTException(_write_err131)
 			}
 			return true, err
 		}
@@ -7132,19 +8121,19 @@ func (p *thriftHiveMetastoreProcessorGetAllTables) Process(ctx context.Context, 
 	}
 	tickerCancel()
 	if err2 := oprot.WriteMessageBegin(ctx, "get_all_tables", thrift.REPLY, seqId); err2 != nil {
-		_write_err114 = thrift.WrapTException(err2)
+		_write_err131 = thrift.WrapTException(err2)
 	}
-	if err2 := result.Write(ctx, oprot); _write_err114 == nil && err2 != nil {
-		_write_err114 = thrift.WrapTException(err2)
+	if err2 := result.Write(ctx, oprot); _write_err131 == nil && err2 != nil {
+		_write_err131 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.WriteMessageEnd(ctx); _write_err114 == nil && err2 != nil {
-		_write_err114 = thrift.WrapTException(err2)
+	if err2 := oprot.WriteMessageEnd(ctx); _write_err131 == nil && err2 != nil {
+		_write_err131 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.Flush(ctx); _write_err114 == nil && err2 != nil {
-		_write_err114 = thrift.WrapTException(err2)
+	if err2 := oprot.Flush(ctx); _write_err131 == nil && err2 != nil {
+		_write_err131 = thrift.WrapTException(err2)
 	}
-	if _write_err114 != nil {
-		return false, thrift.WrapTException(_write_err114)
+	if _write_err131 != nil {
+		return false, thrift.WrapTException(_write_err131)
 	}
 	return true, err
 }
@@ -7154,7 +8143,7 @@ type thriftHiveMetastoreProcessorGetTableReq struct {
 }
 
 func (p *thriftHiveMetastoreProcessorGetTableReq) Process(ctx context.Context, seqId int32, iprot, oprot thrift.TProtocol) (success bool, err thrift.TException) {
-	var _write_err116 error
+	var _write_err133 error
 	args := ThriftHiveMetastoreGetTableReqArgs{}
 	if err2 := args.Read(ctx, iprot); err2 != nil {
 		iprot.ReadMessageEnd(ctx)
@@ -7206,21 +8195,21 @@ func (p *thriftHiveMetastoreProcessorGetTableReq) Process(ctx context.Context, s
 			if errors.Is(err2, thrift.ErrAbandonRequest) {
 				return false, thrift.WrapTException(err2)
 			}
-			_exc117 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing get_table_req: "+err2.Error())
+			_exc134 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing get_table_req: "+err2.Error())
 			if err2 := oprot.WriteMessageBegin(ctx, "get_table_req", thrift.EXCEPTION, seqId); err2 != nil {
-				_write_err116 = thrift.WrapTException(err2)
+				_write_err133 = thrift.WrapTException(err2)
 			}
-			if err2 := _exc117.Write(ctx, oprot); _write_err116 == nil && err2 != nil {
-				_write_err116 = thrift.WrapTException(err2)
+			if err2 := _exc134.Write(ctx, oprot); _write_err133 == nil && err2 != nil {
+				_write_err133 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.WriteMessageEnd(ctx); _write_err116 == nil && err2 != nil {
-				_write_err116 = thrift.WrapTException(err2)
+			if err2 := oprot.WriteMessageEnd(ctx); _write_err133 == nil && err2 != nil {
+				_write_err133 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.Flush(ctx); _write_err116 == nil && err2 != nil {
-				_write_err116 = thrift.WrapTException(err2)
+			if err2 := oprot.Flush(ctx); _write_err133 == nil && err2 != nil {
+				_write_err133 = thrift.WrapTException(err2)
 			}
-			if _write_err116 != nil {
-				return false, thrift.WrapTException(_write_err116)
+			if _write_err133 != nil {
+				return false, thrift.WrapTException(_write_err133)
 			}
 			return true, err
 		}
@@ -7229,19 +8218,19 @@ func (p *thriftHiveMetastoreProcessorGetTableReq) Process(ctx context.Context, s
 	}
 	tickerCancel()
 	if err2 := oprot.WriteMessageBegin(ctx, "get_table_req", thrift.REPLY, seqId); err2 != nil {
-		_write_err116 = thrift.WrapTException(err2)
+		_write_err133 = thrift.WrapTException(err2)
 	}
-	if err2 := result.Write(ctx, oprot); _write_err116 == nil && err2 != nil {
-		_write_err116 = thrift.WrapTException(err2)
+	if err2 := result.Write(ctx, oprot); _write_err133 == nil && err2 != nil {
+		_write_err133 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.WriteMessageEnd(ctx); _write_err116 == nil && err2 != nil {
-		_write_err116 = thrift.WrapTException(err2)
+	if err2 := oprot.WriteMessageEnd(ctx); _write_err133 == nil && err2 != nil {
+		_write_err133 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.Flush(ctx); _write_err116 == nil && err2 != nil {
-		_write_err116 = thrift.WrapTException(err2)
+	if err2 := oprot.Flush(ctx); _write_err133 == nil && err2 != nil {
+		_write_err133 = thrift.WrapTException(err2)
 	}
-	if _write_err116 != nil {
-		return false, thrift.WrapTException(_write_err116)
+	if _write_err133 != nil {
+		return false, thrift.WrapTException(_write_err133)
 	}
 	return true, err
 }
@@ -7251,7 +8240,7 @@ type thriftHiveMetastoreProcessorGetTable struct {
 }
 
 func (p *thriftHiveMetastoreProcessorGetTable) Process(ctx context.Context, seqId int32, iprot, oprot thrift.TProtocol) (success bool, err thrift.TException) {
-	var _write_err118 error
+	var _write_err135 error
 	args := ThriftHiveMetastoreGetTableArgs{}
 	if err2 := args.Read(ctx, iprot); err2 != nil {
 		iprot.ReadMessageEnd(ctx)
@@ -7303,21 +8292,21 @@ func (p *thriftHiveMetastoreProcessorGetTable) Process(ctx context.Context, seqI
 			if errors.Is(err2, thrift.ErrAbandonRequest) {
 				return false, thrift.WrapTException(err2)
 			}
-			_exc119 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing get_table: "+err2.Error())
+			_exc136 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing get_table: "+err2.Error())
 			if err2 := oprot.WriteMessageBegin(ctx, "get_table", thrift.EXCEPTION, seqId); err2 != nil {
-				_write_err118 = thrift.WrapTException(err2)
+				_write_err135 = thrift.WrapTException(err2)
 			}
-			if err2 := _exc119.Write(ctx, oprot); _write_err118 == nil && err2 != nil {
-				_write_err118 = thrift.WrapTException(err2)
+			if err2 := _exc136.Write(ctx, oprot); _write_err135 == nil && err2 != nil {
+				_write_err135 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.WriteMessageEnd(ctx); _write_err118 == nil && err2 != nil {
-				_write_err118 = thrift.WrapTException(err2)
+			if err2 := oprot.WriteMessageEnd(ctx); _write_err135 == nil && err2 != nil {
+				_write_err135 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.Flush(ctx); _write_err118 == nil && err2 != nil {
-				_write_err118 = thrift.WrapTException(err2)
+			if err2 := oprot.Flush(ctx); _write_err135 == nil && err2 != nil {
+				_write_err135 = thrift.WrapTException(err2)
 			}
-			if _write_err118 != nil {
-				return false, thrift.WrapTException(_write_err118)
+			if _write_err135 != nil {
+				return false, thrift.WrapTException(_write_err135)
 			}
 			return true, err
 		}
@@ -7326,19 +8315,19 @@ func (p *thriftHiveMetastoreProcessorGetTable) Process(ctx context.Context, seqI
 	}
 	tickerCancel()
 	if err2 := oprot.WriteMessageBegin(ctx, "get_table", thrift.REPLY, seqId); err2 != nil {
-		_write_err118 = thrift.WrapTException(err2)
+		_write_err135 = thrift.WrapTException(err2)
 	}
-	if err2 := result.Write(ctx, oprot); _write_err118 == nil && err2 != nil {
-		_write_err118 = thrift.WrapTException(err2)
+	if err2 := result.Write(ctx, oprot); _write_err135 == nil && err2 != nil {
+		_write_err135 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.WriteMessageEnd(ctx); _write_err118 == nil && err2 != nil {
-		_write_err118 = thrift.WrapTException(err2)
+	if err2 := oprot.WriteMessageEnd(ctx); _write_err135 == nil && err2 != nil {
+		_write_err135 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.Flush(ctx); _write_err118 == nil && err2 != nil {
-		_write_err118 = thrift.WrapTException(err2)
+	if err2 := oprot.Flush(ctx); _write_err135 == nil && err2 != nil {
+		_write_err135 = thrift.WrapTException(err2)
 	}
-	if _write_err118 != nil {
-		return false, thrift.WrapTException(_write_err118)
+	if _write_err135 != nil {
+		return false, thrift.WrapTException(_write_err135)
 	}
 	return true, err
 }
@@ -7348,7 +8337,7 @@ type thriftHiveMetastoreProcessorGetTableObjectsByNameReq struct {
 }
 
 func (p *thriftHiveMetastoreProcessorGetTableObjectsByNameReq) Process(ctx context.Context, seqId int32, iprot, oprot thrift.TProtocol) (success bool, err thrift.TException) {
-	var _write_err120 error
+	var _write_err137 error
 	args := ThriftHiveMetastoreGetTableObjectsByNameReqArgs{}
 	if err2 := args.Read(ctx, iprot); err2 != nil {
 		iprot.ReadMessageEnd(ctx)
@@ -7402,21 +8391,21 @@ func (p *thriftHiveMetastoreProcessorGetTableObjectsByNameReq) Process(ctx conte
 			if errors.Is(err2, thrift.ErrAbandonRequest) {
 				return false, thrift.WrapTException(err2)
 			}
-			_exc121 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing get_table_objects_by_name_req: "+err2.Error())
+			_exc138 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing get_table_objects_by_name_req: "+err2.Error())
 			if err2 := oprot.WriteMessageBegin(ctx, "get_table_objects_by_name_req", thrift.EXCEPTION, seqId); err2 != nil {
-				_write_err120 = thrift.WrapTException(err2)
+				_write_err137 = thrift.WrapTException(err2)
 			}
-			if err2 := _exc121.Write(ctx, oprot); _write_err120 == nil && err2 != nil {
-				_write_err120 = thrift.WrapTException(err2)
+			if err2 := _exc138.Write(ctx, oprot); _write_err137 == nil && err2 != nil {
+				_write_err137 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.WriteMessageEnd(ctx); _write_err120 == nil && err2 != nil {
-				_write_err120 = thrift.WrapTException(err2)
+			if err2 := oprot.WriteMessageEnd(ctx); _write_err137 == nil && err2 != nil {
+				_write_err137 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.Flush(ctx); _write_err120 == nil && err2 != nil {
-				_write_err120 = thrift.WrapTException(err2)
+			if err2 := oprot.Flush(ctx); _write_err137 == nil && err2 != nil {
+				_write_err137 = thrift.WrapTException(err2)
 			}
-			if _write_err120 != nil {
-				return false, thrift.WrapTException(_write_err120)
+			if _write_err137 != nil {
+				return false, thrift.WrapTException(_write_err137)
 			}
 			return true, err
 		}
@@ -7425,19 +8414,19 @@ func (p *thriftHiveMetastoreProcessorGetTableObjectsByNameReq) Process(ctx conte
 	}
 	tickerCancel()
 	if err2 := oprot.WriteMessageBegin(ctx, "get_table_objects_by_name_req", thrift.REPLY, seqId); err2 != nil {
-		_write_err120 = thrift.WrapTException(err2)
+		_write_err137 = thrift.WrapTException(err2)
 	}
-	if err2 := result.Write(ctx, oprot); _write_err120 == nil && err2 != nil {
-		_write_err120 = thrift.WrapTException(err2)
+	if err2 := result.Write(ctx, oprot); _write_err137 == nil && err2 != nil {
+		_write_err137 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.WriteMessageEnd(ctx); _write_err120 == nil && err2 != nil {
-		_write_err120 = thrift.WrapTException(err2)
+	if err2 := oprot.WriteMessageEnd(ctx); _write_err137 == nil && err2 != nil {
+		_write_err137 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.Flush(ctx); _write_err120 == nil && err2 != nil {
-		_write_err120 = thrift.WrapTException(err2)
+	if err2 := oprot.Flush(ctx); _write_err137 == nil && err2 != nil {
+		_write_err137 = thrift.WrapTException(err2)
 	}
-	if _write_err120 != nil {
-		return false, thrift.WrapTException(_write_err120)
+	if _write_err137 != nil {
+		return false, thrift.WrapTException(_write_err137)
 	}
 	return true, err
 }
@@ -7447,7 +8436,7 @@ type thriftHiveMetastoreProcessorGetTableObjectsByName struct {
 }
 
 func (p *thriftHiveMetastoreProcessorGetTableObjectsByName) Process(ctx context.Context, seqId int32, iprot, oprot thrift.TProtocol) (success bool, err thrift.TException) {
-	var _write_err122 error
+	var _write_err139 error
 	args := ThriftHiveMetastoreGetTableObjectsByNameArgs{}
 	if err2 := args.Read(ctx, iprot); err2 != nil {
 		iprot.ReadMessageEnd(ctx)
@@ -7501,21 +8490,21 @@ func (p *thriftHiveMetastoreProcessorGetTableObjectsByName) Process(ctx context.
 			if errors.Is(err2, thrift.ErrAbandonRequest) {
 				return false, thrift.WrapTException(err2)
 			}
-			_exc123 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing get_table_objects_by_name: "+err2.Error())
+			_exc140 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing get_table_objects_by_name: "+err2.Error())
 			if err2 := oprot.WriteMessageBegin(ctx, "get_table_objects_by_name", thrift.EXCEPTION, seqId); err2 != nil {
-				_write_err122 = thrift.WrapTException(err2)
+				_write_err139 = thrift.WrapTException(err2)
 			}
-			if err2 := _exc123.Write(ctx, oprot); _write_err122 == nil && err2 != nil {
-				_write_err122 = thrift.WrapTException(err2)
+			if err2 := _exc140.Write(ctx, oprot); _write_err139 == nil && err2 != nil {
+				_write_err139 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.WriteMessageEnd(ctx); _write_err122 == nil && err2 != nil {
-				_write_err122 = thrift.WrapTException(err2)
+			if err2 := oprot.WriteMessageEnd(ctx); _write_err139 == nil && err2 != nil {
+				_write_err139 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.Flush(ctx); _write_err122 == nil && err2 != nil {
-				_write_err122 = thrift.WrapTException(err2)
+			if err2 := oprot.Flush(ctx); _write_err139 == nil && err2 != nil {
+				_write_err139 = thrift.WrapTException(err2)
 			}
-			if _write_err122 != nil {
-				return false, thrift.WrapTException(_write_err122)
+			if _write_err139 != nil {
+				return false, thrift.WrapTException(_write_err139)
 			}
 			return true, err
 		}
@@ -7524,19 +8513,19 @@ func (p *thriftHiveMetastoreProcessorGetTableObjectsByName) Process(ctx context.
 	}
 	tickerCancel()
 	if err2 := oprot.WriteMessageBegin(ctx, "get_table_objects_by_name", thrift.REPLY, seqId); err2 != nil {
-		_write_err122 = thrift.WrapTException(err2)
+		_write_err139 = thrift.WrapTException(err2)
 	}
-	if err2 := result.Write(ctx, oprot); _write_err122 == nil && err2 != nil {
-		_write_err122 = thrift.WrapTException(err2)
+	if err2 := result.Write(ctx, oprot); _write_err139 == nil && err2 != nil {
+		_write_err139 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.WriteMessageEnd(ctx); _write_err122 == nil && err2 != nil {
-		_write_err122 = thrift.WrapTException(err2)
+	if err2 := oprot.WriteMessageEnd(ctx); _write_err139 == nil && err2 != nil {
+		_write_err139 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.Flush(ctx); _write_err122 == nil && err2 != nil {
-		_write_err122 = thrift.WrapTException(err2)
+	if err2 := oprot.Flush(ctx); _write_err139 == nil && err2 != nil {
+		_write_err139 = thrift.WrapTException(err2)
 	}
-	if _write_err122 != nil {
-		return false, thrift.WrapTException(_write_err122)
+	if _write_err139 != nil {
+		return false, thrift.WrapTException(_write_err139)
 	}
 	return true, err
 }
@@ -7546,7 +8535,7 @@ type thriftHiveMetastoreProcessorCreateTable struct {
 }
 
 func (p *thriftHiveMetastoreProcessorCreateTable) Process(ctx context.Context, seqId int32, iprot, oprot thrift.TProtocol) (success bool, err thrift.TException) {
-	var _write_err124 error
+	var _write_err141 error
 	args := ThriftHiveMetastoreCreateTableArgs{}
 	if err2 := args.Read(ctx, iprot); err2 != nil {
 		iprot.ReadMessageEnd(ctx)
@@ -7602,40 +8591,135 @@ func (p *thriftHiveMetastoreProcessorCreateTable) Process(ctx context.Context, s
 			if errors.Is(err2, thrift.ErrAbandonRequest) {
 				return false, thrift.WrapTException(err2)
 			}
-			_exc125 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing create_table: "+err2.Error())
+			_exc142 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing create_table: "+err2.Error())
 			if err2 := oprot.WriteMessageBegin(ctx, "create_table", thrift.EXCEPTION, seqId); err2 != nil {
-				_write_err124 = thrift.WrapTException(err2)
+				_write_err141 = thrift.WrapTException(err2)
 			}
-			if err2 := _exc125.Write(ctx, oprot); _write_err124 == nil && err2 != nil {
-				_write_err124 = thrift.WrapTException(err2)
+			if err2 := _exc142.Write(ctx, oprot); _write_err141 == nil && err2 != nil {
+				_write_err141 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.WriteMessageEnd(ctx); _write_err124 == nil && err2 != nil {
-				_write_err124 = thrift.WrapTException(err2)
+			if err2 := oprot.WriteMessageEnd(ctx); _write_err141 == nil && err2 != nil {
+				_write_err141 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.Flush(ctx); _write_err124 == nil && err2 != nil {
-				_write_err124 = thrift.WrapTException(err2)
+			if err2 := oprot.Flush(ctx); _write_err141 == nil && err2 != nil {
+				_write_err141 = thrift.WrapTException(err2)
 			}
-			if _write_err124 != nil {
-				return false, thrift.WrapTException(_write_err124)
+			if _write_err141 != nil {
+				return false, thrift.WrapTException(_write_err141)
 			}
 			return true, err
 		}
 	}
 	tickerCancel()
 	if err2 := oprot.WriteMessageBegin(ctx, "create_table", thrift.REPLY, seqId); err2 != nil {
-		_write_err124 = thrift.WrapTException(err2)
+		_write_err141 = thrift.WrapTException(err2)
 	}
-	if err2 := result.Write(ctx, oprot); _write_err124 == nil && err2 != nil {
-		_write_err124 = thrift.WrapTException(err2)
+	if err2 := result.Write(ctx, oprot); _write_err141 == nil && err2 != nil {
+		_write_err141 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.WriteMessageEnd(ctx); _write_err124 == nil && err2 != nil {
-		_write_err124 = thrift.WrapTException(err2)
+	if err2 := oprot.WriteMessageEnd(ctx); _write_err141 == nil && err2 != nil {
+		_write_err141 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.Flush(ctx); _write_err124 == nil && err2 != nil {
-		_write_err124 = thrift.WrapTException(err2)
+	if err2 := oprot.Flush(ctx); _write_err141 == nil && err2 != nil {
+		_write_err141 = thrift.WrapTException(err2)
 	}
-	if _write_err124 != nil {
-		return false, thrift.WrapTException(_write_err124)
+	if _write_err141 != nil {
+		return false, thrift.WrapTException(_write_err141)
+	}
+	return true, err
+}
+
+type thriftHiveMetastoreProcessorAlterTableWithEnvironmentContext struct {
+	handler ThriftHiveMetastore
+}
+
+func (p *thriftHiveMetastoreProcessorAlterTableWithEnvironmentContext) Process(ctx context.Context, seqId int32, iprot, oprot thrift.TProtocol) (success bool, err thrift.TException) {
+	var _write_err143 error
+	args := ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs{}
+	if err2 := args.Read(ctx, iprot); err2 != nil {
+		iprot.ReadMessageEnd(ctx)
+		x := thrift.NewTApplicationException(thrift.PROTOCOL_ERROR, err2.Error())
+		oprot.WriteMessageBegin(ctx, "alter_table_with_environment_context", thrift.EXCEPTION, seqId)
+		x.Write(ctx, oprot)
+		oprot.WriteMessageEnd(ctx)
+		oprot.Flush(ctx)
+		return false, thrift.WrapTException(err2)
+	}
+	iprot.ReadMessageEnd(ctx)
+
+	tickerCancel := func() {}
+	// Start a goroutine to do server side connectivity check.
+	if thrift.ServerConnectivityCheckInterval > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithCancel(ctx)
+		defer cancel()
+		var tickerCtx context.Context
+		tickerCtx, tickerCancel = context.WithCancel(context.Background())
+		defer tickerCancel()
+		go func(ctx context.Context, cancel context.CancelFunc) {
+			ticker := time.NewTicker(thrift.ServerConnectivityCheckInterval)
+			defer ticker.Stop()
+			for {
+				select {
+				case <-ctx.Done():
+					return
+				case <-ticker.C:
+					if !iprot.Transport().IsOpen() {
+						cancel()
+						return
+					}
+				}
+			}
+		}(tickerCtx, cancel)
+	}
+
+	result := ThriftHiveMetastoreAlterTableWithEnvironmentContextResult{}
+	if err2 := p.handler.AlterTableWithEnvironmentContext(ctx, args.Dbname, args.TblName, args.Tbl, args.EnvironmentContext); err2 != nil {
+		tickerCancel()
+		err = thrift.WrapTException(err2)
+		switch v := err2.(type) {
+		case *InvalidOperationException:
+			result.O1 = v
+		case *MetaException:
+			result.O2 = v
+		default:
+			if errors.Is(err2, thrift.ErrAbandonRequest) {
+				return false, thrift.WrapTException(err2)
+			}
+			_exc144 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing alter_table_with_environment_context: "+err2.Error())
+			if err2 := oprot.WriteMessageBegin(ctx, "alter_table_with_environment_context", thrift.EXCEPTION, seqId); err2 != nil {
+				_write_err143 = thrift.WrapTException(err2)
+			}
+			if err2 := _exc144.Write(ctx, oprot); _write_err143 == nil && err2 != nil {
+				_write_err143 = thrift.WrapTException(err2)
+			}
+			if err2 := oprot.WriteMessageEnd(ctx); _write_err143 == nil && err2 != nil {
+				_write_err143 = thrift.WrapTException(err2)
+			}
+			if err2 := oprot.Flush(ctx); _write_err143 == nil && err2 != nil {
+				_write_err143 = thrift.WrapTException(err2)
+			}
+			if _write_err143 != nil {
+				return false, thrift.WrapTException(_write_err143)
+			}
+			return true, err
+		}
+	}
+	tickerCancel()
+	if err2 := oprot.WriteMessageBegin(ctx, "alter_table_with_environment_context", thrift.REPLY, seqId); err2 != nil {
+		_write_err143 = thrift.WrapTException(err2)
+	}
+	if err2 := result.Write(ctx, oprot); _write_err143 == nil && err2 != nil {
+		_write_err143 = thrift.WrapTException(err2)
+	}
+	if err2 := oprot.WriteMessageEnd(ctx); _write_err143 == nil && err2 != nil {
+		_write_err143 = thrift.WrapTException(err2)
+	}
+	if err2 := oprot.Flush(ctx); _write_err143 == nil && err2 != nil {
+		_write_err143 = thrift.WrapTException(err2)
+	}
+	if _write_err143 != nil {
+		return false, thrift.WrapTException(_write_err143)
 	}
 	return true, err
 }
@@ -7645,7 +8729,7 @@ type thriftHiveMetastoreProcessorDropTable struct {
 }
 
 func (p *thriftHiveMetastoreProcessorDropTable) Process(ctx context.Context, seqId int32, iprot, oprot thrift.TProtocol) (success bool, err thrift.TException) {
-	var _write_err126 error
+	var _write_err145 error
 	args := ThriftHiveMetastoreDropTableArgs{}
 	if err2 := args.Read(ctx, iprot); err2 != nil {
 		iprot.ReadMessageEnd(ctx)
@@ -7697,40 +8781,40 @@ func (p *thriftHiveMetastoreProcessorDropTable) Process(ctx context.Context, seq
 			if errors.Is(err2, thrift.ErrAbandonRequest) {
 				return false, thrift.WrapTException(err2)
 			}
-			_exc127 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing drop_table: "+err2.Error())
+			_exc146 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing drop_table: "+err2.Error())
 			if err2 := oprot.WriteMessageBegin(ctx, "drop_table", thrift.EXCEPTION, seqId); err2 != nil {
-				_write_err126 = thrift.WrapTException(err2)
+				_write_err145 = thrift.WrapTException(err2)
 			}
-			if err2 := _exc127.Write(ctx, oprot); _write_err126 == nil && err2 != nil {
-				_write_err126 = thrift.WrapTException(err2)
+			if err2 := _exc146.Write(ctx, oprot); _write_err145 == nil && err2 != nil {
+				_write_err145 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.WriteMessageEnd(ctx); _write_err126 == nil && err2 != nil {
-				_write_err126 = thrift.WrapTException(err2)
+			if err2 := oprot.WriteMessageEnd(ctx); _write_err145 == nil && err2 != nil {
+				_write_err145 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.Flush(ctx); _write_err126 == nil && err2 != nil {
-				_write_err126 = thrift.WrapTException(err2)
+			if err2 := oprot.Flush(ctx); _write_err145 == nil && err2 != nil {
+				_write_err145 = thrift.WrapTException(err2)
 			}
-			if _write_err126 != nil {
-				return false, thrift.WrapTException(_write_err126)
+			if _write_err145 != nil {
+				return false, thrift.WrapTException(_write_err145)
 			}
 			return true, err
 		}
 	}
 	tickerCancel()
 	if err2 := oprot.WriteMessageBegin(ctx, "drop_table", thrift.REPLY, seqId); err2 != nil {
-		_write_err126 = thrift.WrapTException(err2)
+		_write_err145 = thrift.WrapTException(err2)
 	}
-	if err2 := result.Write(ctx, oprot); _write_err126 == nil && err2 != nil {
-		_write_err126 = thrift.WrapTException(err2)
+	if err2 := result.Write(ctx, oprot); _write_err145 == nil && err2 != nil {
+		_write_err145 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.WriteMessageEnd(ctx); _write_err126 == nil && err2 != nil {
-		_write_err126 = thrift.WrapTException(err2)
+	if err2 := oprot.WriteMessageEnd(ctx); _write_err145 == nil && err2 != nil {
+		_write_err145 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.Flush(ctx); _write_err126 == nil && err2 != nil {
-		_write_err126 = thrift.WrapTException(err2)
+	if err2 := oprot.Flush(ctx); _write_err145 == nil && err2 != nil {
+		_write_err145 = thrift.WrapTException(err2)
 	}
-	if _write_err126 != nil {
-		return false, thrift.WrapTException(_write_err126)
+	if _write_err145 != nil {
+		return false, thrift.WrapTException(_write_err145)
 	}
 	return true, err
 }
@@ -7740,7 +8824,7 @@ type thriftHiveMetastoreProcessorGetPartitionNames struct {
 }
 
 func (p *thriftHiveMetastoreProcessorGetPartitionNames) Process(ctx context.Context, seqId int32, iprot, oprot thrift.TProtocol) (success bool, err thrift.TException) {
-	var _write_err128 error
+	var _write_err147 error
 	args := ThriftHiveMetastoreGetPartitionNamesArgs{}
 	if err2 := args.Read(ctx, iprot); err2 != nil {
 		iprot.ReadMessageEnd(ctx)
@@ -7792,21 +8876,21 @@ func (p *thriftHiveMetastoreProcessorGetPartitionNames) Process(ctx context.Cont
 			if errors.Is(err2, thrift.ErrAbandonRequest) {
 				return false, thrift.WrapTException(err2)
 			}
-			_exc129 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing get_partition_names: "+err2.Error())
+			_exc148 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing get_partition_names: "+err2.Error())
 			if err2 := oprot.WriteMessageBegin(ctx, "get_partition_names", thrift.EXCEPTION, seqId); err2 != nil {
-				_write_err128 = thrift.WrapTException(err2)
+				_write_err147 = thrift.WrapTException(err2)
 			}
-			if err2 := _exc129.Write(ctx, oprot); _write_err128 == nil && err2 != nil {
-				_write_err128 = thrift.WrapTException(err2)
+			if err2 := _exc148.Write(ctx, oprot); _write_err147 == nil && err2 != nil {
+				_write_err147 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.WriteMessageEnd(ctx); _write_err128 == nil && err2 != nil {
-				_write_err128 = thrift.WrapTException(err2)
+			if err2 := oprot.WriteMessageEnd(ctx); _write_err147 == nil && err2 != nil {
+				_write_err147 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.Flush(ctx); _write_err128 == nil && err2 != nil {
-				_write_err128 = thrift.WrapTException(err2)
+			if err2 := oprot.Flush(ctx); _write_err147 == nil && err2 != nil {
+				_write_err147 = thrift.WrapTException(err2)
 			}
-			if _write_err128 != nil {
-				return false, thrift.WrapTException(_write_err128)
+			if _write_err147 != nil {
+				return false, thrift.WrapTException(_write_err147)
 			}
 			return true, err
 		}
@@ -7815,19 +8899,19 @@ func (p *thriftHiveMetastoreProcessorGetPartitionNames) Process(ctx context.Cont
 	}
 	tickerCancel()
 	if err2 := oprot.WriteMessageBegin(ctx, "get_partition_names", thrift.REPLY, seqId); err2 != nil {
-		_write_err128 = thrift.WrapTException(err2)
+		_write_err147 = thrift.WrapTException(err2)
 	}
-	if err2 := result.Write(ctx, oprot); _write_err128 == nil && err2 != nil {
-		_write_err128 = thrift.WrapTException(err2)
+	if err2 := result.Write(ctx, oprot); _write_err147 == nil && err2 != nil {
+		_write_err147 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.WriteMessageEnd(ctx); _write_err128 == nil && err2 != nil {
-		_write_err128 = thrift.WrapTException(err2)
+	if err2 := oprot.WriteMessageEnd(ctx); _write_err147 == nil && err2 != nil {
+		_write_err147 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.Flush(ctx); _write_err128 == nil && err2 != nil {
-		_write_err128 = thrift.WrapTException(err2)
+	if err2 := oprot.Flush(ctx); _write_err147 == nil && err2 != nil {
+		_write_err147 = thrift.WrapTException(err2)
 	}
-	if _write_err128 != nil {
-		return false, thrift.WrapTException(_write_err128)
+	if _write_err147 != nil {
+		return false, thrift.WrapTException(_write_err147)
 	}
 	return true, err
 }
@@ -7837,7 +8921,7 @@ type thriftHiveMetastoreProcessorGetPartitionsByNamesReq struct {
 }
 
 func (p *thriftHiveMetastoreProcessorGetPartitionsByNamesReq) Process(ctx context.Context, seqId int32, iprot, oprot thrift.TProtocol) (success bool, err thrift.TException) {
-	var _write_err130 error
+	var _write_err149 error
 	args := ThriftHiveMetastoreGetPartitionsByNamesReqArgs{}
 	if err2 := args.Read(ctx, iprot); err2 != nil {
 		iprot.ReadMessageEnd(ctx)
@@ -7889,21 +8973,21 @@ func (p *thriftHiveMetastoreProcessorGetPartitionsByNamesReq) Process(ctx contex
 			if errors.Is(err2, thrift.ErrAbandonRequest) {
 				return false, thrift.WrapTException(err2)
 			}
-			_exc131 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing get_partitions_by_names_req: "+err2.Error())
+			_exc150 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing get_partitions_by_names_req: "+err2.Error())
 			if err2 := oprot.WriteMessageBegin(ctx, "get_partitions_by_names_req", thrift.EXCEPTION, seqId); err2 != nil {
-				_write_err130 = thrift.WrapTException(err2)
+				_write_err149 = thrift.WrapTException(err2)
 			}
-			if err2 := _exc131.Write(ctx, oprot); _write_err130 == nil && err2 != nil {
-				_write_err130 = thrift.WrapTException(err2)
+			if err2 := _exc150.Write(ctx, oprot); _write_err149 == nil && err2 != nil {
+				_write_err149 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.WriteMessageEnd(ctx); _write_err130 == nil && err2 != nil {
-				_write_err130 = thrift.WrapTException(err2)
+			if err2 := oprot.WriteMessageEnd(ctx); _write_err149 == nil && err2 != nil {
+				_write_err149 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.Flush(ctx); _write_err130 == nil && err2 != nil {
-				_write_err130 = thrift.WrapTException(err2)
+			if err2 := oprot.Flush(ctx); _write_err149 == nil && err2 != nil {
+				_write_err149 = thrift.WrapTException(err2)
 			}
-			if _write_err130 != nil {
-				return false, thrift.WrapTException(_write_err130)
+			if _write_err149 != nil {
+				return false, thrift.WrapTException(_write_err149)
 			}
 			return true, err
 		}
@@ -7912,19 +8996,19 @@ func (p *thriftHiveMetastoreProcessorGetPartitionsByNamesReq) Process(ctx contex
 	}
 	tickerCancel()
 	if err2 := oprot.WriteMessageBegin(ctx, "get_partitions_by_names_req", thrift.REPLY, seqId); err2 != nil {
-		_write_err130 = thrift.WrapTException(err2)
+		_write_err149 = thrift.WrapTException(err2)
 	}
-	if err2 := result.Write(ctx, oprot); _write_err130 == nil && err2 != nil {
-		_write_err130 = thrift.WrapTException(err2)
+	if err2 := result.Write(ctx, oprot); _write_err149 == nil && err2 != nil {
+		_write_err149 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.WriteMessageEnd(ctx); _write_err130 == nil && err2 != nil {
-		_write_err130 = thrift.WrapTException(err2)
+	if err2 := oprot.WriteMessageEnd(ctx); _write_err149 == nil && err2 != nil {
+		_write_err149 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.Flush(ctx); _write_err130 == nil && err2 != nil {
-		_write_err130 = thrift.WrapTException(err2)
+	if err2 := oprot.Flush(ctx); _write_err149 == nil && err2 != nil {
+		_write_err149 = thrift.WrapTException(err2)
 	}
-	if _write_err130 != nil {
-		return false, thrift.WrapTException(_write_err130)
+	if _write_err149 != nil {
+		return false, thrift.WrapTException(_write_err149)
 	}
 	return true, err
 }
@@ -7934,7 +9018,7 @@ type thriftHiveMetastoreProcessorGetPartitionsByNames struct {
 }
 
 func (p *thriftHiveMetastoreProcessorGetPartitionsByNames) Process(ctx context.Context, seqId int32, iprot, oprot thrift.TProtocol) (success bool, err thrift.TException) {
-	var _write_err132 error
+	var _write_err151 error
 	args := ThriftHiveMetastoreGetPartitionsByNamesArgs{}
 	if err2 := args.Read(ctx, iprot); err2 != nil {
 		iprot.ReadMessageEnd(ctx)
@@ -7986,21 +9070,21 @@ func (p *thriftHiveMetastoreProcessorGetPartitionsByNames) Process(ctx context.C
 			if errors.Is(err2, thrift.ErrAbandonRequest) {
 				return false, thrift.WrapTException(err2)
 			}
-			_exc133 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing get_partitions_by_names: "+err2.Error())
+			_exc152 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing get_partitions_by_names: "+err2.Error())
 			if err2 := oprot.WriteMessageBegin(ctx, "get_partitions_by_names", thrift.EXCEPTION, seqId); err2 != nil {
-				_write_err132 = thrift.WrapTException(err2)
+				_write_err151 = thrift.WrapTException(err2)
 			}
-			if err2 := _exc133.Write(ctx, oprot); _write_err132 == nil && err2 != nil {
-				_write_err132 = thrift.WrapTException(err2)
+			if err2 := _exc152.Write(ctx, oprot); _write_err151 == nil && err2 != nil {
+				_write_err151 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.WriteMessageEnd(ctx); _write_err132 == nil && err2 != nil {
-				_write_err132 = thrift.WrapTException(err2)
+			if err2 := oprot.WriteMessageEnd(ctx); _write_err151 == nil && err2 != nil {
+				_write_err151 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.Flush(ctx); _write_err132 == nil && err2 != nil {
-				_write_err132 = thrift.WrapTException(err2)
+			if err2 := oprot.Flush(ctx); _write_err151 == nil && err2 != nil {
+				_write_err151 = thrift.WrapTException(err2)
 			}
-			if _write_err132 != nil {
-				return false, thrift.WrapTException(_write_err132)
+			if _write_err151 != nil {
+				return false, thrift.WrapTException(_write_err151)
 			}
 			return true, err
 		}
@@ -8009,19 +9093,19 @@ func (p *thriftHiveMetastoreProcessorGetPartitionsByNames) Process(ctx context.C
 	}
 	tickerCancel()
 	if err2 := oprot.WriteMessageBegin(ctx, "get_partitions_by_names", thrift.REPLY, seqId); err2 != nil {
-		_write_err132 = thrift.WrapTException(err2)
+		_write_err151 = thrift.WrapTException(err2)
 	}
-	if err2 := result.Write(ctx, oprot); _write_err132 == nil && err2 != nil {
-		_write_err132 = thrift.WrapTException(err2)
+	if err2 := result.Write(ctx, oprot); _write_err151 == nil && err2 != nil {
+		_write_err151 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.WriteMessageEnd(ctx); _write_err132 == nil && err2 != nil {
-		_write_err132 = thrift.WrapTException(err2)
+	if err2 := oprot.WriteMessageEnd(ctx); _write_err151 == nil && err2 != nil {
+		_write_err151 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.Flush(ctx); _write_err132 == nil && err2 != nil {
-		_write_err132 = thrift.WrapTException(err2)
+	if err2 := oprot.Flush(ctx); _write_err151 == nil && err2 != nil {
+		_write_err151 = thrift.WrapTException(err2)
 	}
-	if _write_err132 != nil {
-		return false, thrift.WrapTException(_write_err132)
+	if _write_err151 != nil {
+		return false, thrift.WrapTException(_write_err151)
 	}
 	return true, err
 }
@@ -8031,7 +9115,7 @@ type thriftHiveMetastoreProcessorGetPartitionsByFilter struct {
 }
 
 func (p *thriftHiveMetastoreProcessorGetPartitionsByFilter) Process(ctx context.Context, seqId int32, iprot, oprot thrift.TProtocol) (success bool, err thrift.TException) {
-	var _write_err134 error
+	var _write_err153 error
 	args := ThriftHiveMetastoreGetPartitionsByFilterArgs{}
 	if err2 := args.Read(ctx, iprot); err2 != nil {
 		iprot.ReadMessageEnd(ctx)
@@ -8083,21 +9167,21 @@ func (p *thriftHiveMetastoreProcessorGetPartitionsByFilter) Process(ctx context.
 			if errors.Is(err2, thrift.ErrAbandonRequest) {
 				return false, thrift.WrapTException(err2)
 			}
-			_exc135 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing get_partitions_by_filter: "+err2.Error())
+			_exc154 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing get_partitions_by_filter: "+err2.Error())
 			if err2 := oprot.WriteMessageBegin(ctx, "get_partitions_by_filter", thrift.EXCEPTION, seqId); err2 != nil {
-				_write_err134 = thrift.WrapTException(err2)
+				_write_err153 = thrift.WrapTException(err2)
 			}
-			if err2 := _exc135.Write(ctx, oprot); _write_err134 == nil && err2 != nil {
-				_write_err134 = thrift.WrapTException(err2)
+			if err2 := _exc154.Write(ctx, oprot); _write_err153 == nil && err2 != nil {
+				_write_err153 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.WriteMessageEnd(ctx); _write_err134 == nil && err2 != nil {
-				_write_err134 = thrift.WrapTException(err2)
+			if err2 := oprot.WriteMessageEnd(ctx); _write_err153 == nil && err2 != nil {
+				_write_err153 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.Flush(ctx); _write_err134 == nil && err2 != nil {
-				_write_err134 = thrift.WrapTException(err2)
+			if err2 := oprot.Flush(ctx); _write_err153 == nil && err2 != nil {
+				_write_err153 = thrift.WrapTException(err2)
 			}
-			if _write_err134 != nil {
-				return false, thrift.WrapTException(_write_err134)
+			if _write_err153 != nil {
+				return false, thrift.WrapTException(_write_err153)
 			}
 			return true, err
 		}
@@ -8106,19 +9190,19 @@ func (p *thriftHiveMetastoreProcessorGetPartitionsByFilter) Process(ctx context.
 	}
 	tickerCancel()
 	if err2 := oprot.WriteMessageBegin(ctx, "get_partitions_by_filter", thrift.REPLY, seqId); err2 != nil {
-		_write_err134 = thrift.WrapTException(err2)
+		_write_err153 = thrift.WrapTException(err2)
 	}
-	if err2 := result.Write(ctx, oprot); _write_err134 == nil && err2 != nil {
-		_write_err134 = thrift.WrapTException(err2)
+	if err2 := result.Write(ctx, oprot); _write_err153 == nil && err2 != nil {
+		_write_err153 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.WriteMessageEnd(ctx); _write_err134 == nil && err2 != nil {
-		_write_err134 = thrift.WrapTException(err2)
+	if err2 := oprot.WriteMessageEnd(ctx); _write_err153 == nil && err2 != nil {
+		_write_err153 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.Flush(ctx); _write_err134 == nil && err2 != nil {
-		_write_err134 = thrift.WrapTException(err2)
+	if err2 := oprot.Flush(ctx); _write_err153 == nil && err2 != nil {
+		_write_err153 = thrift.WrapTException(err2)
 	}
-	if _write_err134 != nil {
-		return false, thrift.WrapTException(_write_err134)
+	if _write_err153 != nil {
+		return false, thrift.WrapTException(_write_err153)
 	}
 	return true, err
 }
@@ -8128,7 +9212,7 @@ type thriftHiveMetastoreProcessorAddPartitionsReq struct {
 }
 
 func (p *thriftHiveMetastoreProcessorAddPartitionsReq) Process(ctx context.Context, seqId int32, iprot, oprot thrift.TProtocol) (success bool, err thrift.TException) {
-	var _write_err136 error
+	var _write_err155 error
 	args := ThriftHiveMetastoreAddPartitionsReqArgs{}
 	if err2 := args.Read(ctx, iprot); err2 != nil {
 		iprot.ReadMessageEnd(ctx)
@@ -8182,21 +9266,21 @@ func (p *thriftHiveMetastoreProcessorAddPartitionsReq) Process(ctx context.Conte
 			if errors.Is(err2, thrift.ErrAbandonRequest) {
 				return false, thrift.WrapTException(err2)
 			}
-			_exc137 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing add_partitions_req: "+err2.Error())
+			_exc156 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing add_partitions_req: "+err2.Error())
 			if err2 := oprot.WriteMessageBegin(ctx, "add_partitions_req", thrift.EXCEPTION, seqId); err2 != nil {
-				_write_err136 = thrift.WrapTException(err2)
+				_write_err155 = thrift.WrapTException(err2)
 			}
-			if err2 := _exc137.Write(ctx, oprot); _write_err136 == nil && err2 != nil {
-				_write_err136 = thrift.WrapTException(err2)
+			if err2 := _exc156.Write(ctx, oprot); _write_err155 == nil && err2 != nil {
+				_write_err155 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.WriteMessageEnd(ctx); _write_err136 == nil && err2 != nil {
-				_write_err136 = thrift.WrapTException(err2)
+			if err2 := oprot.WriteMessageEnd(ctx); _write_err155 == nil && err2 != nil {
+				_write_err155 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.Flush(ctx); _write_err136 == nil && err2 != nil {
-				_write_err136 = thrift.WrapTException(err2)
+			if err2 := oprot.Flush(ctx); _write_err155 == nil && err2 != nil {
+				_write_err155 = thrift.WrapTException(err2)
 			}
-			if _write_err136 != nil {
-				return false, thrift.WrapTException(_write_err136)
+			if _write_err155 != nil {
+				return false, thrift.WrapTException(_write_err155)
 			}
 			return true, err
 		}
@@ -8205,19 +9289,209 @@ func (p *thriftHiveMetastoreProcessorAddPartitionsReq) Process(ctx context.Conte
 	}
 	tickerCancel()
 	if err2 := oprot.WriteMessageBegin(ctx, "add_partitions_req", thrift.REPLY, seqId); err2 != nil {
-		_write_err136 = thrift.WrapTException(err2)
+		_write_err155 = thrift.WrapTException(err2)
 	}
-	if err2 := result.Write(ctx, oprot); _write_err136 == nil && err2 != nil {
-		_write_err136 = thrift.WrapTException(err2)
+	if err2 := result.Write(ctx, oprot); _write_err155 == nil && err2 != nil {
+		_write_err155 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.WriteMessageEnd(ctx); _write_err136 == nil && err2 != nil {
-		_write_err136 = thrift.WrapTException(err2)
+	if err2 := oprot.WriteMessageEnd(ctx); _write_err155 == nil && err2 != nil {
+		_write_err155 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.Flush(ctx); _write_err136 == nil && err2 != nil {
-		_write_err136 = thrift.WrapTException(err2)
+	if err2 := oprot.Flush(ctx); _write_err155 == nil && err2 != nil {
+		_write_err155 = thrift.WrapTException(err2)
 	}
-	if _write_err136 != nil {
-		return false, thrift.WrapTException(_write_err136)
+	if _write_err155 != nil {
+		return false, thrift.WrapTException(_write_err155)
+	}
+	return true, err
+}
+
+type thriftHiveMetastoreProcessorAlterPartitions struct {
+	handler ThriftHiveMetastore
+}
+
+func (p *thriftHiveMetastoreProcessorAlterPartitions) Process(ctx context.Context, seqId int32, iprot, oprot thrift.TProtocol) (success bool, err thrift.TException) {
+	var _write_err157 error
+	args := ThriftHiveMetastoreAlterPartitionsArgs{}
+	if err2 := args.Read(ctx, iprot); err2 != nil {
+		iprot.ReadMessageEnd(ctx)
+		x := thrift.NewTApplicationException(thrift.PROTOCOL_ERROR, err2.Error())
+		oprot.WriteMessageBegin(ctx, "alter_partitions", thrift.EXCEPTION, seqId)
+		x.Write(ctx, oprot)
+		oprot.WriteMessageEnd(ctx)
+		oprot.Flush(ctx)
+		return false, thrift.WrapTException(err2)
+	}
+	iprot.ReadMessageEnd(ctx)
+
+	tickerCancel := func() {}
+	// Start a goroutine to do server side connectivity check.
+	if thrift.ServerConnectivityCheckInterval > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithCancel(ctx)
+		defer cancel()
+		var tickerCtx context.Context
+		tickerCtx, tickerCancel = context.WithCancel(context.Background())
+		defer tickerCancel()
+		go func(ctx context.Context, cancel context.CancelFunc) {
+			ticker := time.NewTicker(thrift.ServerConnectivityCheckInterval)
+			defer ticker.Stop()
+			for {
+				select {
+				case <-ctx.Done():
+					return
+				case <-ticker.C:
+					if !iprot.Transport().IsOpen() {
+						cancel()
+						return
+					}
+				}
+			}
+		}(tickerCtx, cancel)
+	}
+
+	result := ThriftHiveMetastoreAlterPartitionsResult{}
+	if err2 := p.handler.AlterPartitions(ctx, args.DbName, args.TblName, args.Parts); err2 != nil {
+		tickerCancel()
+		err = thrift.WrapTException(err2)
+		switch v := err2.(type) {
+		case *InvalidOperationException:
+			result.O1 = v
+		case *MetaException:
+			result.O2 = v
+		default:
+			if errors.Is(err2, thrift.ErrAbandonRequest) {
+				return false, thrift.WrapTException(err2)
+			}
+			_exc158 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing alter_partitions: "+err2.Error())
+			if err2 := oprot.WriteMessageBegin(ctx, "alter_partitions", thrift.EXCEPTION, seqId); err2 != nil {
+				_write_err157 = thrift.WrapTException(err2)
+			}
+			if err2 := _exc158.Write(ctx, oprot); _write_err157 == nil && err2 != nil {
+				_write_err157 = thrift.WrapTException(err2)
+			}
+			if err2 := oprot.WriteMessageEnd(ctx); _write_err157 == nil && err2 != nil {
+				_write_err157 = thrift.WrapTException(err2)
+			}
+			if err2 := oprot.Flush(ctx); _write_err157 == nil && err2 != nil {
+				_write_err157 = thrift.WrapTException(err2)
+			}
+			if _write_err157 != nil {
+				return false, thrift.WrapTException(_write_err157)
+			}
+			return true, err
+		}
+	}
+	tickerCancel()
+	if err2 := oprot.WriteMessageBegin(ctx, "alter_partitions", thrift.REPLY, seqId); err2 != nil {
+		_write_err157 = thrift.WrapTException(err2)
+	}
+	if err2 := result.Write(ctx, oprot); _write_err157 == nil && err2 != nil {
+		_write_err157 = thrift.WrapTException(err2)
+	}
+	if err2 := oprot.WriteMessageEnd(ctx); _write_err157 == nil && err2 != nil {
+		_write_err157 = thrift.WrapTException(err2)
+	}
+	if err2 := oprot.Flush(ctx); _write_err157 == nil && err2 != nil {
+		_write_err157 = thrift.WrapTException(err2)
+	}
+	if _write_err157 != nil {
+		return false, thrift.WrapTException(_write_err157)
+	}
+	return true, err
+}
+
+type thriftHiveMetastoreProcessorRenamePartition struct {
+	handler ThriftHiveMetastore
+}
+
+func (p *thriftHiveMetastoreProcessorRenamePartition) Process(ctx context.Context, seqId int32, iprot, oprot thrift.TProtocol) (success bool, err thrift.TException) {
+	var _write_err159 error
+	args := ThriftHiveMetastoreRenamePartitionArgs{}
+	if err2 := args.Read(ctx, iprot); err2 != nil {
+		iprot.ReadMessageEnd(ctx)
+		x := thrift.NewTApplicationException(thrift.PROTOCOL_ERROR, err2.Error())
+		oprot.WriteMessageBegin(ctx, "rename_partition", thrift.EXCEPTION, seqId)
+		x.Write(ctx, oprot)
+		oprot.WriteMessageEnd(ctx)
+		oprot.Flush(ctx)
+		return false, thrift.WrapTException(err2)
+	}
+	iprot.ReadMessageEnd(ctx)
+
+	tickerCancel := func() {}
+	// Start a goroutine to do server side connectivity check.
+	if thrift.ServerConnectivityCheckInterval > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithCancel(ctx)
+		defer cancel()
+		var tickerCtx context.Context
+		tickerCtx, tickerCancel = context.WithCancel(context.Background())
+		defer tickerCancel()
+		go func(ctx context.Context, cancel context.CancelFunc) {
+			ticker := time.NewTicker(thrift.ServerConnectivityCheckInterval)
+			defer ticker.Stop()
+			for {
+				select {
+				case <-ctx.Done():
+					return
+				case <-ticker.C:
+					if !iprot.Transport().IsOpen() {
+						cancel()
+						return
+					}
+				}
+			}
+		}(tickerCtx, cancel)
+	}
+
+	result := ThriftHiveMetastoreRenamePartitionResult{}
+	if err2 := p.handler.RenamePartition(ctx, args.DbName, args.TblName, args.PartVals, args.Part); err2 != nil {
+		tickerCancel()
+		err = thrift.WrapTException(err2)
+		switch v := err2.(type) {
+		case *InvalidOperationException:
+			result.O1 = v
+		case *MetaException:
+			result.O2 = v
+		default:
+			if errors.Is(err2, thrift.ErrAbandonRequest) {
+				return false, thrift.WrapTException(err2)
+			}
+			_exc160 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing rename_partition: "+err2.Error())
+			if err2 := oprot.WriteMessageBegin(ctx, "rename_partition", thrift.EXCEPTION, seqId); err2 != nil {
+				_write_err159 = thrift.WrapTException(err2)
+			}
+			if err2 := _exc160.Write(ctx, oprot); _write_err159 == nil && err2 != nil {
+				_write_err159 = thrift.WrapTException(err2)
+			}
+			if err2 := oprot.WriteMessageEnd(ctx); _write_err159 == nil && err2 != nil {
+				_write_err159 = thrift.WrapTException(err2)
+			}
+			if err2 := oprot.Flush(ctx); _write_err159 == nil && err2 != nil {
+				_write_err159 = thrift.WrapTException(err2)
+			}
+			if _write_err159 != nil {
+				return false, thrift.WrapTException(_write_err159)
+			}
+			return true, err
+		}
+	}
+	tickerCancel()
+	if err2 := oprot.WriteMessageBegin(ctx, "rename_partition", thrift.REPLY, seqId); err2 != nil {
+		_write_err159 = thrift.WrapTException(err2)
+	}
+	if err2 := result.Write(ctx, oprot); _write_err159 == nil && err2 != nil {
+		_write_err159 = thrift.WrapTException(err2)
+	}
+	if err2 := oprot.WriteMessageEnd(ctx); _write_err159 == nil && err2 != nil {
+		_write_err159 = thrift.WrapTException(err2)
+	}
+	if err2 := oprot.Flush(ctx); _write_err159 == nil && err2 != nil {
+		_write_err159 = thrift.WrapTException(err2)
+	}
+	if _write_err159 != nil {
+		return false, thrift.WrapTException(_write_err159)
 	}
 	return true, err
 }
@@ -8227,7 +9501,7 @@ type thriftHiveMetastoreProcessorDropPartitionsReq struct {
 }
 
 func (p *thriftHiveMetastoreProcessorDropPartitionsReq) Process(ctx context.Context, seqId int32, iprot, oprot thrift.TProtocol) (success bool, err thrift.TException) {
-	var _write_err138 error
+	var _write_err161 error
 	args := ThriftHiveMetastoreDropPartitionsReqArgs{}
 	if err2 := args.Read(ctx, iprot); err2 != nil {
 		iprot.ReadMessageEnd(ctx)
@@ -8279,21 +9553,21 @@ func (p *thriftHiveMetastoreProcessorDropPartitionsReq) Process(ctx context.Cont
 			if errors.Is(err2, thrift.ErrAbandonRequest) {
 				return false, thrift.WrapTException(err2)
 			}
-			_exc139 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing drop_partitions_req: "+err2.Error())
+			_exc162 := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, "Internal error processing drop_partitions_req: "+err2.Error())
 			if err2 := oprot.WriteMessageBegin(ctx, "drop_partitions_req", thrift.EXCEPTION, seqId); err2 != nil {
-				_write_err138 = thrift.WrapTException(err2)
+				_write_err161 = thrift.WrapTException(err2)
 			}
-			if err2 := _exc139.Write(ctx, oprot); _write_err138 == nil && err2 != nil {
-				_write_err138 = thrift.WrapTException(err2)
+			if err2 := _exc162.Write(ctx, oprot); _write_err161 == nil && err2 != nil {
+				_write_err161 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.WriteMessageEnd(ctx); _write_err138 == nil && err2 != nil {
-				_write_err138 = thrift.WrapTException(err2)
+			if err2 := oprot.WriteMessageEnd(ctx); _write_err161 == nil && err2 != nil {
+				_write_err161 = thrift.WrapTException(err2)
 			}
-			if err2 := oprot.Flush(ctx); _write_err138 == nil && err2 != nil {
-				_write_err138 = thrift.WrapTException(err2)
+			if err2 := oprot.Flush(ctx); _write_err161 == nil && err2 != nil {
+				_write_err161 = thrift.WrapTException(err2)
 			}
-			if _write_err138 != nil {
-				return false, thrift.WrapTException(_write_err138)
+			if _write_err161 != nil {
+				return false, thrift.WrapTException(_write_err161)
 			}
 			return true, err
 		}
@@ -8302,19 +9576,19 @@ func (p *thriftHiveMetastoreProcessorDropPartitionsReq) Process(ctx context.Cont
 	}
 	tickerCancel()
 	if err2 := oprot.WriteMessageBegin(ctx, "drop_partitions_req", thrift.REPLY, seqId); err2 != nil {
-		_write_err138 = thrift.WrapTException(err2)
+		_write_err161 = thrift.WrapTException(err2)
 	}
-	if err2 := result.Write(ctx, oprot); _write_err138 == nil && err2 != nil {
-		_write_err138 = thrift.WrapTException(err2)
+	if err2 := result.Write(ctx, oprot); _write_err161 == nil && err2 != nil {
+		_write_err161 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.WriteMessageEnd(ctx); _write_err138 == nil && err2 != nil {
-		_write_err138 = thrift.WrapTException(err2)
+	if err2 := oprot.WriteMessageEnd(ctx); _write_err161 == nil && err2 != nil {
+		_write_err161 = thrift.WrapTException(err2)
 	}
-	if err2 := oprot.Flush(ctx); _write_err138 == nil && err2 != nil {
-		_write_err138 = thrift.WrapTException(err2)
+	if err2 := oprot.Flush(ctx); _write_err161 == nil && err2 != nil {
+		_write_err161 = thrift.WrapTException(err2)
 	}
-	if _write_err138 != nil {
-		return false, thrift.WrapTException(_write_err138)
+	if _write_err161 != nil {
+		return false, thrift.WrapTException(_write_err161)
 	}
 	return true, err
 }
@@ -8406,13 +9680,13 @@ func (p *ThriftHiveMetastoreSetUgiArgs) ReadField2(ctx context.Context, iprot th
 	tSlice := make([]string, 0, size)
 	p.GroupNames = tSlice
 	for i := 0; i < size; i++ {
-		var _elem140 string
+		var _elem163 string
 		if v, err := iprot.ReadString(ctx); err != nil {
 			return thrift.PrependError("error reading field 0: ", err)
 		} else {
-			_elem140 = v
+			_elem163 = v
 		}
-		p.GroupNames = append(p.GroupNames, _elem140)
+		p.GroupNames = append(p.GroupNames, _elem163)
 	}
 	if err := iprot.ReadListEnd(ctx); err != nil {
 		return thrift.PrependError("error reading list end: ", err)
@@ -8573,13 +9847,13 @@ func (p *ThriftHiveMetastoreSetUgiResult) ReadField0(ctx context.Context, iprot 
 	tSlice := make([]string, 0, size)
 	p.Success = tSlice
 	for i := 0; i < size; i++ {
-		var _elem141 string
+		var _elem164 string
 		if v, err := iprot.ReadString(ctx); err != nil {
 			return thrift.PrependError("error reading field 0: ", err)
 		} else {
-			_elem141 = v
+			_elem164 = v
 		}
-		p.Success = append(p.Success, _elem141)
+		p.Success = append(p.Success, _elem164)
 	}
 	if err := iprot.ReadListEnd(ctx); err != nil {
 		return thrift.PrependError("error reading list end: ", err)
@@ -8807,13 +10081,13 @@ func (p *ThriftHiveMetastoreGetAllDatabasesResult) ReadField0(ctx context.Contex
 	tSlice := make([]string, 0, size)
 	p.Success = tSlice
 	for i := 0; i < size; i++ {
-		var _elem142 string
+		var _elem165 string
 		if v, err := iprot.ReadString(ctx); err != nil {
 			return thrift.PrependError("error reading field 0: ", err)
 		} else {
-			_elem142 = v
+			_elem165 = v
 		}
-		p.Success = append(p.Success, _elem142)
+		p.Success = append(p.Success, _elem165)
 	}
 	if err := iprot.ReadListEnd(ctx); err != nil {
 		return thrift.PrependError("error reading list end: ", err)
@@ -9524,6 +10798,314 @@ func (p *ThriftHiveMetastoreCreateDatabaseResult) String() string {
 }
 
 // Attributes:
+//   - Dbname
+//   - Db
+type ThriftHiveMetastoreAlterDatabaseArgs struct {
+	Dbname string    `thrift:"dbname,1" db:"dbname" json:"dbname"`
+	Db     *Database `thrift:"db,2" db:"db" json:"db"`
+}
+
+func NewThriftHiveMetastoreAlterDatabaseArgs() *ThriftHiveMetastoreAlterDatabaseArgs {
+	return &ThriftHiveMetastoreAlterDatabaseArgs{}
+}
+
+func (p *ThriftHiveMetastoreAlterDatabaseArgs) GetDbname() string {
+	return p.Dbname
+}
+
+var ThriftHiveMetastoreAlterDatabaseArgs_Db_DEFAULT *Database
+
+func (p *ThriftHiveMetastoreAlterDatabaseArgs) GetDb() *Database {
+	if !p.IsSetDb() {
+		return ThriftHiveMetastoreAlterDatabaseArgs_Db_DEFAULT
+	}
+	return p.Db
+}
+func (p *ThriftHiveMetastoreAlterDatabaseArgs) IsSetDb() bool {
+	return p.Db != nil
+}
+
+func (p *ThriftHiveMetastoreAlterDatabaseArgs) Read(ctx context.Context, iprot thrift.TProtocol) error {
+	if _, err := iprot.ReadStructBegin(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T read error: ", p), err)
+	}
+
+	for {
+		_, fieldTypeId, fieldId, err := iprot.ReadFieldBegin(ctx)
+		if err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T field %d read error: ", p, fieldId), err)
+		}
+		if fieldTypeId == thrift.STOP {
+			break
+		}
+		switch fieldId {
+		case 1:
+			if fieldTypeId == thrift.STRING {
+				if err := p.ReadField1(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		case 2:
+			if fieldTypeId == thrift.STRUCT {
+				if err := p.ReadField2(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		default:
+			if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+				return err
+			}
+		}
+		if err := iprot.ReadFieldEnd(ctx); err != nil {
+			return err
+		}
+	}
+	if err := iprot.ReadStructEnd(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T read struct end error: ", p), err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterDatabaseArgs) ReadField1(ctx context.Context, iprot thrift.TProtocol) error {
+	if v, err := iprot.ReadString(ctx); err != nil {
+		return thrift.PrependError("error reading field 1: ", err)
+	} else {
+		p.Dbname = v
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterDatabaseArgs) ReadField2(ctx context.Context, iprot thrift.TProtocol) error {
+	p.Db = &Database{}
+	if err := p.Db.Read(ctx, iprot); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", p.Db), err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterDatabaseArgs) Write(ctx context.Context, oprot thrift.TProtocol) error {
+	if err := oprot.WriteStructBegin(ctx, "alter_database_args"); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write struct begin error: ", p), err)
+	}
+	if p != nil {
+		if err := p.writeField1(ctx, oprot); err != nil {
+			return err
+		}
+		if err := p.writeField2(ctx, oprot); err != nil {
+			return err
+		}
+	}
+	if err := oprot.WriteFieldStop(ctx); err != nil {
+		return thrift.PrependError("write field stop error: ", err)
+	}
+	if err := oprot.WriteStructEnd(ctx); err != nil {
+		return thrift.PrependError("write struct stop error: ", err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterDatabaseArgs) writeField1(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if err := oprot.WriteFieldBegin(ctx, "dbname", thrift.STRING, 1); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field begin error 1:dbname: ", p), err)
+	}
+	if err := oprot.WriteString(ctx, string(p.Dbname)); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T.dbname (1) field write error: ", p), err)
+	}
+	if err := oprot.WriteFieldEnd(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field end error 1:dbname: ", p), err)
+	}
+	return err
+}
+
+func (p *ThriftHiveMetastoreAlterDatabaseArgs) writeField2(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if err := oprot.WriteFieldBegin(ctx, "db", thrift.STRUCT, 2); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field begin error 2:db: ", p), err)
+	}
+	if err := p.Db.Write(ctx, oprot); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T error writing struct: ", p.Db), err)
+	}
+	if err := oprot.WriteFieldEnd(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field end error 2:db: ", p), err)
+	}
+	return err
+}
+
+func (p *ThriftHiveMetastoreAlterDatabaseArgs) String() string {
+	if p == nil {
+		return "<nil>"
+	}
+	return fmt.Sprintf("ThriftHiveMetastoreAlterDatabaseArgs(%+v)", *p)
+}
+
+// Attributes:
+//   - O1
+//   - O2
+type ThriftHiveMetastoreAlterDatabaseResult struct {
+	O1 *MetaException         `thrift:"o1,1" db:"o1" json:"o1,omitempty"`
+	O2 *NoSuchObjectException `thrift:"o2,2" db:"o2" json:"o2,omitempty"`
+}
+
+func NewThriftHiveMetastoreAlterDatabaseResult() *ThriftHiveMetastoreAlterDatabaseResult {
+	return &ThriftHiveMetastoreAlterDatabaseResult{}
+}
+
+var ThriftHiveMetastoreAlterDatabaseResult_O1_DEFAULT *MetaException
+
+func (p *ThriftHiveMetastoreAlterDatabaseResult) GetO1() *MetaException {
+	if !p.IsSetO1() {
+		return ThriftHiveMetastoreAlterDatabaseResult_O1_DEFAULT
+	}
+	return p.O1
+}
+
+var ThriftHiveMetastoreAlterDatabaseResult_O2_DEFAULT *NoSuchObjectException
+
+func (p *ThriftHiveMetastoreAlterDatabaseResult) GetO2() *NoSuchObjectException {
+	if !p.IsSetO2() {
+		return ThriftHiveMetastoreAlterDatabaseResult_O2_DEFAULT
+	}
+	return p.O2
+}
+func (p *ThriftHiveMetastoreAlterDatabaseResult) IsSetO1() bool {
+	return p.O1 != nil
+}
+
+func (p *ThriftHiveMetastoreAlterDatabaseResult) IsSetO2() bool {
+	return p.O2 != nil
+}
+
+func (p *ThriftHiveMetastoreAlterDatabaseResult) Read(ctx context.Context, iprot thrift.TProtocol) error {
+	if _, err := iprot.ReadStructBegin(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T read error: ", p), err)
+	}
+
+	for {
+		_, fieldTypeId, fieldId, err := iprot.ReadFieldBegin(ctx)
+		if err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T field %d read error: ", p, fieldId), err)
+		}
+		if fieldTypeId == thrift.STOP {
+			break
+		}
+		switch fieldId {
+		case 1:
+			if fieldTypeId == thrift.STRUCT {
+				if err := p.ReadField1(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		case 2:
+			if fieldTypeId == thrift.STRUCT {
+				if err := p.ReadField2(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		default:
+			if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+				return err
+			}
+		}
+		if err := iprot.ReadFieldEnd(ctx); err != nil {
+			return err
+		}
+	}
+	if err := iprot.ReadStructEnd(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T read struct end error: ", p), err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterDatabaseResult) ReadField1(ctx context.Context, iprot thrift.TProtocol) error {
+	p.O1 = &MetaException{}
+	if err := p.O1.Read(ctx, iprot); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", p.O1), err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterDatabaseResult) ReadField2(ctx context.Context, iprot thrift.TProtocol) error {
+	p.O2 = &NoSuchObjectException{}
+	if err := p.O2.Read(ctx, iprot); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", p.O2), err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterDatabaseResult) Write(ctx context.Context, oprot thrift.TProtocol) error {
+	if err := oprot.WriteStructBegin(ctx, "alter_database_result"); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write struct begin error: ", p), err)
+	}
+	if p != nil {
+		if err := p.writeField1(ctx, oprot); err != nil {
+			return err
+		}
+		if err := p.writeField2(ctx, oprot); err != nil {
+			return err
+		}
+	}
+	if err := oprot.WriteFieldStop(ctx); err != nil {
+		return thrift.PrependError("write field stop error: ", err)
+	}
+	if err := oprot.WriteStructEnd(ctx); err != nil {
+		return thrift.PrependError("write struct stop error: ", err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterDatabaseResult) writeField1(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if p.IsSetO1() {
+		if err := oprot.WriteFieldBegin(ctx, "o1", thrift.STRUCT, 1); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field begin error 1:o1: ", p), err)
+		}
+		if err := p.O1.Write(ctx, oprot); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T error writing struct: ", p.O1), err)
+		}
+		if err := oprot.WriteFieldEnd(ctx); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field end error 1:o1: ", p), err)
+		}
+	}
+	return err
+}
+
+func (p *ThriftHiveMetastoreAlterDatabaseResult) writeField2(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if p.IsSetO2() {
+		if err := oprot.WriteFieldBegin(ctx, "o2", thrift.STRUCT, 2); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field begin error 2:o2: ", p), err)
+		}
+		if err := p.O2.Write(ctx, oprot); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T error writing struct: ", p.O2), err)
+		}
+		if err := oprot.WriteFieldEnd(ctx); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field end error 2:o2: ", p), err)
+		}
+	}
+	return err
+}
+
+func (p *ThriftHiveMetastoreAlterDatabaseResult) String() string {
+	if p == nil {
+		return "<nil>"
+	}
+	return fmt.Sprintf("ThriftHiveMetastoreAlterDatabaseResult(%+v)", *p)
+}
+
+// Attributes:
 //   - Name
 //   - DeleteData
 //   - Cascade
@@ -10105,13 +11687,13 @@ func (p *ThriftHiveMetastoreGetAllTablesResult) ReadField0(ctx context.Context, 
 	tSlice := make([]string, 0, size)
 	p.Success = tSlice
 	for i := 0; i < size; i++ {
-		var _elem143 string
+		var _elem166 string
 		if v, err := iprot.ReadString(ctx); err != nil {
 			return thrift.PrependError("error reading field 0: ", err)
 		} else {
-			_elem143 = v
+			_elem166 = v
 		}
-		p.Success = append(p.Success, _elem143)
+		p.Success = append(p.Success, _elem166)
 	}
 	if err := iprot.ReadListEnd(ctx); err != nil {
 		return thrift.PrependError("error reading list end: ", err)
@@ -11316,13 +12898,13 @@ func (p *ThriftHiveMetastoreGetTableObjectsByNameArgs) ReadField2(ctx context.Co
 	tSlice := make([]string, 0, size)
 	p.TblNames = tSlice
 	for i := 0; i < size; i++ {
-		var _elem144 string
+		var _elem167 string
 		if v, err := iprot.ReadString(ctx); err != nil {
 			return thrift.PrependError("error reading field 0: ", err)
 		} else {
-			_elem144 = v
+			_elem167 = v
 		}
-		p.TblNames = append(p.TblNames, _elem144)
+		p.TblNames = append(p.TblNames, _elem167)
 	}
 	if err := iprot.ReadListEnd(ctx); err != nil {
 		return thrift.PrependError("error reading list end: ", err)
@@ -11533,11 +13115,11 @@ func (p *ThriftHiveMetastoreGetTableObjectsByNameResult) ReadField0(ctx context.
 	tSlice := make([]*Table, 0, size)
 	p.Success = tSlice
 	for i := 0; i < size; i++ {
-		_elem145 := &Table{}
-		if err := _elem145.Read(ctx, iprot); err != nil {
-			return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", _elem145), err)
+		_elem168 := &Table{}
+		if err := _elem168.Read(ctx, iprot); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", _elem168), err)
 		}
-		p.Success = append(p.Success, _elem145)
+		p.Success = append(p.Success, _elem168)
 	}
 	if err := iprot.ReadListEnd(ctx); err != nil {
 		return thrift.PrependError("error reading list end: ", err)
@@ -12038,6 +13620,404 @@ func (p *ThriftHiveMetastoreCreateTableResult) String() string {
 		return "<nil>"
 	}
 	return fmt.Sprintf("ThriftHiveMetastoreCreateTableResult(%+v)", *p)
+}
+
+// Attributes:
+//   - Dbname
+//   - TblName
+//   - Tbl
+//   - EnvironmentContext
+type ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs struct {
+	Dbname             string              `thrift:"dbname,1" db:"dbname" json:"dbname"`
+	TblName            string              `thrift:"tbl_name,2" db:"tbl_name" json:"tbl_name"`
+	Tbl                *Table              `thrift:"tbl,3" db:"tbl" json:"tbl"`
+	EnvironmentContext *EnvironmentContext `thrift:"environment_context,4" db:"environment_context" json:"environment_context"`
+}
+
+func NewThriftHiveMetastoreAlterTableWithEnvironmentContextArgs() *ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs {
+	return &ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs{}
+}
+
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs) GetDbname() string {
+	return p.Dbname
+}
+
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs) GetTblName() string {
+	return p.TblName
+}
+
+var ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs_Tbl_DEFAULT *Table
+
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs) GetTbl() *Table {
+	if !p.IsSetTbl() {
+		return ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs_Tbl_DEFAULT
+	}
+	return p.Tbl
+}
+
+var ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs_EnvironmentContext_DEFAULT *EnvironmentContext
+
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs) GetEnvironmentContext() *EnvironmentContext {
+	if !p.IsSetEnvironmentContext() {
+		return ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs_EnvironmentContext_DEFAULT
+	}
+	return p.EnvironmentContext
+}
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs) IsSetTbl() bool {
+	return p.Tbl != nil
+}
+
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs) IsSetEnvironmentContext() bool {
+	return p.EnvironmentContext != nil
+}
+
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs) Read(ctx context.Context, iprot thrift.TProtocol) error {
+	if _, err := iprot.ReadStructBegin(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T read error: ", p), err)
+	}
+
+	for {
+		_, fieldTypeId, fieldId, err := iprot.ReadFieldBegin(ctx)
+		if err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T field %d read error: ", p, fieldId), err)
+		}
+		if fieldTypeId == thrift.STOP {
+			break
+		}
+		switch fieldId {
+		case 1:
+			if fieldTypeId == thrift.STRING {
+				if err := p.ReadField1(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		case 2:
+			if fieldTypeId == thrift.STRING {
+				if err := p.ReadField2(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		case 3:
+			if fieldTypeId == thrift.STRUCT {
+				if err := p.ReadField3(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		case 4:
+			if fieldTypeId == thrift.STRUCT {
+				if err := p.ReadField4(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		default:
+			if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+				return err
+			}
+		}
+		if err := iprot.ReadFieldEnd(ctx); err != nil {
+			return err
+		}
+	}
+	if err := iprot.ReadStructEnd(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T read struct end error: ", p), err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs) ReadField1(ctx context.Context, iprot thrift.TProtocol) error {
+	if v, err := iprot.ReadString(ctx); err != nil {
+		return thrift.PrependError("error reading field 1: ", err)
+	} else {
+		p.Dbname = v
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs) ReadField2(ctx context.Context, iprot thrift.TProtocol) error {
+	if v, err := iprot.ReadString(ctx); err != nil {
+		return thrift.PrependError("error reading field 2: ", err)
+	} else {
+		p.TblName = v
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs) ReadField3(ctx context.Context, iprot thrift.TProtocol) error {
+	p.Tbl = &Table{}
+	if err := p.Tbl.Read(ctx, iprot); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", p.Tbl), err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs) ReadField4(ctx context.Context, iprot thrift.TProtocol) error {
+	p.EnvironmentContext = &EnvironmentContext{}
+	if err := p.EnvironmentContext.Read(ctx, iprot); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", p.EnvironmentContext), err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs) Write(ctx context.Context, oprot thrift.TProtocol) error {
+	if err := oprot.WriteStructBegin(ctx, "alter_table_with_environment_context_args"); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write struct begin error: ", p), err)
+	}
+	if p != nil {
+		if err := p.writeField1(ctx, oprot); err != nil {
+			return err
+		}
+		if err := p.writeField2(ctx, oprot); err != nil {
+			return err
+		}
+		if err := p.writeField3(ctx, oprot); err != nil {
+			return err
+		}
+		if err := p.writeField4(ctx, oprot); err != nil {
+			return err
+		}
+	}
+	if err := oprot.WriteFieldStop(ctx); err != nil {
+		return thrift.PrependError("write field stop error: ", err)
+	}
+	if err := oprot.WriteStructEnd(ctx); err != nil {
+		return thrift.PrependError("write struct stop error: ", err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs) writeField1(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if err := oprot.WriteFieldBegin(ctx, "dbname", thrift.STRING, 1); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field begin error 1:dbname: ", p), err)
+	}
+	if err := oprot.WriteString(ctx, string(p.Dbname)); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T.dbname (1) field write error: ", p), err)
+	}
+	if err := oprot.WriteFieldEnd(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field end error 1:dbname: ", p), err)
+	}
+	return err
+}
+
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs) writeField2(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if err := oprot.WriteFieldBegin(ctx, "tbl_name", thrift.STRING, 2); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field begin error 2:tbl_name: ", p), err)
+	}
+	if err := oprot.WriteString(ctx, string(p.TblName)); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T.tbl_name (2) field write error: ", p), err)
+	}
+	if err := oprot.WriteFieldEnd(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field end error 2:tbl_name: ", p), err)
+	}
+	return err
+}
+
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs) writeField3(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if err := oprot.WriteFieldBegin(ctx, "tbl", thrift.STRUCT, 3); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field begin error 3:tbl: ", p), err)
+	}
+	if err := p.Tbl.Write(ctx, oprot); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T error writing struct: ", p.Tbl), err)
+	}
+	if err := oprot.WriteFieldEnd(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field end error 3:tbl: ", p), err)
+	}
+	return err
+}
+
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs) writeField4(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if err := oprot.WriteFieldBegin(ctx, "environment_context", thrift.STRUCT, 4); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field begin error 4:environment_context: ", p), err)
+	}
+	if err := p.EnvironmentContext.Write(ctx, oprot); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T error writing struct: ", p.EnvironmentContext), err)
+	}
+	if err := oprot.WriteFieldEnd(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field end error 4:environment_context: ", p), err)
+	}
+	return err
+}
+
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs) String() string {
+	if p == nil {
+		return "<nil>"
+	}
+	return fmt.Sprintf("ThriftHiveMetastoreAlterTableWithEnvironmentContextArgs(%+v)", *p)
+}
+
+// Attributes:
+//   - O1
+//   - O2
+type ThriftHiveMetastoreAlterTableWithEnvironmentContextResult struct {
+	O1 *InvalidOperationException `thrift:"o1,1" db:"o1" json:"o1,omitempty"`
+	O2 *MetaException             `thrift:"o2,2" db:"o2" json:"o2,omitempty"`
+}
+
+func NewThriftHiveMetastoreAlterTableWithEnvironmentContextResult() *ThriftHiveMetastoreAlterTableWithEnvironmentContextResult {
+	return &ThriftHiveMetastoreAlterTableWithEnvironmentContextResult{}
+}
+
+var ThriftHiveMetastoreAlterTableWithEnvironmentContextResult_O1_DEFAULT *InvalidOperationException
+
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextResult) GetO1() *InvalidOperationException {
+	if !p.IsSetO1() {
+		return ThriftHiveMetastoreAlterTableWithEnvironmentContextResult_O1_DEFAULT
+	}
+	return p.O1
+}
+
+var ThriftHiveMetastoreAlterTableWithEnvironmentContextResult_O2_DEFAULT *MetaException
+
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextResult) GetO2() *MetaException {
+	if !p.IsSetO2() {
+		return ThriftHiveMetastoreAlterTableWithEnvironmentContextResult_O2_DEFAULT
+	}
+	return p.O2
+}
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextResult) IsSetO1() bool {
+	return p.O1 != nil
+}
+
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextResult) IsSetO2() bool {
+	return p.O2 != nil
+}
+
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextResult) Read(ctx context.Context, iprot thrift.TProtocol) error {
+	if _, err := iprot.ReadStructBegin(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T read error: ", p), err)
+	}
+
+	for {
+		_, fieldTypeId, fieldId, err := iprot.ReadFieldBegin(ctx)
+		if err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T field %d read error: ", p, fieldId), err)
+		}
+		if fieldTypeId == thrift.STOP {
+			break
+		}
+		switch fieldId {
+		case 1:
+			if fieldTypeId == thrift.STRUCT {
+				if err := p.ReadField1(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		case 2:
+			if fieldTypeId == thrift.STRUCT {
+				if err := p.ReadField2(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		default:
+			if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+				return err
+			}
+		}
+		if err := iprot.ReadFieldEnd(ctx); err != nil {
+			return err
+		}
+	}
+	if err := iprot.ReadStructEnd(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T read struct end error: ", p), err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextResult) ReadField1(ctx context.Context, iprot thrift.TProtocol) error {
+	p.O1 = &InvalidOperationException{}
+	if err := p.O1.Read(ctx, iprot); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", p.O1), err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextResult) ReadField2(ctx context.Context, iprot thrift.TProtocol) error {
+	p.O2 = &MetaException{}
+	if err := p.O2.Read(ctx, iprot); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", p.O2), err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextResult) Write(ctx context.Context, oprot thrift.TProtocol) error {
+	if err := oprot.WriteStructBegin(ctx, "alter_table_with_environment_context_result"); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write struct begin error: ", p), err)
+	}
+	if p != nil {
+		if err := p.writeField1(ctx, oprot); err != nil {
+			return err
+		}
+		if err := p.writeField2(ctx, oprot); err != nil {
+			return err
+		}
+	}
+	if err := oprot.WriteFieldStop(ctx); err != nil {
+		return thrift.PrependError("write field stop error: ", err)
+	}
+	if err := oprot.WriteStructEnd(ctx); err != nil {
+		return thrift.PrependError("write struct stop error: ", err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextResult) writeField1(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if p.IsSetO1() {
+		if err := oprot.WriteFieldBegin(ctx, "o1", thrift.STRUCT, 1); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field begin error 1:o1: ", p), err)
+		}
+		if err := p.O1.Write(ctx, oprot); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T error writing struct: ", p.O1), err)
+		}
+		if err := oprot.WriteFieldEnd(ctx); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field end error 1:o1: ", p), err)
+		}
+	}
+	return err
+}
+
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextResult) writeField2(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if p.IsSetO2() {
+		if err := oprot.WriteFieldBegin(ctx, "o2", thrift.STRUCT, 2); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field begin error 2:o2: ", p), err)
+		}
+		if err := p.O2.Write(ctx, oprot); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T error writing struct: ", p.O2), err)
+		}
+		if err := oprot.WriteFieldEnd(ctx); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field end error 2:o2: ", p), err)
+		}
+	}
+	return err
+}
+
+func (p *ThriftHiveMetastoreAlterTableWithEnvironmentContextResult) String() string {
+	if p == nil {
+		return "<nil>"
+	}
+	return fmt.Sprintf("ThriftHiveMetastoreAlterTableWithEnvironmentContextResult(%+v)", *p)
 }
 
 // Attributes:
@@ -12679,13 +14659,13 @@ func (p *ThriftHiveMetastoreGetPartitionNamesResult) ReadField0(ctx context.Cont
 	tSlice := make([]string, 0, size)
 	p.Success = tSlice
 	for i := 0; i < size; i++ {
-		var _elem146 string
+		var _elem169 string
 		if v, err := iprot.ReadString(ctx); err != nil {
 			return thrift.PrependError("error reading field 0: ", err)
 		} else {
-			_elem146 = v
+			_elem169 = v
 		}
-		p.Success = append(p.Success, _elem146)
+		p.Success = append(p.Success, _elem169)
 	}
 	if err := iprot.ReadListEnd(ctx); err != nil {
 		return thrift.PrependError("error reading list end: ", err)
@@ -13221,13 +15201,13 @@ func (p *ThriftHiveMetastoreGetPartitionsByNamesArgs) ReadField3(ctx context.Con
 	tSlice := make([]string, 0, size)
 	p.Names = tSlice
 	for i := 0; i < size; i++ {
-		var _elem147 string
+		var _elem170 string
 		if v, err := iprot.ReadString(ctx); err != nil {
 			return thrift.PrependError("error reading field 0: ", err)
 		} else {
-			_elem147 = v
+			_elem170 = v
 		}
-		p.Names = append(p.Names, _elem147)
+		p.Names = append(p.Names, _elem170)
 	}
 	if err := iprot.ReadListEnd(ctx); err != nil {
 		return thrift.PrependError("error reading list end: ", err)
@@ -13429,11 +15409,11 @@ func (p *ThriftHiveMetastoreGetPartitionsByNamesResult) ReadField0(ctx context.C
 	tSlice := make([]*Partition, 0, size)
 	p.Success = tSlice
 	for i := 0; i < size; i++ {
-		_elem148 := &Partition{}
-		if err := _elem148.Read(ctx, iprot); err != nil {
-			return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", _elem148), err)
+		_elem171 := &Partition{}
+		if err := _elem171.Read(ctx, iprot); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", _elem171), err)
 		}
-		p.Success = append(p.Success, _elem148)
+		p.Success = append(p.Success, _elem171)
 	}
 	if err := iprot.ReadListEnd(ctx); err != nil {
 		return thrift.PrependError("error reading list end: ", err)
@@ -13879,11 +15859,11 @@ func (p *ThriftHiveMetastoreGetPartitionsByFilterResult) ReadField0(ctx context.
 	tSlice := make([]*Partition, 0, size)
 	p.Success = tSlice
 	for i := 0; i < size; i++ {
-		_elem149 := &Partition{}
-		if err := _elem149.Read(ctx, iprot); err != nil {
-			return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", _elem149), err)
+		_elem172 := &Partition{}
+		if err := _elem172.Read(ctx, iprot); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", _elem172), err)
 		}
-		p.Success = append(p.Success, _elem149)
+		p.Success = append(p.Success, _elem172)
 	}
 	if err := iprot.ReadListEnd(ctx); err != nil {
 		return thrift.PrependError("error reading list end: ", err)
@@ -14358,6 +16338,777 @@ func (p *ThriftHiveMetastoreAddPartitionsReqResult) String() string {
 		return "<nil>"
 	}
 	return fmt.Sprintf("ThriftHiveMetastoreAddPartitionsReqResult(%+v)", *p)
+}
+
+// Attributes:
+//   - DbName
+//   - TblName
+//   - Parts
+type ThriftHiveMetastoreAlterPartitionsArgs struct {
+	DbName  string       `thrift:"db_name,1" db:"db_name" json:"db_name"`
+	TblName string       `thrift:"tbl_name,2" db:"tbl_name" json:"tbl_name"`
+	Parts   []*Partition `thrift:"parts,3" db:"parts" json:"parts"`
+}
+
+func NewThriftHiveMetastoreAlterPartitionsArgs() *ThriftHiveMetastoreAlterPartitionsArgs {
+	return &ThriftHiveMetastoreAlterPartitionsArgs{}
+}
+
+func (p *ThriftHiveMetastoreAlterPartitionsArgs) GetDbName() string {
+	return p.DbName
+}
+
+func (p *ThriftHiveMetastoreAlterPartitionsArgs) GetTblName() string {
+	return p.TblName
+}
+
+func (p *ThriftHiveMetastoreAlterPartitionsArgs) GetParts() []*Partition {
+	return p.Parts
+}
+func (p *ThriftHiveMetastoreAlterPartitionsArgs) Read(ctx context.Context, iprot thrift.TProtocol) error {
+	if _, err := iprot.ReadStructBegin(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T read error: ", p), err)
+	}
+
+	for {
+		_, fieldTypeId, fieldId, err := iprot.ReadFieldBegin(ctx)
+		if err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T field %d read error: ", p, fieldId), err)
+		}
+		if fieldTypeId == thrift.STOP {
+			break
+		}
+		switch fieldId {
+		case 1:
+			if fieldTypeId == thrift.STRING {
+				if err := p.ReadField1(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		case 2:
+			if fieldTypeId == thrift.STRING {
+				if err := p.ReadField2(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		case 3:
+			if fieldTypeId == thrift.LIST {
+				if err := p.ReadField3(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		default:
+			if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+				return err
+			}
+		}
+		if err := iprot.ReadFieldEnd(ctx); err != nil {
+			return err
+		}
+	}
+	if err := iprot.ReadStructEnd(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T read struct end error: ", p), err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterPartitionsArgs) ReadField1(ctx context.Context, iprot thrift.TProtocol) error {
+	if v, err := iprot.ReadString(ctx); err != nil {
+		return thrift.PrependError("error reading field 1: ", err)
+	} else {
+		p.DbName = v
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterPartitionsArgs) ReadField2(ctx context.Context, iprot thrift.TProtocol) error {
+	if v, err := iprot.ReadString(ctx); err != nil {
+		return thrift.PrependError("error reading field 2: ", err)
+	} else {
+		p.TblName = v
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterPartitionsArgs) ReadField3(ctx context.Context, iprot thrift.TProtocol) error {
+	_, size, err := iprot.ReadListBegin(ctx)
+	if err != nil {
+		return thrift.PrependError("error reading list begin: ", err)
+	}
+	tSlice := make([]*Partition, 0, size)
+	p.Parts = tSlice
+	for i := 0; i < size; i++ {
+		_elem173 := &Partition{}
+		if err := _elem173.Read(ctx, iprot); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", _elem173), err)
+		}
+		p.Parts = append(p.Parts, _elem173)
+	}
+	if err := iprot.ReadListEnd(ctx); err != nil {
+		return thrift.PrependError("error reading list end: ", err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterPartitionsArgs) Write(ctx context.Context, oprot thrift.TProtocol) error {
+	if err := oprot.WriteStructBegin(ctx, "alter_partitions_args"); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write struct begin error: ", p), err)
+	}
+	if p != nil {
+		if err := p.writeField1(ctx, oprot); err != nil {
+			return err
+		}
+		if err := p.writeField2(ctx, oprot); err != nil {
+			return err
+		}
+		if err := p.writeField3(ctx, oprot); err != nil {
+			return err
+		}
+	}
+	if err := oprot.WriteFieldStop(ctx); err != nil {
+		return thrift.PrependError("write field stop error: ", err)
+	}
+	if err := oprot.WriteStructEnd(ctx); err != nil {
+		return thrift.PrependError("write struct stop error: ", err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterPartitionsArgs) writeField1(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if err := oprot.WriteFieldBegin(ctx, "db_name", thrift.STRING, 1); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field begin error 1:db_name: ", p), err)
+	}
+	if err := oprot.WriteString(ctx, string(p.DbName)); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T.db_name (1) field write error: ", p), err)
+	}
+	if err := oprot.WriteFieldEnd(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field end error 1:db_name: ", p), err)
+	}
+	return err
+}
+
+func (p *ThriftHiveMetastoreAlterPartitionsArgs) writeField2(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if err := oprot.WriteFieldBegin(ctx, "tbl_name", thrift.STRING, 2); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field begin error 2:tbl_name: ", p), err)
+	}
+	if err := oprot.WriteString(ctx, string(p.TblName)); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T.tbl_name (2) field write error: ", p), err)
+	}
+	if err := oprot.WriteFieldEnd(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field end error 2:tbl_name: ", p), err)
+	}
+	return err
+}
+
+func (p *ThriftHiveMetastoreAlterPartitionsArgs) writeField3(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if err := oprot.WriteFieldBegin(ctx, "parts", thrift.LIST, 3); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field begin error 3:parts: ", p), err)
+	}
+	if err := oprot.WriteListBegin(ctx, thrift.STRUCT, len(p.Parts)); err != nil {
+		return thrift.PrependError("error writing list begin: ", err)
+	}
+	for _, v := range p.Parts {
+		if err := v.Write(ctx, oprot); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T error writing struct: ", v), err)
+		}
+	}
+	if err := oprot.WriteListEnd(ctx); err != nil {
+		return thrift.PrependError("error writing list end: ", err)
+	}
+	if err := oprot.WriteFieldEnd(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field end error 3:parts: ", p), err)
+	}
+	return err
+}
+
+func (p *ThriftHiveMetastoreAlterPartitionsArgs) String() string {
+	if p == nil {
+		return "<nil>"
+	}
+	return fmt.Sprintf("ThriftHiveMetastoreAlterPartitionsArgs(%+v)", *p)
+}
+
+// Attributes:
+//   - O1
+//   - O2
+type ThriftHiveMetastoreAlterPartitionsResult struct {
+	O1 *InvalidOperationException `thrift:"o1,1" db:"o1" json:"o1,omitempty"`
+	O2 *MetaException             `thrift:"o2,2" db:"o2" json:"o2,omitempty"`
+}
+
+func NewThriftHiveMetastoreAlterPartitionsResult() *ThriftHiveMetastoreAlterPartitionsResult {
+	return &ThriftHiveMetastoreAlterPartitionsResult{}
+}
+
+var ThriftHiveMetastoreAlterPartitionsResult_O1_DEFAULT *InvalidOperationException
+
+func (p *ThriftHiveMetastoreAlterPartitionsResult) GetO1() *InvalidOperationException {
+	if !p.IsSetO1() {
+		return ThriftHiveMetastoreAlterPartitionsResult_O1_DEFAULT
+	}
+	return p.O1
+}
+
+var ThriftHiveMetastoreAlterPartitionsResult_O2_DEFAULT *MetaException
+
+func (p *ThriftHiveMetastoreAlterPartitionsResult) GetO2() *MetaException {
+	if !p.IsSetO2() {
+		return ThriftHiveMetastoreAlterPartitionsResult_O2_DEFAULT
+	}
+	return p.O2
+}
+func (p *ThriftHiveMetastoreAlterPartitionsResult) IsSetO1() bool {
+	return p.O1 != nil
+}
+
+func (p *ThriftHiveMetastoreAlterPartitionsResult) IsSetO2() bool {
+	return p.O2 != nil
+}
+
+func (p *ThriftHiveMetastoreAlterPartitionsResult) Read(ctx context.Context, iprot thrift.TProtocol) error {
+	if _, err := iprot.ReadStructBegin(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T read error: ", p), err)
+	}
+
+	for {
+		_, fieldTypeId, fieldId, err := iprot.ReadFieldBegin(ctx)
+		if err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T field %d read error: ", p, fieldId), err)
+		}
+		if fieldTypeId == thrift.STOP {
+			break
+		}
+		switch fieldId {
+		case 1:
+			if fieldTypeId == thrift.STRUCT {
+				if err := p.ReadField1(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		case 2:
+			if fieldTypeId == thrift.STRUCT {
+				if err := p.ReadField2(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		default:
+			if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+				return err
+			}
+		}
+		if err := iprot.ReadFieldEnd(ctx); err != nil {
+			return err
+		}
+	}
+	if err := iprot.ReadStructEnd(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T read struct end error: ", p), err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterPartitionsResult) ReadField1(ctx context.Context, iprot thrift.TProtocol) error {
+	p.O1 = &InvalidOperationException{}
+	if err := p.O1.Read(ctx, iprot); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", p.O1), err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterPartitionsResult) ReadField2(ctx context.Context, iprot thrift.TProtocol) error {
+	p.O2 = &MetaException{}
+	if err := p.O2.Read(ctx, iprot); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", p.O2), err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterPartitionsResult) Write(ctx context.Context, oprot thrift.TProtocol) error {
+	if err := oprot.WriteStructBegin(ctx, "alter_partitions_result"); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write struct begin error: ", p), err)
+	}
+	if p != nil {
+		if err := p.writeField1(ctx, oprot); err != nil {
+			return err
+		}
+		if err := p.writeField2(ctx, oprot); err != nil {
+			return err
+		}
+	}
+	if err := oprot.WriteFieldStop(ctx); err != nil {
+		return thrift.PrependError("write field stop error: ", err)
+	}
+	if err := oprot.WriteStructEnd(ctx); err != nil {
+		return thrift.PrependError("write struct stop error: ", err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreAlterPartitionsResult) writeField1(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if p.IsSetO1() {
+		if err := oprot.WriteFieldBegin(ctx, "o1", thrift.STRUCT, 1); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field begin error 1:o1: ", p), err)
+		}
+		if err := p.O1.Write(ctx, oprot); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T error writing struct: ", p.O1), err)
+		}
+		if err := oprot.WriteFieldEnd(ctx); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field end error 1:o1: ", p), err)
+		}
+	}
+	return err
+}
+
+func (p *ThriftHiveMetastoreAlterPartitionsResult) writeField2(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if p.IsSetO2() {
+		if err := oprot.WriteFieldBegin(ctx, "o2", thrift.STRUCT, 2); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field begin error 2:o2: ", p), err)
+		}
+		if err := p.O2.Write(ctx, oprot); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T error writing struct: ", p.O2), err)
+		}
+		if err := oprot.WriteFieldEnd(ctx); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field end error 2:o2: ", p), err)
+		}
+	}
+	return err
+}
+
+func (p *ThriftHiveMetastoreAlterPartitionsResult) String() string {
+	if p == nil {
+		return "<nil>"
+	}
+	return fmt.Sprintf("ThriftHiveMetastoreAlterPartitionsResult(%+v)", *p)
+}
+
+// Attributes:
+//   - DbName
+//   - TblName
+//   - PartVals
+//   - Part
+type ThriftHiveMetastoreRenamePartitionArgs struct {
+	DbName   string     `thrift:"db_name,1" db:"db_name" json:"db_name"`
+	TblName  string     `thrift:"tbl_name,2" db:"tbl_name" json:"tbl_name"`
+	PartVals []string   `thrift:"part_vals,3" db:"part_vals" json:"part_vals"`
+	Part     *Partition `thrift:"part,4" db:"part" json:"part"`
+}
+
+func NewThriftHiveMetastoreRenamePartitionArgs() *ThriftHiveMetastoreRenamePartitionArgs {
+	return &ThriftHiveMetastoreRenamePartitionArgs{}
+}
+
+func (p *ThriftHiveMetastoreRenamePartitionArgs) GetDbName() string {
+	return p.DbName
+}
+
+func (p *ThriftHiveMetastoreRenamePartitionArgs) GetTblName() string {
+	return p.TblName
+}
+
+func (p *ThriftHiveMetastoreRenamePartitionArgs) GetPartVals() []string {
+	return p.PartVals
+}
+
+var ThriftHiveMetastoreRenamePartitionArgs_Part_DEFAULT *Partition
+
+func (p *ThriftHiveMetastoreRenamePartitionArgs) GetPart() *Partition {
+	if !p.IsSetPart() {
+		return ThriftHiveMetastoreRenamePartitionArgs_Part_DEFAULT
+	}
+	return p.Part
+}
+func (p *ThriftHiveMetastoreRenamePartitionArgs) IsSetPart() bool {
+	return p.Part != nil
+}
+
+func (p *ThriftHiveMetastoreRenamePartitionArgs) Read(ctx context.Context, iprot thrift.TProtocol) error {
+	if _, err := iprot.ReadStructBegin(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T read error: ", p), err)
+	}
+
+	for {
+		_, fieldTypeId, fieldId, err := iprot.ReadFieldBegin(ctx)
+		if err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T field %d read error: ", p, fieldId), err)
+		}
+		if fieldTypeId == thrift.STOP {
+			break
+		}
+		switch fieldId {
+		case 1:
+			if fieldTypeId == thrift.STRING {
+				if err := p.ReadField1(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		case 2:
+			if fieldTypeId == thrift.STRING {
+				if err := p.ReadField2(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		case 3:
+			if fieldTypeId == thrift.LIST {
+				if err := p.ReadField3(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		case 4:
+			if fieldTypeId == thrift.STRUCT {
+				if err := p.ReadField4(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		default:
+			if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+				return err
+			}
+		}
+		if err := iprot.ReadFieldEnd(ctx); err != nil {
+			return err
+		}
+	}
+	if err := iprot.ReadStructEnd(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T read struct end error: ", p), err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreRenamePartitionArgs) ReadField1(ctx context.Context, iprot thrift.TProtocol) error {
+	if v, err := iprot.ReadString(ctx); err != nil {
+		return thrift.PrependError("error reading field 1: ", err)
+	} else {
+		p.DbName = v
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreRenamePartitionArgs) ReadField2(ctx context.Context, iprot thrift.TProtocol) error {
+	if v, err := iprot.ReadString(ctx); err != nil {
+		return thrift.PrependError("error reading field 2: ", err)
+	} else {
+		p.TblName = v
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreRenamePartitionArgs) ReadField3(ctx context.Context, iprot thrift.TProtocol) error {
+	_, size, err := iprot.ReadListBegin(ctx)
+	if err != nil {
+		return thrift.PrependError("error reading list begin: ", err)
+	}
+	tSlice := make([]string, 0, size)
+	p.PartVals = tSlice
+	for i := 0; i < size; i++ {
+		var _elem174 string
+		if v, err := iprot.ReadString(ctx); err != nil {
+			return thrift.PrependError("error reading field 0: ", err)
+		} else {
+			_elem174 = v
+		}
+		p.PartVals = append(p.PartVals, _elem174)
+	}
+	if err := iprot.ReadListEnd(ctx); err != nil {
+		return thrift.PrependError("error reading list end: ", err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreRenamePartitionArgs) ReadField4(ctx context.Context, iprot thrift.TProtocol) error {
+	p.Part = &Partition{}
+	if err := p.Part.Read(ctx, iprot); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", p.Part), err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreRenamePartitionArgs) Write(ctx context.Context, oprot thrift.TProtocol) error {
+	if err := oprot.WriteStructBegin(ctx, "rename_partition_args"); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write struct begin error: ", p), err)
+	}
+	if p != nil {
+		if err := p.writeField1(ctx, oprot); err != nil {
+			return err
+		}
+		if err := p.writeField2(ctx, oprot); err != nil {
+			return err
+		}
+		if err := p.writeField3(ctx, oprot); err != nil {
+			return err
+		}
+		if err := p.writeField4(ctx, oprot); err != nil {
+			return err
+		}
+	}
+	if err := oprot.WriteFieldStop(ctx); err != nil {
+		return thrift.PrependError("write field stop error: ", err)
+	}
+	if err := oprot.WriteStructEnd(ctx); err != nil {
+		return thrift.PrependError("write struct stop error: ", err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreRenamePartitionArgs) writeField1(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if err := oprot.WriteFieldBegin(ctx, "db_name", thrift.STRING, 1); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field begin error 1:db_name: ", p), err)
+	}
+	if err := oprot.WriteString(ctx, string(p.DbName)); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T.db_name (1) field write error: ", p), err)
+	}
+	if err := oprot.WriteFieldEnd(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field end error 1:db_name: ", p), err)
+	}
+	return err
+}
+
+func (p *ThriftHiveMetastoreRenamePartitionArgs) writeField2(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if err := oprot.WriteFieldBegin(ctx, "tbl_name", thrift.STRING, 2); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field begin error 2:tbl_name: ", p), err)
+	}
+	if err := oprot.WriteString(ctx, string(p.TblName)); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T.tbl_name (2) field write error: ", p), err)
+	}
+	if err := oprot.WriteFieldEnd(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field end error 2:tbl_name: ", p), err)
+	}
+	return err
+}
+
+func (p *ThriftHiveMetastoreRenamePartitionArgs) writeField3(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if err := oprot.WriteFieldBegin(ctx, "part_vals", thrift.LIST, 3); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field begin error 3:part_vals: ", p), err)
+	}
+	if err := oprot.WriteListBegin(ctx, thrift.STRING, len(p.PartVals)); err != nil {
+		return thrift.PrependError("error writing list begin: ", err)
+	}
+	for _, v := range p.PartVals {
+		if err := oprot.WriteString(ctx, string(v)); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T. (0) field write error: ", p), err)
+		}
+	}
+	if err := oprot.WriteListEnd(ctx); err != nil {
+		return thrift.PrependError("error writing list end: ", err)
+	}
+	if err := oprot.WriteFieldEnd(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field end error 3:part_vals: ", p), err)
+	}
+	return err
+}
+
+func (p *ThriftHiveMetastoreRenamePartitionArgs) writeField4(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if err := oprot.WriteFieldBegin(ctx, "part", thrift.STRUCT, 4); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field begin error 4:part: ", p), err)
+	}
+	if err := p.Part.Write(ctx, oprot); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T error writing struct: ", p.Part), err)
+	}
+	if err := oprot.WriteFieldEnd(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write field end error 4:part: ", p), err)
+	}
+	return err
+}
+
+func (p *ThriftHiveMetastoreRenamePartitionArgs) String() string {
+	if p == nil {
+		return "<nil>"
+	}
+	return fmt.Sprintf("ThriftHiveMetastoreRenamePartitionArgs(%+v)", *p)
+}
+
+// Attributes:
+//   - O1
+//   - O2
+type ThriftHiveMetastoreRenamePartitionResult struct {
+	O1 *InvalidOperationException `thrift:"o1,1" db:"o1" json:"o1,omitempty"`
+	O2 *MetaException             `thrift:"o2,2" db:"o2" json:"o2,omitempty"`
+}
+
+func NewThriftHiveMetastoreRenamePartitionResult() *ThriftHiveMetastoreRenamePartitionResult {
+	return &ThriftHiveMetastoreRenamePartitionResult{}
+}
+
+var ThriftHiveMetastoreRenamePartitionResult_O1_DEFAULT *InvalidOperationException
+
+func (p *ThriftHiveMetastoreRenamePartitionResult) GetO1() *InvalidOperationException {
+	if !p.IsSetO1() {
+		return ThriftHiveMetastoreRenamePartitionResult_O1_DEFAULT
+	}
+	return p.O1
+}
+
+var ThriftHiveMetastoreRenamePartitionResult_O2_DEFAULT *MetaException
+
+func (p *ThriftHiveMetastoreRenamePartitionResult) GetO2() *MetaException {
+	if !p.IsSetO2() {
+		return ThriftHiveMetastoreRenamePartitionResult_O2_DEFAULT
+	}
+	return p.O2
+}
+func (p *ThriftHiveMetastoreRenamePartitionResult) IsSetO1() bool {
+	return p.O1 != nil
+}
+
+func (p *ThriftHiveMetastoreRenamePartitionResult) IsSetO2() bool {
+	return p.O2 != nil
+}
+
+func (p *ThriftHiveMetastoreRenamePartitionResult) Read(ctx context.Context, iprot thrift.TProtocol) error {
+	if _, err := iprot.ReadStructBegin(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T read error: ", p), err)
+	}
+
+	for {
+		_, fieldTypeId, fieldId, err := iprot.ReadFieldBegin(ctx)
+		if err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T field %d read error: ", p, fieldId), err)
+		}
+		if fieldTypeId == thrift.STOP {
+			break
+		}
+		switch fieldId {
+		case 1:
+			if fieldTypeId == thrift.STRUCT {
+				if err := p.ReadField1(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		case 2:
+			if fieldTypeId == thrift.STRUCT {
+				if err := p.ReadField2(ctx, iprot); err != nil {
+					return err
+				}
+			} else {
+				if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+					return err
+				}
+			}
+		default:
+			if err := iprot.Skip(ctx, fieldTypeId); err != nil {
+				return err
+			}
+		}
+		if err := iprot.ReadFieldEnd(ctx); err != nil {
+			return err
+		}
+	}
+	if err := iprot.ReadStructEnd(ctx); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T read struct end error: ", p), err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreRenamePartitionResult) ReadField1(ctx context.Context, iprot thrift.TProtocol) error {
+	p.O1 = &InvalidOperationException{}
+	if err := p.O1.Read(ctx, iprot); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", p.O1), err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreRenamePartitionResult) ReadField2(ctx context.Context, iprot thrift.TProtocol) error {
+	p.O2 = &MetaException{}
+	if err := p.O2.Read(ctx, iprot); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T error reading struct: ", p.O2), err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreRenamePartitionResult) Write(ctx context.Context, oprot thrift.TProtocol) error {
+	if err := oprot.WriteStructBegin(ctx, "rename_partition_result"); err != nil {
+		return thrift.PrependError(fmt.Sprintf("%T write struct begin error: ", p), err)
+	}
+	if p != nil {
+		if err := p.writeField1(ctx, oprot); err != nil {
+			return err
+		}
+		if err := p.writeField2(ctx, oprot); err != nil {
+			return err
+		}
+	}
+	if err := oprot.WriteFieldStop(ctx); err != nil {
+		return thrift.PrependError("write field stop error: ", err)
+	}
+	if err := oprot.WriteStructEnd(ctx); err != nil {
+		return thrift.PrependError("write struct stop error: ", err)
+	}
+	return nil
+}
+
+func (p *ThriftHiveMetastoreRenamePartitionResult) writeField1(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if p.IsSetO1() {
+		if err := oprot.WriteFieldBegin(ctx, "o1", thrift.STRUCT, 1); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field begin error 1:o1: ", p), err)
+		}
+		if err := p.O1.Write(ctx, oprot); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T error writing struct: ", p.O1), err)
+		}
+		if err := oprot.WriteFieldEnd(ctx); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field end error 1:o1: ", p), err)
+		}
+	}
+	return err
+}
+
+func (p *ThriftHiveMetastoreRenamePartitionResult) writeField2(ctx context.Context, oprot thrift.TProtocol) (err error) {
+	if p.IsSetO2() {
+		if err := oprot.WriteFieldBegin(ctx, "o2", thrift.STRUCT, 2); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field begin error 2:o2: ", p), err)
+		}
+		if err := p.O2.Write(ctx, oprot); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T error writing struct: ", p.O2), err)
+		}
+		if err := oprot.WriteFieldEnd(ctx); err != nil {
+			return thrift.PrependError(fmt.Sprintf("%T write field end error 2:o2: ", p), err)
+		}
+	}
+	return err
+}
+
+func (p *ThriftHiveMetastoreRenamePartitionResult) String() string {
+	if p == nil {
+		return "<nil>"
+	}
+	return fmt.Sprintf("ThriftHiveMetastoreRenamePartitionResult(%+v)", *p)
 }
 
 // Attributes:

@@ -188,6 +188,9 @@ func putOff(in object) object {
 	for _, p := range append(list(in, "PartitionInputList", 100), list(in, "PartitionsToDelete", 25)...) {
 		errs = append(errs, object{"PartitionValues": p["Values"], "ErrorDetail": object{"ErrorCode": "ThrottlingException"}})
 	}
+	for _, e := range list(in, "Entries", 100) {
+		errs = append(errs, object{"PartitionValueList": e["PartitionValueList"], "ErrorDetail": object{"ErrorCode": "ThrottlingException"}})
+	}
 	return object{"UnprocessedKeys": in["PartitionsToGet"], "Errors": errs}
 }
 
@@ -270,6 +273,11 @@ func (s *Server) answer(operation string, in object) object {
 	case "CreateDatabase":
 		x := in["DatabaseInput"].(object)
 		s.add(text(x, "Name"), x)
+	case "GetDatabase":
+		return object{"Database": s.get(db)}
+	case "UpdateDatabase":
+		s.get(db)
+		s.things[db] = in["DatabaseInput"].(object)
 	case "DeleteDatabase":
 		s.remove(db)
 	case "GetTables":
@@ -280,7 +288,28 @@ func (s *Server) answer(operation string, in object) object {
 	case "CreateTable":
 		s.get(db)
 		x := in["TableInput"].(object)
+		x["VersionId"] = s.version()
 		s.add(db+"|"+text(x, "Name"), x)
+	case "UpdateTable":
+		x := in["TableInput"].(object)
+		table = db + "|" + text(x, "Name")
+		if x["VersionId"] != nil || x["IsRegisteredWithLakeFormation"] != nil {
+			panic(fault("InvalidInputException"))
+		}
+		if current := s.get(table)["VersionId"]; in["VersionId"] != nil && in["VersionId"] != current {
+			panic(fault("ConcurrentModificationException"))
+		}
+		x["VersionId"] = s.version()
+		s.things[table] = x
+	case "CreatePartition":
+		x := in["PartitionInput"].(object)
+		s.add(table+"|"+valuesOf(x), x)
+	case "BatchUpdatePartition":
+		return s.each(list(in, "Entries", 100), func(entry object) {
+			x := entry["PartitionInput"].(object)
+			s.get(table + "|" + valuesOf(x))
+			s.things[table+"|"+valuesOf(x)] = x
+		})
 	case "DeleteTable":
 		s.remove(table)
 	case "GetPartitions":
@@ -305,6 +334,18 @@ func (s *Server) answer(operation string, in object) object {
 		panic(fault("UnknownOperationException"))
 	}
 	return object{}
+}
+
+// version returns a VersionId that no table has had before this call.
+func (s *Server) version() string {
+	return strconv.Itoa(s.calls["CreateTable"] + s.calls["UpdateTable"])
+}
+
+// Edit calls do with the stored JSON of db, db|table or db|table|["value"], which it may change.
+func (s *Server) Edit(key string, do func(definition map[string]any)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	do(s.things[key])
 }
 
 // each calls do for each partition, and returns a batch response that lists the partitions for which do failed.

@@ -124,7 +124,7 @@ func (s *Server) Down() {
 
 func (s *Server) serve(conn net.Conn) {
 	defer conn.Close()
-	p := thrift.NewTBinaryProtocolConf(thrift.NewStreamTransportRW(conn), nil)
+	p := hmspb.NewProtocol(conn, nil)
 	for {
 		var known thrift.TApplicationException
 		if ok, err := s.processor.Process(context.Background(), p, p); !ok && !(errors.As(err, &known) && known.TypeId() == thrift.UNKNOWN_METHOD) {
@@ -435,4 +435,57 @@ func (h handler) DropPartitionsReq(_ context.Context, r *hmspb.DropPartitionsReq
 		return slices.Contains(r.Parts.Names, nameOf(h.s.tables[key], p))
 	})
 	return &hmspb.DropPartitionsResult_{}, nil
+}
+
+func (h handler) AlterDatabase(_ context.Context, name string, db *hmspb.Database) error {
+	defer h.enter("alter_database")()
+	if h.s.databases[name] == nil {
+		return none(name)
+	}
+	h.s.databases[name] = db
+	return nil
+}
+
+func (h handler) AlterTableWithEnvironmentContext(
+	_ context.Context, db, name string, t *hmspb.Table, env *hmspb.EnvironmentContext,
+) error {
+	defer h.enter("alter_table")()
+	from, to := db+"."+name, t.DbName+"."+t.TableName
+	old, parts := h.s.tables[from], h.s.partitions[from]
+	switch {
+	case old == nil:
+		return &hmspb.InvalidOperationException{Message: from + " not found"}
+	case from != to && h.s.tables[to] != nil:
+		return &hmspb.InvalidOperationException{Message: to + " already exists"}
+	case old.Parameters[env.Properties["expected_parameter_key"]] != env.Properties["expected_parameter_value"]:
+		return &hmspb.MetaException{Message: "The table has been modified."}
+	}
+	delete(h.s.tables, from)
+	delete(h.s.partitions, from)
+	h.s.tables[to], h.s.partitions[to] = t, parts
+	return nil
+}
+
+func (h handler) AlterPartitions(_ context.Context, db, table string, parts []*hmspb.Partition) error {
+	defer h.enter("alter_partitions")()
+	for _, p := range parts {
+		if err := h.replacePartition(db+"."+table, p.Values, p); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (h handler) RenamePartition(_ context.Context, db, table string, values []string, p *hmspb.Partition) error {
+	defer h.enter("rename_partition")()
+	return h.replacePartition(db+"."+table, values, p)
+}
+
+func (h handler) replacePartition(table string, values []string, p *hmspb.Partition) error {
+	i := slices.IndexFunc(h.s.partitions[table], func(have *hmspb.Partition) bool { return slices.Equal(have.Values, values) })
+	if i < 0 {
+		return &hmspb.InvalidOperationException{Message: "partition not found"}
+	}
+	h.s.partitions[table][i] = p
+	return nil
 }
