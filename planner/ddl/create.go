@@ -56,6 +56,7 @@ func (e *Env) AlterDatabase(st *ast.AlterDatabase) (catalog.Change, error) {
 		err.Span = st.Name.Span()
 		return nil, err
 	}
+	old := db
 	db = db.Clone()
 	if st.Location != "" {
 		var err error
@@ -63,11 +64,11 @@ func (e *Env) AlterDatabase(st *ast.AlterDatabase) (catalog.Change, error) {
 			return nil, err
 		}
 	}
-	if st.Owner != "" && e.Bind.Rights != nil {
+	if st.Owner != "" && (e.Bind.Rights != nil || db.Catalog != "") {
 		db.Owner = st.Owner
 	}
 	db.Props = props(db.Props, st.Props, false)
-	return catalog.AlterDatabase{Database: db}, nil
+	return catalog.AlterDatabase{Database: db, Old: old}, nil
 }
 
 // CreateTable validates CREATE TABLE and returns the new table definition. For CREATE TABLE AS, the second argument holds the columns of the query;
