@@ -41,7 +41,7 @@ func (s *Source) Apply(ctx context.Context, w *catalog.Write, changes ...catalog
 	if err == nil && (w != nil || len(own) > 0) {
 		err = s.Warehouse.Apply(ctx, w, own...)
 	}
-	if err != nil {
+	if err != nil && !s.hasCommitted(ctx, w) {
 		for _, back := range slices.Backward(undo) {
 			if lost := back(context.WithoutCancel(ctx)); lost != nil {
 				err = errors.Join(err, lost)
@@ -80,6 +80,14 @@ func (s *Source) databaseOf(c catalog.Change) string {
 		return c.Database
 	case catalog.Into:
 		return c.Table.Database
+	case catalog.Publish:
+		return c.Table.Database
+	case catalog.CompleteTable:
+		return c.Table.Database
+	case catalog.Unchanged:
+		return c.Table.Database
+	case catalog.DropStatistics:
+		return c.Table.Database
 	case catalog.SetMacro:
 		return c.Database
 	case catalog.DropMacro:
@@ -106,13 +114,25 @@ func (s *Source) change(ctx context.Context, c catalog.Change) (undo func(contex
 		if c.Table.Kind == catalog.View {
 			return s.createView(ctx, c)
 		}
-		return s.createTable(ctx, c)
+		return s.publish(ctx, catalog.Publish{Table: c.Table})
+	case catalog.Publish:
+		return s.publish(ctx, c)
+	case catalog.CompleteTable:
+		return nil, s.completeTable(ctx, c)
+	case catalog.Unchanged:
+		_, err := s.fresh(ctx, c.Table)
+		return nil, err
+	case catalog.DropStatistics:
+		return nil, s.forgetStatistics(ctx, c)
 	case catalog.DropTable:
-		return nil, s.dropTable(ctx, c)
+		return s.reversibly(ctx, c.Database, c.Name, nil, func() error { return s.dropTable(ctx, c) })
 	case catalog.AddPartitions:
 		return s.addPartitions(ctx, c)
 	case catalog.DropPartitions:
-		return nil, s.dropPartitions(ctx, c)
+		if len(c.Values) == 0 {
+			return nil, nil
+		}
+		return s.reversibly(ctx, c.Database, c.Name, c.Values, func() error { return s.dropPartitions(ctx, c) })
 	case catalog.AlterDatabase:
 		return nil, s.alterDatabase(ctx, c)
 	case catalog.ReplaceTable:
@@ -152,6 +172,11 @@ func (s *Source) createDatabase(ctx context.Context, c catalog.CreateDatabase) e
 func (s *Source) dropDatabase(ctx context.Context, c catalog.DropDatabase) error {
 	name, _ := s.within(c.Name)
 	err := s.service.DropDatabase(ctx, name, c.Cascade)
+	db := strings.ToLower(c.Name)
+	names, _, _ := s.namesOf(db).last(s.cfg.Machine.Now)
+	for _, table := range names { // a new database of this name must not show them
+		s.changed(db, table)
+	}
 	s.databases.change()
 	if isNone(err) {
 		if c.IfExists {
@@ -160,24 +185,6 @@ func (s *Source) dropDatabase(ctx context.Context, c catalog.DropDatabase) error
 		return diag.Errorf(diag.Unknown, "no database %q", c.Name).WithReason(diag.NoDatabase)
 	}
 	return err
-}
-
-func (s *Source) createTable(ctx context.Context, c catalog.CreateTable) (func(context.Context) error, error) {
-	if c.Table.Kind != catalog.External || c.Table.Handler != "" {
-		return nil, diag.Errorf(diag.Unsupported, "only external tables can be created in %s", Catalog).WithHint("write CREATE EXTERNAL TABLE … LOCATION '…'")
-	}
-	t, err := toTable(c.Table)
-	if err != nil {
-		return nil, err
-	}
-	err = s.service.CreateTable(ctx, t)
-	s.changed(c.Table.Database, c.Table.Name)
-	if c.IfNotExists && diag.KindOf(err) == diag.Exists {
-		return nil, nil
-	}
-	return func(ctx context.Context) error {
-		return s.dropTable(ctx, catalog.DropTable{Database: c.Table.Database, Name: c.Table.Name, IfExists: true})
-	}, err
 }
 
 // changed invalidates the cached metadata of a table that this process has just changed, so that the next statement fetches it again.
@@ -353,7 +360,7 @@ func checkFolder(location string) error {
 	return nil
 }
 
-// toTable returns the definition of an external table for the metastore.
+// toTable returns the definition of a table for the metastore.
 func toTable(t *catalog.Table) (*hmspb.Table, error) {
 	class, err := toClass(t.Format.SerDe)
 	if err := cmp.Or(err, checkFolder(t.Location)); err != nil {
@@ -383,6 +390,13 @@ func toTable(t *catalog.Table) (*hmspb.Table, error) {
 	maps.DeleteFunc(out.Parameters, func(key, _ string) bool {
 		return strings.HasPrefix(key, "spark.sql.") || strings.EqualFold(key, "COLUMN_STATS_ACCURATE")
 	})
+	dropStatistics(out.Parameters)
+	for _, key := range []string{managedFlag, incompleteFlag, ddlTime, "TRANSLATED_TO_EXTERNAL"} {
+		delete(out.Parameters, key)
+	}
+	if t.Kind == catalog.Managed {
+		out.Parameters[managedFlag] = "true"
+	}
 	out.Parameters["EXTERNAL"] = "TRUE"
 	if t.Comment != "" {
 		out.Parameters["comment"] = t.Comment

@@ -130,6 +130,7 @@ func setProperties(t *hmspb.Table, old, next *catalog.Table) error {
 					WithHint("run the statement in the engine that is to manage the table")
 			}
 			delete(t.Parameters, key)
+			delete(t.Parameters, managedFlag)
 			t.Parameters["EXTERNAL"] = "TRUE" // Hive 2 knows no other spelling
 			t.TableType = string(catalog.External)
 		case property.Tables.Find(key) != nil: // it may change the rows

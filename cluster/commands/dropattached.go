@@ -143,6 +143,9 @@ func (s *Statement) undropAttached(ctx context.Context, d *catalog.Discarded) er
 			partitions[i].Location = tableFolder(t) + strings.TrimPrefix(p.Location, from)
 		}
 	}
+	if err := name.open(ctx); err != nil { // after an error, only a write shows whether it has committed
+		return err
+	}
 	name.change(catalog.Restored{Of: d})
 	return s.publish(ctx, files, name, catalog.Publish{Table: t, Partitions: partitions})
 }

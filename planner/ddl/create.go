@@ -111,7 +111,7 @@ func (e *Env) CreateTable(st *ast.CreateTable, as []logical.Field) (*catalog.Tab
 	if external(t.Props) {
 		t.Kind = catalog.External
 	}
-	if t.Catalog != "" && st.Location == "" && db.Location == "" {
+	if t.Catalog != "" && st.Location == "" && e.folderOf(db) == "" {
 		return nil, diag.At(st.Name.Span(), diag.Config, "%s needs a location, because its database has none", t.FullName()).
 			WithHint("add LOCATION, or run ALTER DATABASE %s SET LOCATION '…'", db.Name)
 	}
@@ -125,6 +125,10 @@ func (e *Env) CreateTable(st *ast.CreateTable, as []logical.Field) (*catalog.Tab
 	}
 	if err := e.checkNewFormat(t, st); err != nil {
 		return nil, err
+	}
+	if t.Catalog != "" && t.Handler != "" {
+		return nil, diag.At(st.Name.Span(), diag.Unsupported, "a table in %s cannot be stored by %s", t.Catalog, t.Handler).
+			WithHint("create it in a winnow database, or as a temporary table")
 	}
 	all := t.Properties()
 	isNew := func(key string) bool {
@@ -233,11 +237,22 @@ func (e *Env) location(t *catalog.Table, written string) string {
 	if written != "" {
 		return strings.TrimPrefix(written, "file://")
 	}
-	base := e.snapshot().Database(t.Database).Location
+	base := e.folderOf(e.snapshot().Database(t.Database))
 	if t.Temporary {
 		base = t.TemporaryFolder(e.Warehouse)
 	}
 	return catalog.NamedFolder(base, t.Name)
+}
+
+// folderOf returns the folder for the tables of db, or "". Glue gives a database none. Hive would have made one in that
+// of the default database, which is of use if it is in S3 and not in the HDFS of some former cluster.
+func (e *Env) folderOf(db *catalog.Database) string {
+	name := strings.TrimPrefix(db.Name, db.Catalog+".")
+	root := e.snapshot().Database(strings.TrimSuffix(db.Name, name) + catalog.DefaultDatabase)
+	if db.Location != "" || root == nil || !strings.HasPrefix(catalog.Canonical(root.Location), "s3://") {
+		return db.Location
+	}
+	return catalog.NamedFolder(root.Location, name) + ".db"
 }
 
 // locateTable checks the location of t and makes it absolute, if it is a path.
