@@ -21,7 +21,7 @@ var banned = []struct {
 	{"cluster/worker", "catalog", nil},
 	{"exec", "connectors", []string{"connectors", "connectors/sheet", "connectors/stores/diskcache", "connectors/sys"}},
 	{"planner", "connectors", nil},
-	{"catalog", "exec", []string{"exec/datatype", "exec/javatime"}},
+	{"catalog", "exec", []string{"exec/datatype", "exec/javatime", "exec/serde"}}, // types, dates, the list of formats
 	// Operators build on what they have in common; sorting is the one family that others use.
 	{"exec/hashtable", "exec/op", nil},
 	{"exec/op", "exec/op", []string{"exec/op", "exec/op/sorting"}},
