@@ -11,7 +11,7 @@ import (
 
 // Formats returns all formats.
 func Formats() []*Format {
-	return []*Format{
+	all := []*Format{
 		{
 			Name: "delimited",
 			Classes: []string{
@@ -93,13 +93,11 @@ func Formats() []*Format {
 			Name:  "lines",
 			check: checkLines, decoder: newLines, encoder: newLinesEncoder,
 		},
-		{
-			Name:    ParquetName,
-			Classes: []string{"org.apache.hadoop.hive.ql.io.parquet.serde.ParquetHiveSerDe", "parquet.hive.serde.ParquetHiveSerDe"},
-			keys:    []string{property.ParquetByPosition.Key},
-			check:   checkParquet, ByName: true,
-		},
 	}
+	for _, f := range Columnars() {
+		all = append(all, ofColumnar(f))
+	}
+	return all
 }
 
 // cloudTrailEvents returns the events of a file of AWS CloudTrail, which is one object, as JSON lines.
