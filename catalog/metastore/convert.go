@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -72,8 +73,8 @@ func valuesOf(texts []string) []catalog.Value {
 
 // fromTable converts the metastore definition of a table or view to a catalog.Table, and prepends prefix to database names.
 //
-// If winnow cannot read the table's files, the result records the reason. If the definition cannot be parsed, only the names, the location and the error
-// are set.
+// If winnow cannot read the table's files, the result records the reason. If the definition cannot be parsed, only the names, the location, the properties
+// and the error are set.
 func fromTable(prefix string, t *hmspb.Table, check func(*catalog.Table) error) *catalog.Table {
 	out := &catalog.Table{
 		Database: prefix + strings.ToLower(t.DbName), Catalog: Catalog, Name: strings.ToLower(t.TableName), Kind: catalog.Kind(t.TableType),
@@ -83,6 +84,7 @@ func fromTable(prefix string, t *hmspb.Table, check func(*catalog.Table) error) 
 	if err := define(prefix, out, t, check); err != nil {
 		return &catalog.Table{
 			Database: out.Database, Catalog: Catalog, Name: out.Name, Kind: catalog.External, Location: out.Location,
+			Props:   out.Props, // they can name a table format, which DROP must know
 			Damaged: diag.Errorf(diag.KindOf(err), "the metastore's definition of %s: %s", out.FullName(), messageOf(err)),
 		}
 	}
@@ -137,7 +139,15 @@ func define(prefix string, out *catalog.Table, t *hmspb.Table, check func(*catal
 			return err
 		}
 	}
-	if out.Refused = refused(t); out.Refused != nil {
+	if f := tableformat.Of(out); f != tableformat.Plain {
+		if !f.Readable() {
+			out.Refused, out.Foreign = f.Unread(out.FullName()), true
+		}
+		return nil
+	}
+	if handler := t.Parameters["storage_handler"]; handler != "" {
+		out.Refused = diag.Errorf(diag.Unsupported, "%s is stored by %s, which winnow does not read", out.FullName(), handler).
+			WithHint("query it in Hive")
 		return nil
 	}
 	if out.Location == "" && !out.IsPartitioned() {
@@ -175,35 +185,4 @@ func fromFormat(sd *hmspb.StorageDescriptor) catalog.Format {
 		f.Props[strings.ToLower(k)] = v
 	}
 	return f
-}
-
-// refused returns an error if winnow must not read the table t. That is the case if its definition shows that reading the files in the declared format
-// would give wrong rows.
-func refused(t *hmspb.Table) error {
-	params := map[string]string{}
-	for key, value := range t.Parameters {
-		params[strings.ToLower(key)] = strings.ToLower(strings.TrimSpace(value))
-	}
-	marked := func(format string) bool {
-		return params["table_type"] == format || params["spark.sql.sources.provider"] == format || strings.Contains(params["storage_handler"], format)
-	}
-	input := strings.ToLower(t.Sd.GetInputFormat())
-	what, engines := "", "Trino or Spark"
-	switch {
-	case marked("iceberg") || strings.Contains(input, "iceberg"):
-		what = "an Iceberg table"
-	case marked("hudi") || strings.Contains(input, "hudi") || strings.Contains(input, "hoodie"):
-		what = "a Hudi table"
-	case marked("delta"):
-		what = "a Delta table"
-	case marked("paimon"):
-		what, engines = "a Paimon table", "Spark or Hive"
-	case params["transactional"] == "true":
-		what, engines = "a transactional table", "Hive"
-	case t.Parameters["storage_handler"] != "":
-		what, engines = "stored by "+t.Parameters["storage_handler"], "Hive"
-	default:
-		return nil
-	}
-	return diag.Errorf(diag.Unsupported, "%s.%s.%s is %s, which winnow does not read", Catalog, t.DbName, t.TableName, what).WithHint("query it in %s", engines)
 }

@@ -6,7 +6,6 @@
 package tableformat
 
 import (
-	"path"
 	"regexp"
 	"strings"
 
@@ -24,7 +23,7 @@ const (
 	Delta       Format = "Delta Lake"
 	Hudi        Format = "Hudi"
 	Paimon      Format = "Paimon"
-	ACID        Format = "transactional (ACID) Hive"
+	ACID        Format = "Hive ACID"
 	SparkStream Format = "Spark streaming"
 )
 
@@ -33,8 +32,11 @@ func (f Format) Readable() bool { return f == Iceberg }
 
 // ATable returns a phrase such as "a Hudi table".
 func (f Format) ATable() string {
-	if f == Iceberg {
-		return "an " + string(f) + " table"
+	switch f {
+	case Iceberg:
+		return "an Iceberg table"
+	case ACID:
+		return "a transactional table (Hive ACID)"
 	}
 	return "a " + string(f) + " table"
 }
@@ -55,7 +57,8 @@ func (f Format) engines() string {
 // Named returns the format that a word of DDL or a Java class names, such as DELTA or io.delta.hive.DeltaInputFormat.
 func Named(name string) Format {
 	name = strings.ToLower(strings.TrimSpace(name))
-	if name == "delta" || name == "delta_lake" || strings.Contains(name, "io.delta.") || strings.Contains(name, ".sql.delta.") {
+	inPackage := strings.HasPrefix(name, "io.delta.") || strings.Contains(name, ".sql.delta.")
+	if inPackage || name == "delta" || name == "delta_lake" || name == "delta lake" {
 		return Delta // the word alone is too common in the names of other classes
 	}
 	for word := range strings.SplitSeq(name, ".") {
@@ -67,6 +70,19 @@ func Named(name string) Format {
 		case "paimon":
 			return Paimon
 		}
+	}
+	return Plain
+}
+
+// OfOption returns the format that an option in Trino's CREATE TABLE … WITH (…) implies.
+func OfOption(key, value string) Format {
+	switch key {
+	case TypeProperty, "type":
+		return Named(value)
+	case "format_version", "object_store_layout_enabled", "max_commit_retry":
+		return Iceberg
+	case "checkpoint_interval", "column_mapping_mode", "change_data_feed_enabled", "deletion_vectors_enabled":
+		return Delta
 	}
 	return Plain
 }
@@ -128,19 +144,28 @@ func Declare(t *catalog.Table) {
 type marker struct {
 	format Format
 	folder string
-	proof  func() *regexp.Regexp // matches a file in the folder; nil: the name of the folder is proof enough
+	proof  func() *regexp.Regexp // matches the name of a file in the folder; nil: any file
+	second *marker               // must exist too; may be nil
+
+	others []string              // further folders with metadata
+	data   string                // the folder above the partitions; "": the root
+	file   func() *regexp.Regexp // matches the typical names of data files; may be nil
 }
 
-// markers has Iceberg last, because the other formats can keep a copy of their metadata in its form, which may lag.
+// markers has Iceberg after the formats that can keep a copy of their metadata in its form, because that copy may lag.
 var markers = []marker{
-	{Hudi, ".hoodie", nil},
-	{Delta, "_delta_log", nil},
-	{SparkStream, "_spark_metadata", nil},
-	{Paimon, "snapshot", lazyregexp.New(`^snapshot-\d+$`)},
-	{Iceberg, "metadata", lazyregexp.New(`^((v\d+|\d{5}(-.+)?|\d+-` + uuid + `)(\.gz)?\.metadata\.json(\.gz)?|` +
-		`version-hint\.text|(snap-\d+-\d+-` + uuid + `|` + uuid + `-m\d+)\.avro)$`)},
+	{format: Hudi, folder: ".hoodie", file: lazyregexp.New(`_\d+-\d+-\d+_\d{14,17}\.`)},
+	{format: Delta, folder: "_delta_log", others: []string{"_change_data", "_symlink_format_manifest"}},
+	{format: SparkStream, folder: "_spark_metadata"},
+	{
+		format: Paimon, folder: "snapshot", proof: lazyregexp.New(`^snapshot-\d+$`),
+		second: &marker{folder: "schema", proof: lazyregexp.New(`^schema-\d+$`)}, others: []string{"schema", "manifest"},
+	},
+	{
+		format: Iceberg, folder: "metadata", data: "data", file: lazyregexp.New(`^\d{5}-\d+-` + uuid),
+		proof: lazyregexp.New(`^((v\d+|\d{5}-[^/]+|\d+-` + uuid + `)(\.gz)?\.metadata\.json(\.gz)?|version-hint\.text|` +
+			`(snap-\d+-\d+-` + uuid + `|` + uuid + `-m\d+)\.avro)$`),
+	},
 }
 
 const uuid = `[0-9a-f]{8}-[0-9a-f-]{27}`
-
-func (m marker) provedBy(file string) bool { return m.proof == nil || m.proof().MatchString(path.Base(file)) }

@@ -94,6 +94,9 @@ func (s *Statement) Run(ctx context.Context, st ast.Statement) (out Outcome, err
 	if s.env, err = s.Env(ctx); err != nil {
 		return out, err
 	}
+	if err := s.checkTableFormat(st); err != nil {
+		return out, err
+	}
 	switch st := st.(type) {
 	case *ast.Msck:
 		return s.repair(ctx, st)

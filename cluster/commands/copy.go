@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
@@ -57,6 +58,9 @@ func (s *Statement) copyFile(ctx context.Context, given string, overwrite bool) 
 	}
 	store, err := s.Set.Store(file)
 	if err != nil {
+		return "", err
+	}
+	if err := unchanged(tableformat.FromContext(ctx).Around(ctx, s.Set, parent(file))); err != nil {
 		return "", err
 	}
 	old, err := connectors.Find(ctx, store, file)

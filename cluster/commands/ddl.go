@@ -77,6 +77,9 @@ func (s *Statement) createTable(ctx context.Context, st *ast.CreateTable) error 
 	if err != nil {
 		return err
 	}
+	if err := s.checkDeclared(ctx, st, t); err != nil {
+		return err
+	}
 	if s.enriched != nil {
 		if t.Enriched, err = s.env.CreateTable(s.enriched, nil); err != nil {
 			return err
@@ -124,6 +127,7 @@ func (s *Statement) dropTable(ctx context.Context, name ast.QName, ifExists, vie
 		return diag.At(name.Span(), diag.Type, "cannot drop %s with this statement: it is %s", t.FullName(), what).WithHint("%s", hint)
 	}
 	s.warnReader(ctx, t, "")
+	s.warnKeptFolder(ctx, t)
 	if err := s.Apply(ctx, catalog.DropTable{At: s.Session.Now, Database: t.Database, Name: t.Name}); err != nil {
 		return err
 	}
@@ -139,6 +143,7 @@ func (s *Statement) dropDatabase(ctx context.Context, st *ast.DropDatabase) erro
 	}
 	for _, t := range tables {
 		s.warnReader(ctx, t, t.Database)
+		s.warnKeptFolder(ctx, t)
 	}
 	return s.Apply(ctx, catalog.DropDatabase{At: s.Session.Now, Name: st.Name.Name, IfExists: st.IfExists, Cascade: st.Cascade})
 }

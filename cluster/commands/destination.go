@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"context"
 	"path"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/layout"
 	"github.com/winnowdb/winnow/catalog/projection"
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ddl"
@@ -23,8 +25,8 @@ const placedByProjection = "storage.location.template or the format of a project
 // readOnly returns the reason why winnow cannot change the files of t, or "" if t is writable. The second result is a hint on how to add rows to the
 // table instead.
 func readOnly(t *catalog.Table) (why, instead string, err error) {
-	if t.Refused != nil {
-		return "", "", t.Refused
+	if err := cmp.Or(tableformat.ReadOnly(t), t.Refused); err != nil {
+		return "", "", err
 	}
 	if t.Catalog != "" && t.Bucketing.Buckets > 0 {
 		return "it is bucketed, and other engines would treat a file without a bucket number as corrupt", "insert with the engine that created the table", nil

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/serde"
@@ -106,7 +107,8 @@ func (s *Statement) loadable(ctx context.Context, st *ast.Load) ([]connectors.Ob
 	}
 	s.warnDisplaced(folder)
 	var files, below []connectors.Object // below: files in folders that match
-	for o, err := range store.List(ctx, dir) {
+	watch := s.watch(dir, (*tableformat.Found).Unread)
+	for o, err := range watch.Listing(ctx, dir, store.List(ctx, dir)) {
 		if err != nil {
 			return nil, err
 		}
@@ -131,7 +133,7 @@ func (s *Statement) loadable(ctx context.Context, st *ast.Load) ([]connectors.Ob
 	if len(files) == 0 {
 		return nil, diag.At(st.Span(), diag.NotFound, "no files found at %s", st.Path)
 	}
-	return files, nil
+	return files, watch.Check(ctx, files)
 }
 
 // counting returns the paths of the visible files at or below location, excluding replaced files and files of uncommitted writes.

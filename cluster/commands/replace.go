@@ -122,9 +122,9 @@ func (s *Statement) allOwn(folder string, files []catalog.File) (bool, error) {
 	return s.env.Bind.Snapshot.Files.Writes.Added(paths)
 }
 
-// filesIn returns catalog records for the files that objectsIn lists, with names relative to folder.
+// filesIn returns catalog records for the files that plainIn lists, with names relative to folder.
 func (s *Statement) filesIn(ctx context.Context, t *catalog.Table, folder string, deep bool) ([]catalog.File, error) {
-	objects, err := s.objectsIn(ctx, t, folder, deep)
+	objects, err := s.plainIn(ctx, t, folder, deep)
 	if err != nil {
 		return nil, err
 	}

@@ -40,6 +40,7 @@ type transaction struct {
 	known     *catalog.Files   // likewise
 
 	overwritten map[string]bool // folders in which new files take the place of replaced ones
+	plain       map[string]bool // folders that checkPlain has accepted
 	exports     map[string]bool // those of them that are written by path
 	succeeded   *catalog.Table  // an external table whose files all give way to those of the table that replaces it
 	tables      bool            // it writes to tables
@@ -55,7 +56,9 @@ type freshFolder struct {
 
 // begin starts a transaction; end must be called.
 func (s *Statement) begin() *transaction {
-	return &transaction{s: s, roots: map[string]*root{}, overwritten: map[string]bool{}, exports: map[string]bool{}}
+	return &transaction{
+		s: s, roots: map[string]*root{}, overwritten: map[string]bool{}, exports: map[string]bool{}, plain: map[string]bool{},
+	}
 }
 
 // open starts the transaction's catalog.Write, for a transaction that changes the files or folders of a table.
@@ -67,6 +70,9 @@ func (t *transaction) open(ctx context.Context) error {
 // openExport starts the transaction's catalog.Write, for an export to a folder given by its path. An export works even without permission to change the
 // warehouse.
 func (t *transaction) openExport(ctx context.Context, folder string) error {
+	if err := t.checkPlain(ctx, folder); err != nil {
+		return err
+	}
 	t.exports[folder], t.overwritten[folder] = true, true
 	if t.unrecorded {
 		return nil
@@ -100,6 +106,9 @@ func (t *transaction) beginWrite(ctx context.Context) error {
 // into prepares a folder of the table to receive new files. It returns the same results as stage.
 func (t *transaction) into(ctx context.Context, table *catalog.Table, folder string) (staging, name string, err error) {
 	folder = strings.TrimSuffix(folder, "/")
+	if err := t.checkPlain(ctx, visibility.Root(table, folder), folder); err != nil {
+		return "", "", err
+	}
 	if err := t.open(ctx); err != nil {
 		return "", "", err
 	}
@@ -132,8 +141,8 @@ func (t *transaction) stage(folder, beside string) (staging, name string, err er
 // pend creates a marker to tell other warehouses that the write has not committed yet. It is called before the write changes a folder, and does nothing
 // for a folder inside the warehouse. table may be nil.
 func (t *transaction) pend(ctx context.Context, table *catalog.Table, folder string) error {
-	if t.s.Trash.InWarehouse(folder) {
-		return nil
+	if err := t.checkPlain(ctx, visibility.Root(table, folder)); err != nil || t.s.Trash.InWarehouse(folder) {
+		return err
 	}
 	if err := t.mark(ctx, table, folder); err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/filesource"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner"
@@ -70,6 +71,11 @@ func (s *Statement) admit(ctx context.Context, p *planner.Planned) error {
 		}
 		if err := s.warnDisplaced(ctx, scan); err != nil {
 			return err
+		}
+		if scan.Table.IsPartitioned() && scan.Pruned != nil && len(scan.Pruned.Partitions) == 0 {
+			if err := filesource.CheckEmpty(ctx, s.stores, scan.Table); err != nil {
+				return err
+			}
 		}
 		if scan.Table.Handler != "" || scan.Table.IsPartitioned() {
 			continue

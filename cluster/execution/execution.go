@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/inspect"
 	"github.com/winnowdb/winnow/cluster/member"
@@ -148,12 +149,15 @@ type Statement struct {
 	analyzing   bool // the plan runs only to build statistics
 	preliminary bool // the rows of the plan are needed to make another one
 	isPart      bool // this is a copy of the statement that runs a part of its plan first, with the same listings
+
+	judge *tableformat.Judge
 }
 
 // NewStatement returns a Statement that plans and runs the queries of the request r.
 func (e *Executor) NewStatement(r Request) *Statement {
 	return &Statement{
 		Request: r, Stats: &winnowpb.Stats{}, executor: e, times: map[string]*timecolumn.Column{}, stepTables: &stepTables{},
+		judge: &tableformat.Judge{},
 	}
 }
 
@@ -174,7 +178,11 @@ func (s *Statement) BindEnv(ctx context.Context) (*bind.Env, error) {
 		Incomparable: s.Guesses.Compared, Expanded: s.Guesses.Starred, Outer: s.Guesses.Passed,
 	}
 	if s.MayOffload() {
-		env.Foreign = func(refused error) { s.remoteOnly = refused }
+		env.Foreign = func(t *catalog.Table) (*catalog.Table, error) {
+			s.remoteOnly = t.Refused
+			to, billed := settings.Engine.Get(s.Session.Settings), settings.AutoBilled.Get(s.Session.Settings)
+			return s.executor.Engines.Described(ctx, to, billed, t)
+		}
 	}
 	return env, nil
 }
@@ -184,6 +192,7 @@ func (s *Statement) BindEnv(ctx context.Context) (*bind.Env, error) {
 func (s *Statement) Context(ctx context.Context) context.Context {
 	ctx = settings.NewContext(ctx, s.Session.Settings)
 	ctx = context.WithValue(ctx, stepTablesKey{}, s.stepTables)
+	ctx = tableformat.NewContext(ctx, s.judge)
 	if s.Policy == nil {
 		return ctx
 	}

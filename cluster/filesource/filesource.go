@@ -16,6 +16,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/discover"
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -54,13 +55,14 @@ type Source struct {
 	selector *connectors.Selector // of the table; nil without one
 	times    *timeFilter          // nil: no dates are compared
 	shared   *aliases             // nil: each partition has its own
+	guard    *tableformat.Guard   // nil: table formats are not looked for
 }
 
 // New returns the Source for r. It calls warn, from several goroutines, about files that it leaves out.
 func New(set *connectors.Set, visible *visibility.Filter, r Request, warn warning.Func) *Source {
 	s := &Source{Request: r, set: set, visible: visible, warn: warn, times: newTimeFilter(r.Filter, warn)}
 	if r.Table != nil {
-		s.selector = discover.Selector(r.Table)
+		s.selector, s.guard = discover.Selector(r.Table), guardOf(set, r.Table)
 		s.Recursive = r.Recursive || strings.Contains(property.Layout.Get(r.Table.Props), "/")
 		if sharesAliases(set, r.Table) {
 			s.shared = &aliases{}
@@ -109,6 +111,9 @@ func Each(ctx context.Context, set *connectors.Set, sel Selection, each func(con
 	// The warnings are about rows that are not read, and a query that reads the files gets them itself.
 	s := New(set, visible, Request{Recursive: true, Following: sel.everyName}, warning.Discard)
 	selector := connectors.NewSelector(sel.Location, sel.Exclude...)
+	if !sel.All {
+		s.guard = guardAt(set, selector.Folder)
+	}
 	w, err := s.walk(selector, selector.Folder)
 	if err != nil {
 		return err

@@ -25,6 +25,9 @@ func (w *walk) sieve(ctx context.Context, files []connectors.Object) ([]connecto
 	if w.visible == nil {
 		return files, nil
 	}
+	if err := w.watch.Check(ctx, files); err != nil {
+		return nil, err
+	}
 	files, err := keepInTime(ctx, w.times, files, func(o connectors.Object) (string, int) { return o.Path, len(o.Path) })
 	if err != nil {
 		return nil, err

@@ -89,7 +89,7 @@ func surveyLevels(
 			return connectors.Hidden(path.Base(b.prefix)) || !n.selector.MayHold(b.folder())
 		}))
 	}
-	return files, nil
+	return files, guardAt(set, n.selector.Folder).Watch(n.selector.Folder).Check(ctx, files)
 }
 
 var datePart = lazyregexp.New(`^(\w+=)?\d{1,4}$`)

@@ -11,6 +11,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
 )
@@ -68,6 +70,7 @@ type walk struct {
 	found   bool   // top is known to be a folder
 	aliases aliases
 	left    leftOut
+	watch   *tableformat.Watch
 }
 
 func (s *Source) partition(location string) (*walk, error) {
@@ -80,7 +83,7 @@ func (s *Source) partition(location string) (*walk, error) {
 
 func (s *Source) walk(selector *connectors.Selector, top string) (*walk, error) {
 	store, err := s.set.Store(top)
-	w := &walk{Source: s, names: names{store: store, selector: selector, times: s.times}, top: top}
+	w := &walk{Source: s, names: names{store: store, selector: selector, times: s.times}, top: top, watch: s.guard.Watch(top)}
 	w.left.archived.table = s.Table
 	return w, err
 }
@@ -91,12 +94,16 @@ func (w *walk) root() branch { return branch{prefix: w.top + "/"} }
 func (w *walk) descends() bool { return w.Recursive || w.names.selector.HasPattern() }
 
 func (w *walk) all(ctx context.Context, each batch) error {
+	if w.guard != nil && w.Table != nil && w.Table.Kind != catalog.Managed { // the files that winnow wrote need no look-up
+		w.guard.Expect(ctx, w.top == w.guard.Folder)
+	}
 	branches, err := w.wanted(ctx, []branch{w.root()})
 	if err == nil {
 		err = w.inOrder(ctx, level{branches: branches}, each)
 	}
 	if err == nil {
 		w.tell()
+		err = w.watch.End(ctx)
 	}
 	return err
 }
@@ -177,7 +184,7 @@ func (w *walk) everything(ctx context.Context, b branch, each batch) error {
 	if b.prefix == w.top+"/" && !w.isFolder() {
 		location = w.top
 	}
-	return w.visibleAmong(ctx, b.markers, w.names.store.List(ctx, location), each)
+	return w.visibleAmong(ctx, b.markers, w.watch.Listing(ctx, location, w.names.store.List(ctx, location)), each)
 }
 
 // isFolder reports whether the partition is known not to be a single file, which saves a request.
@@ -201,6 +208,9 @@ func (w *walk) oneLevel(ctx context.Context, b branch) (*level, error) {
 	}
 	for i := range l.branches {
 		l.branches[i].markers = markers
+		if err := w.watch.Saw(ctx, l.branches[i].folder()); err != nil {
+			return nil, err
+		}
 	}
 	out := &level{}
 	if out.branches, err = w.wanted(ctx, l.branches); err != nil {

@@ -13,6 +13,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/tableformat"
+	"github.com/winnowdb/winnow/cluster/filesource"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
@@ -59,6 +61,9 @@ func (t Table) filesAtEnds(ctx context.Context, n int) (files []File, more bool,
 	if t.Handler != "" || t.Kind == catalog.View {
 		return nil, false, diag.Errorf(diag.Unsupported, "%s is not stored as text files", t.FullName())
 	}
+	if t.Refused != nil && tableformat.Of(t.Table) != tableformat.Plain {
+		return nil, false, t.Refused
+	}
 	src := &winnowpb.ScanSource{}
 	cfg := t.Splits.For(&logical.Scan{Table: t.Table, Recursive: property.Recursive.Get(t.Props)})
 	specs := []catalog.PartitionSpec{{}}
@@ -81,6 +86,9 @@ func (t Table) filesAtEnds(ctx context.Context, n int) (files []File, more bool,
 		defer rec.Release()
 		if specs = catalog.Specs(t.Table, rec); n > 0 && len(specs) > 2*n { // a source need not prune
 			specs, more = slices.Delete(specs, n, len(specs)-n), true
+		}
+		if len(specs) == 0 {
+			return nil, more, filesource.CheckEmpty(ctx, t.Set, t.Table)
 		}
 		for _, p := range specs {
 			src.Partitions = append(src.Partitions, &winnowpb.PartitionDir{Location: p.Location, Name: t.PartitionName(p.Values)})

@@ -15,8 +15,9 @@ func Athena(e remote.Engine) *Engine {
 		Name: func(t *catalog.Table) string {
 			return ast.StandardName(t.DatabaseThere()) + "." + ast.StandardName(t.Name)
 		},
-		Define: func(t *catalog.Table) string { return "SHOW CREATE TABLE " + hive(t) },
-		Read:   readCreateTable,
+		Define:   func(t *catalog.Table) string { return "SHOW CREATE TABLE " + hive(t) },
+		Describe: hiveTables().Describe,
+		Read:     readCreateTable,
 		Partitions: func(t *catalog.Table) string {
 			if property.Projection.Get(t.Props) {
 				return "" // Athena computes them from the properties, which readCreateTable compares

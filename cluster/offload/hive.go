@@ -33,6 +33,7 @@ func Hive(e remote.Engine) *Engine {
 func hiveTables() Tables {
 	return Tables{
 		Name:       hiveName,
+		Describe:   func(t *catalog.Table) string { return "DESCRIBE " + hiveName(t) },
 		From:       func(t *catalog.Table, parts []catalog.PartitionSpec) string { return withNulls(hiveName(t), t, parts) },
 		Partitions: func(t *catalog.Table) string { return "SHOW PARTITIONS " + hiveName(t) },
 		Values:     partitionValues,

@@ -11,6 +11,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/export"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -34,6 +35,8 @@ type Tables struct {
 	// Define returns the statement that shows a table's definition. Read parses the result of that statement, or a statement of export.Table.
 	Define func(t *catalog.Table) string
 	Read   func(text string) (*Definition, error)
+	// Describe returns the statement that lists the names and types of the columns.
+	Describe func(t *catalog.Table) string
 	// File returns a query for the path of any file of the table, which is used if the definition has no location. It is nil if every definition has
 	// one.
 	File func(t *catalog.Table) string
@@ -91,7 +94,7 @@ func (e *Engines) table(ctx context.Context, x *Engine, q *Query, t *catalog.Tab
 // definesFormat reports whether the engine x is the authority on how the files of t are read. That is the case if winnow cannot read the files, or reads
 // them only by emulating x.
 func (x *Engine) definesFormat(t *catalog.Table) bool {
-	return t.Foreign || x.Tables.DataSources && t.SparkProvider() != ""
+	return t.Foreign || tableformat.Of(t) != tableformat.Plain || x.Tables.DataSources && t.SparkProvider() != ""
 }
 
 // sharesDefinition reports whether the engine x and winnow read t using the same stored definition, so that there is nothing to compare. Athena cannot
@@ -103,6 +106,9 @@ func (x *Engine) sharesDefinition(t *catalog.Table) bool {
 
 // expected returns the definition of t that the engine x should report if its table matches winnow's.
 func (x *Engine) expected(t *catalog.Table) (string, error) {
+	if tableformat.Of(t) != tableformat.Plain {
+		return t.FullName() + " at " + t.Location, nil
+	}
 	shown := t.Clone()
 	if x.definesFormat(t) { // the format is not compared, so any format that supports all types will do
 		shown.Refused, shown.Props, shown.Format = nil, nil, catalog.Format{SerDe: serde.ParquetName}
@@ -125,10 +131,13 @@ func (e *Engines) compare(ctx context.Context, x *Engine, q *Query, t *catalog.T
 	if known && e.now().Sub(last.at) < sameFor {
 		return last.misread, nil
 	}
-	if !x.sharesDefinition(t) {
-		if err := x.differs(ctx, t, text, parts); err != nil {
-			return nil, err
-		}
+	if tableformat.Of(t) != tableformat.Plain {
+		err = x.sameFolder(ctx, t, parts)
+	} else if !x.sharesDefinition(t) {
+		err = x.differs(ctx, t, text, parts)
+	}
+	if err != nil {
+		return nil, err
 	}
 	if misread, err = x.sample(q, t, parts); err != nil {
 		return nil, err

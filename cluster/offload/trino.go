@@ -21,10 +21,11 @@ func Trino(e remote.Engine) *Engine {
 		return ast.StandardName(t.DatabaseThere()) + "." + ast.StandardName(t.Name)
 	}
 	return &Engine{Engine: e, Target: deparse.Trino, Tables: Tables{
-		Name:   name,
-		Define: func(t *catalog.Table) string { return "SHOW CREATE TABLE " + name(t) },
-		Read:   readTrino,
-		Shown:  shownByTrino,
+		Name:     name,
+		Define:   func(t *catalog.Table) string { return "SHOW CREATE TABLE " + name(t) },
+		Describe: func(t *catalog.Table) string { return "DESCRIBE " + name(t) },
+		Read:     readTrino,
+		Shown:    shownByTrino,
 		Texts: func(t *catalog.Table) []catalog.Column {
 			if t.Catalog != "" { // Trino gets the delimiters from the metastore
 				return nil

@@ -66,8 +66,9 @@ type Env struct {
 	Steps func(distinct bool) (Steps, error)
 	// Shown is set if the rows are shown to the user, not stored in a table or view, so columns get the names that the dialect shows.
 	Shown bool
-	// Foreign is called for a table that only other engines can read, with the reason. If it is nil, the reason is the error.
-	Foreign func(refused error)
+	// Foreign is called for a table that only other engines can read, and returns the definition to bind. If it is nil,
+	// the table's Refused is the error.
+	Foreign func(*catalog.Table) (*catalog.Table, error)
 	// Warn records a warning of the statement. It may be nil.
 	Warn warning.Func
 	// Form returns the definition with which the statement reads a table of the catalog. It may be nil.

@@ -11,6 +11,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
@@ -254,8 +255,8 @@ func (b *binder) target(t *ast.InsertTarget, out *Target) error {
 	if tab.Kind == catalog.View {
 		return diag.At(t.Table.Span(), diag.Unsupported, "%s is a view: rows can be inserted into tables only", tab.FullName())
 	}
-	if tab.Refused != nil {
-		return diag.Place(tab.Refused, t.Table.Span())
+	if err := cmp.Or(tableformat.ReadOnly(tab), tab.Refused); err != nil {
+		return diag.Place(err, t.Table.Span())
 	}
 	out.Table = tab
 	out.Static, out.Dynamic, err = b.partitionSpec(tab, t.Partition)

@@ -28,11 +28,13 @@ func (b *binder) readable(t *catalog.Table, alias string, at diag.Span) (rel rel
 	if g.Table.Damaged != nil {
 		return relation{}, false, g.Table.Damaged
 	}
+	whole, err := b.offloaded(g.Table, at) // restrictions are about the columns in the catalog, so they get no others
 	switch {
+	case err != nil:
 	case g.Table.Kind == catalog.View:
 		rel, err = b.view(g.Table, alias, at)
 	case g.All:
-		return b.scan(g.Table, alias, at), true, nil
+		return b.scan(whole, alias, at), true, nil
 	default: // the session's settings of how files are read could make errors of values that are hidden
 		leave := b.within(*b.env, b.d, b.db, r)
 		rel, isScan = b.scan(g.Table, alias, at), true

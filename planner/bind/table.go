@@ -86,9 +86,7 @@ func (b *binder) named(t *ast.Table, c fromCtx) (rel relation, isScan bool, err 
 		return relation{}, false, err
 	}
 	b.warnShadowed(tab)
-	if tab.Foreign && b.env.Foreign != nil {
-		b.env.Foreign(tab.Refused)
-	} else if tab.Refused != nil {
+	if offloads := tab.Foreign && b.env.Foreign != nil; tab.Refused != nil && !offloads {
 		return relation{}, false, diag.Place(tab.Refused, t.Name.Span())
 	}
 	if b.env.Rights != nil && b.env.Files != nil {
@@ -109,7 +107,7 @@ func (b *binder) named(t *ast.Table, c fromCtx) (rel relation, isScan bool, err 
 		rel, isScan, err = b.readable(tab, alias, t.Span())
 	} else if tab.Kind == catalog.View {
 		rel, err = b.view(tab, alias, t.Span())
-	} else {
+	} else if tab, err = b.offloaded(tab, t.Span()); err == nil {
 		rel, isScan = b.scan(tab, alias, t.Span()), true
 	}
 	if t.Alias.Name == "" {
@@ -118,6 +116,18 @@ func (b *binder) named(t *ast.Table, c fromCtx) (rel relation, isScan bool, err 
 		}
 	}
 	return rel, isScan, err
+}
+
+// offloaded returns the definition to bind, if only other engines can read t. Otherwise it returns t.
+func (b *binder) offloaded(t *catalog.Table, at diag.Span) (*catalog.Table, error) {
+	if !t.Foreign || b.env.Foreign == nil {
+		return t, nil
+	}
+	described, err := b.env.Foreign(t)
+	if err != nil {
+		return nil, diag.Place(err, at)
+	}
+	return described, nil
 }
 
 // file binds a path in FROM.

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/planner/timecolumn"
@@ -81,6 +82,9 @@ func (e *Env) Alter(st *ast.AlterTable) (change catalog.Change, ok bool, err err
 	}
 	if err != nil {
 		return nil, false, err
+	}
+	if f := tableformat.Declared(next); f != tableformat.Declared(t) && f != tableformat.Plain {
+		return nil, false, checkConversion(t, f, st.Action.Span())
 	}
 	if _, isProps := st.Action.(*ast.SetProps); st.Partition != nil && !isProps {
 		e.Warn(warning.NoEffect.New("a single partition of " + t.FullName() + " does not support this: " +

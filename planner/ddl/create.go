@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/layout"
 	"github.com/winnowdb/winnow/catalog/projection"
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/eventtime"
@@ -91,6 +92,9 @@ func (e *Env) CreateTable(st *ast.CreateTable, as []logical.Field) (*catalog.Tab
 	}
 	if len(t.Name) > maxName {
 		return nil, diag.At(st.Name.Span(), diag.Limit, "a table name can be at most %d bytes long", maxName)
+	}
+	if f := e.tableFormat(t, st); f != tableformat.Plain {
+		return e.declare(t, st, f)
 	}
 	log, err := logOf(st.Stored)
 	if err != nil {
@@ -181,12 +185,8 @@ func (e *Env) check(t *catalog.Table, at diag.Span) error {
 			return err
 		}
 	}
-	if t.Handler != "" || t.Kind == catalog.View {
+	if t.Handler != "" || t.Kind == catalog.View || tableformat.Of(t).Readable() {
 		return checkTime(t, at)
-	}
-	if strings.EqualFold(t.Properties()["table_type"], "delta") { // its folder also has the rows that were replaced or deleted
-		return diag.At(at, diag.Unsupported, "%s is a Delta table, which winnow does not read", t.FullName()).
-			WithHint("query it with Trino or Spark, or remove 'table_type' if the files are a plain table")
 	}
 	types, err := e.Check(t)
 	if err == nil {
@@ -400,6 +400,9 @@ func (e *Env) format(t *catalog.Table, row *ast.RowFormat, stored *ast.Stored) e
 }
 
 func (e *Env) stored(t *catalog.Table, s *ast.Stored) error {
+	if err := checkConversion(t, namedFormat(nil, s), s.Span()); err != nil {
+		return err
+	}
 	f := &t.Format
 	switch strings.ToLower(s.As) {
 	case "", "textfile", "log":

@@ -65,6 +65,10 @@ func parquetClasses(f *catalog.Format, row *ast.RowFormat) error {
 	if row != nil && !isParquet(row.SerDe) {
 		return diag.At(row.Span(), diag.Unsupported, "ROW FORMAT applies only to text files, but the table's files are Parquet").WithHint("leave it out")
 	}
+	if f.Links() { // the other classes are about its manifests
+		f.SerDe = parquetSerDe
+		return nil
+	}
 	f.SerDe, f.InputFormat, f.OutputFormat = parquetSerDe, parquetInput, parquetOutput
 	return nil
 }
@@ -74,7 +78,7 @@ func checkInput(class string, at diag.Span) error {
 	if isParquet(class) || slices.ContainsFunc(textInputs, func(known string) bool { return strings.EqualFold(known, class) }) {
 		return nil
 	}
-	for _, binary := range []string{"orc", "avro", "sequencefile", "rcfile", "hudi", "iceberg", "delta"} {
+	for _, binary := range []string{"orc", "avro", "sequencefile", "rcfile"} {
 		if strings.Contains(strings.ToLower(class), binary) {
 			return diag.At(at, diag.Unsupported, "input format %s is not supported: winnow reads only text and Parquet", class).
 				WithHint("export the data as Parquet or text")

@@ -1,6 +1,7 @@
 package parse
 
 import (
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -87,14 +88,21 @@ func (p *parser) createTable(start int, t *ast.CreateTable) ast.Statement {
 		}
 	}
 	t.Name = p.changedName()
+	format := p.tableFormatAhead()
+	hasColumns := p.err == nil && p.at("(") && !beginsQuery(p.ahead(1))
 	switch {
 	case p.accept("like", "file"):
 		p.likeFile(t)
 	case p.accept("like"):
 		name := p.changedName()
 		t.Like = &name
-	case p.at("(") && !beginsQuery(p.ahead(1)):
+	case hasColumns && format != tableformat.Plain:
+		p.formatColumns(t)
+	case hasColumns:
 		p.tableColumns(t)
+	}
+	if format != tableformat.Plain {
+		p.formatClauses(t, format)
 	}
 	for p.err == nil && p.tableClause(t) {
 	}

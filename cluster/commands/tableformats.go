@@ -1,0 +1,158 @@
+package commands
+
+import (
+	"context"
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/tableformat"
+	"github.com/winnowdb/winnow/cluster/visibility"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
+)
+
+// This file keeps statements from changing the tables and the folders of table formats.
+
+// checkTableFormat refuses a statement that changes a table whose definition has a table format. The binder does so for
+// INSERT. A definition in the warehouse only refers to the table, so it may be dropped, replaced and renamed. One in a
+// shared catalog is a part of the table.
+func (s *Statement) checkTableFormat(st ast.Statement) error {
+	var names []ast.QName
+	onlyDefinition := false
+	switch st := st.(type) {
+	case *ast.Load:
+		names = append(names, st.Table)
+	case *ast.Delete:
+		names = append(names, st.Table)
+	case *ast.Truncate:
+		names = append(names, st.Name)
+	case *ast.Msck:
+		names = append(names, st.Name)
+	case *ast.DropTable:
+		names, onlyDefinition = append(names, st.Name), true
+	case *ast.CreateTable:
+		if st.OrReplace && !st.Temporary {
+			names, onlyDefinition = append(names, st.Name), true
+		}
+	case *ast.AlterTable:
+		names = append(names, st.Name)
+		switch a := st.Action.(type) {
+		case *ast.RenameTable, *ast.SetOwner:
+			onlyDefinition = true
+		case *ast.ExchangePartition:
+			names = append(names, a.With)
+		}
+	case *ast.DropDatabase:
+		return s.checkCascade(st)
+	}
+	for _, name := range names {
+		t, _ := s.env.Table(name) // the statement itself reports a missing or damaged table
+		if t == nil || onlyDefinition && t.Catalog == "" {
+			continue
+		}
+		if err := tableformat.ReadOnly(t); err != nil {
+			return diag.Place(err, name.Span())
+		}
+	}
+	return nil
+}
+
+func (s *Statement) checkCascade(st *ast.DropDatabase) error {
+	tables, err := s.env.Bind.Snapshot.Tables(func(db *catalog.Database) bool {
+		return st.Cascade && db.Catalog != "" && strings.EqualFold(db.Name, st.Name.Name)
+	})
+	for _, t := range tables {
+		if err := tableformat.ReadOnly(t); err != nil {
+			return diag.Place(err, st.Name.Span())
+		}
+	}
+	return err
+}
+
+// checkDeclared returns an error if the new definition t has a table format, but no such table is at its location.
+func (s *Statement) checkDeclared(ctx context.Context, st *ast.CreateTable, t *catalog.Table) error {
+	format := tableformat.Of(t)
+	if format == tableformat.Plain || s.env.Keeps(st, t) {
+		return nil
+	}
+	found, err := tableformat.FromContext(ctx).At(ctx, s.Set, t.Location)
+	switch {
+	case err != nil:
+		return err
+	case found == nil:
+		return diag.At(st.Name.Span(), diag.Unsupported, "winnow cannot create %s, and finds none at %s", format.ATable(), t.Location).
+			WithHint("give the LOCATION of an existing table, or leave out the table format for a plain table")
+	case found.Format != format:
+		return found.Unread()
+	}
+	return nil
+}
+
+// checkPlain returns an error if files in one of the folders would become a part of a table format's folder.
+func (t *transaction) checkPlain(ctx context.Context, folders ...string) error {
+	for _, folder := range folders {
+		if t.plain[folder] {
+			continue
+		}
+		if err := unchanged(tableformat.FromContext(ctx).Receiving(ctx, t.s.Set, folder)); err != nil {
+			return err
+		}
+		t.plain[folder] = true
+	}
+	return nil
+}
+
+func unchanged(found *tableformat.Found, err error) error {
+	if found != nil {
+		return found.Unchanged()
+	}
+	return err
+}
+
+// watch returns the Watch for a listing of folder.
+func (s *Statement) watch(folder string, refuse func(*tableformat.Found) error) *tableformat.Watch {
+	folder = strings.TrimSuffix(folder, "/")
+	return (&tableformat.Guard{Set: s.Set, Folder: folder, Refuse: refuse}).Watch(folder)
+}
+
+// plainIn is like objectsIn, for files that are about to be replaced. It refuses those of a table format.
+func (s *Statement) plainIn(
+	ctx context.Context, t *catalog.Table, folder string, deep bool,
+) (all []connectors.Object, _ error) {
+	store, err := s.Set.Store(folder)
+	if err != nil {
+		return nil, err
+	}
+	watch := s.watch(folder, (*tableformat.Found).Unchanged)
+	listed := watch.Listing(ctx, folder, store.List(ctx, folder+"/"))
+	visible := &visibility.Filter{Snapshot: s.env.Bind.Snapshot}
+	err = visible.Among(ctx, s.Set, t, folder+"/", nil, listed, s.Warn, func(files []connectors.Object) error {
+		if !deep {
+			files = directlyIn(folder, files)
+		}
+		all = append(all, files...)
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return all, watch.Check(ctx, all)
+}
+
+// warnKeptFolder warns if the folder of a managed table will not go to the trash with it. The trash checks for itself,
+// and reports the errors.
+func (s *Statement) warnKeptFolder(ctx context.Context, t *catalog.Table) {
+	if t.Kind != catalog.Managed || t.Catalog != "" || t.Temporary {
+		return
+	}
+	judge := tableformat.FromContext(ctx)
+	search := judge.Receiving
+	if connectors.Scheme(t.Location) == "" && !s.Trash.InWarehouse(t.Location) {
+		search = judge.Within
+	}
+	if found, _ := search(ctx, s.Set, t.Location); found != nil {
+		s.Warn(warning.SharedFolder.Newf("only the definition of %s is dropped, and its files stay: %v", t.FullName(), found))
+	}
+}
