@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
@@ -95,9 +96,7 @@ func ofMetadata(folder string) (roots []candidate) {
 	return roots
 }
 
-func isColumnar(name string) bool {
-	return strings.HasSuffix(name, ".parquet") || strings.HasSuffix(name, ".orc")
-}
+func isColumnar(name string) bool { return serde.ColumnarOfPath(name) != nil }
 
 // isSuspect reports whether a table format may have written a file. Only Spark's streams and ACID tables hold text.
 func isSuspect(file string, columnar bool) bool {

@@ -16,7 +16,7 @@ func guardOf(set *connectors.Set, t *catalog.Table) *tableformat.Guard {
 		return nil
 	}
 	g := guardAt(set, discover.Selector(t).Folder)
-	g.Columnar = serde.IsParquet(t.Format.SerDe)
+	g.Columnar = serde.Columnar(t.Format.SerDe) != nil
 	return g
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/cluster/ownership"
 	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
@@ -23,6 +24,8 @@ type Entry struct {
 	Files int
 	Bytes int64
 	Left  string // a folder that is not deleted, because it belongs to another warehouse
+	// Kept is set if the files are not deleted, because they belong to a table of a table format.
+	Kept *tableformat.Found
 
 	paths []string // files and folders to delete
 	known *catalog.Discarded
@@ -85,6 +88,9 @@ func (t *Trash) List(ctx context.Context) ([]Entry, error) {
 	for _, e := range append(out, more...) { // a table that UNDROP has restored is read from the trash until no statement runs
 		used, err := t.used(ctx, e.folders())
 		if err != nil {
+			return nil, err
+		}
+		if e.Kept, err = t.formatOf(ctx, e); err != nil {
 			return nil, err
 		}
 		if !used {
@@ -243,10 +249,10 @@ func (t *Trash) unknown(ctx context.Context, known map[string]bool) ([]Entry, er
 	return out, nil
 }
 
-// Vacuum deletes an entry that List has returned. If e.Left is set, it does nothing. The entry then stays on record, so that a new table in the same
+// Vacuum deletes an entry that List has returned. If e.Left or e.Kept is set, it does nothing. The entry then stays on record, so that a new table in the same
 // folder does not pick up the old rows.
 func (t *Trash) Vacuum(ctx context.Context, e Entry) error {
-	if e.Left != "" {
+	if e.Left != "" || e.Kept != nil {
 		return nil
 	}
 	if err := t.Fence(ctx, discardedRoots(e.known)...); err != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -256,6 +257,14 @@ func (b *binder) target(t *ast.InsertTarget, out *Target) error {
 		return diag.At(t.Table.Span(), diag.Unsupported, "%s is a view: rows can be inserted into tables only", tab.FullName())
 	}
 	if err := cmp.Or(tableformat.ReadOnly(tab), tab.Refused); err != nil {
+		return diag.Place(err, t.Table.Span())
+	}
+	if err := serde.RefuseWriting(tab.Format.Reader(), tab.FullName()); err != nil {
+		err.Hint = "copy its rows to a table that is " + serde.StoredLosslessly()
+		if tab.IsPartitioned() && !tab.PathPartitioned() {
+			err.Hint = "new partitions can be written, and the old ones stay readable, after: alter table " +
+				tab.FullName() + " set fileformat " + serde.DefaultColumnar().Name
+		}
 		return diag.Place(err, t.Table.Span())
 	}
 	out.Table = tab
