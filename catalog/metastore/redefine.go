@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/hmspb"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -44,7 +45,7 @@ func (s *Source) redefine(t *hmspb.Table, old, next *catalog.Table) error {
 	if err := setStorage(t, old, next); err != nil {
 		return err
 	}
-	return refused(t)
+	return tableformat.ReadOnly(next)
 }
 
 // alterable returns an error if t has metadata outside its definition, which would not follow a change.
@@ -56,7 +57,7 @@ func alterable(t *hmspb.Table, table *catalog.Table) error {
 	if table.Kind == catalog.View {
 		return nil
 	}
-	return refused(t)
+	return tableformat.ReadOnly(table)
 }
 
 // movesFolders reports whether a Hive metastore moves the folder of t or of a partition when that is renamed.

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -212,6 +213,9 @@ func (t *transaction) takeFolder(ctx context.Context, table *catalog.Table) (boo
 		return false, err
 	}
 	c, err := t.s.contentsOf(ctx, outputOf(table), folder, true)
+	if _, hasTable := errors.AsType[*tableformat.Found](err); hasTable {
+		return false, nil
+	}
 	if len(c.visible) > 0 || c.busy || err != nil {
 		return false, err
 	}

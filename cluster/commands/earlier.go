@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/cluster/ownership"
 	"github.com/winnowdb/winnow/cluster/trash"
 	"github.com/winnowdb/winnow/cluster/visibility"
@@ -93,6 +94,7 @@ type contents struct {
 	busy   bool     // it has invisible files that are not those of earlier runs
 }
 
+// contentsOf lists a folder. It refuses the files of a table format.
 func (s *Statement) contentsOf(ctx context.Context, o output, folder string, deep bool) (contents, error) {
 	c := contents{of: o, folder: folder, deep: deep}
 	store, err := s.Set.Store(folder)
@@ -100,8 +102,9 @@ func (s *Statement) contentsOf(ctx context.Context, o output, folder string, dee
 		return c, err
 	}
 	var written []connectors.Object
+	watch := s.watch(folder, (*tableformat.Found).Unchanged)
 	listing := func(yield func(connectors.Object, error) bool) {
-		for f, err := range store.List(ctx, folder+"/") {
+		for f, err := range watch.Listing(ctx, folder, store.List(ctx, folder+"/")) {
 			if catalog.WriteOf(f.Path) != "" {
 				written = append(written, f)
 			}
@@ -141,7 +144,7 @@ func (s *Statement) contentsOf(ctx context.Context, o output, folder string, dee
 	if !deep {
 		c.visible, c.debris = directlyIn(folder, c.visible), directlyIn(folder, c.debris)
 	}
-	return c, nil
+	return c, watch.Check(ctx, c.visible)
 }
 
 // overtaken is an unfinished write of an earlier run, with the folder that has its markers.

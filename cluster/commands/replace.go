@@ -142,13 +142,13 @@ func (s *Statement) allOwn(o output, folder string, files []catalog.File) (bool,
 	return s.env.Bind.Snapshot.Files.Writes.Added(paths)
 }
 
-// filesIn returns catalog records for the files that objectsIn lists, with names relative to folder.
+// filesIn returns catalog records for the files that contentsOf finds visible, with names relative to folder.
 func (s *Statement) filesIn(ctx context.Context, t *catalog.Table, folder string, deep bool) ([]catalog.File, error) {
-	objects, err := s.objectsIn(ctx, t, folder, deep)
+	c, err := s.contentsOf(ctx, output{table: t}, folder, deep)
 	if err != nil {
 		return nil, err
 	}
-	return s.records(ctx, folder, objects)
+	return s.records(ctx, folder, c.visible)
 }
 
 // records converts objects in or below folder to catalog.File records, with names relative to folder.

@@ -51,7 +51,7 @@ func checkInput(class string, at diag.Span) error {
 	if serde.ColumnarOfClass(class) != nil || slices.ContainsFunc(textInputs, func(known string) bool { return strings.EqualFold(known, class) }) {
 		return nil
 	}
-	for _, binary := range []string{"avro", "sequencefile", "rcfile", "hudi", "iceberg", "delta"} {
+	for _, binary := range []string{"avro", "sequencefile", "rcfile"} {
 		if strings.Contains(strings.ToLower(class), binary) {
 			return diag.At(at, diag.Unsupported, "input format %s is not supported: winnow reads only %s", class, serde.Readable()).
 				WithHint("export the data as %s", serde.Written())
