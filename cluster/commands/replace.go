@@ -12,7 +12,6 @@ import (
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
-	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // foreignFilesHint is the error hint for an overwrite that would replace files written by other programs.
@@ -66,14 +65,6 @@ func (s *Statement) replaceable(ctx context.Context, tx *transaction, t *catalog
 		if err := s.checkWriter(folder, files, false); err != nil {
 			return catalog.Folder{}, err
 		}
-	}
-	store, err := s.Set.Store(folder)
-	if err != nil {
-		return catalog.Folder{}, err
-	}
-	if !moves(store) && !old.Copy && len(files) > 0 {
-		s.Warn(warning.OldFiles.Newf("the old files remain in %s until you run winnow vacuum: "+
-			"other programs still see them", folder).InFile(folder))
 	}
 	debris, err := tx.sweep(ctx, c)
 	old.Files = append(old.Files, debris...)
