@@ -103,6 +103,9 @@ func fromPresto(out *catalog.Table, text string) error {
 	return nil
 }
 
+// plainDigits removes the default precision from the name of a time type, and limits others to nanoseconds.
+var plainDigits = strings.NewReplacer("(3)", "", "(10)", "(9)", "(11)", "(9)", "(12)", "(9)")
+
 // hiveType converts a Trino type name to a Hive type name. For example, array(row(a integer)) becomes array<struct<a:int>>.
 func hiveType(t string) string {
 	t = strings.TrimSpace(t)
@@ -127,7 +130,7 @@ func hiveType(t string) string {
 			parts[i] = hiveField(field, hiveType(of))
 		}
 		return "struct<" + strings.Join(parts, ",") + ">"
-	case "varchar", "json", "uuid", "ipaddress", "time":
+	case "varchar", "uuid":
 		if args != "" && name == "varchar" {
 			return t
 		}
@@ -135,11 +138,8 @@ func hiveType(t string) string {
 	case "varbinary", "real", "integer":
 		return datatype.Keyword(name)
 	}
-	if strings.HasPrefix(name, "timestamp") {
-		if strings.HasSuffix(strings.ToLower(t), "with time zone") {
-			return "timestamp with local time zone"
-		}
-		return "timestamp"
+	if strings.HasPrefix(name, "time") {
+		return plainDigits.Replace(strings.ToLower(t))
 	}
 	return t
 }

@@ -32,7 +32,7 @@ func (s *Statement) alterPartitions(ctx context.Context, st *ast.AlterTable) err
 	case *ast.RenamePartition:
 		return s.renamePartition(ctx, t, st, a)
 	case *ast.SetLocation:
-		old, err := s.env.One(ctx, t, st.Partition)
+		old, err := s.env.One(catalog.ForNames(ctx), t, st.Partition)
 		if err != nil {
 			return err
 		}
@@ -43,7 +43,7 @@ func (s *Statement) alterPartitions(ctx context.Context, st *ast.AlterTable) err
 		if err := s.adopt(ctx, t, next); err != nil {
 			return err
 		}
-		return s.applyTo(ctx, t, []string{old.Location}, catalog.ReplacePartition{Database: t.Database, Name: t.Name, Old: old.Values, New: next[0]})
+		return s.applyTo(ctx, t, []string{old.Location}, catalog.ReplacePartition{Database: t.Database, Name: t.Name, Old: old.Values, New: next[0], Was: &old})
 	case *ast.ExchangePartition:
 		return s.exchangePartition(ctx, t, a)
 	}
@@ -242,7 +242,7 @@ func (s *Statement) renamePartition(ctx context.Context, t *catalog.Table, st *a
 			return err
 		}
 	}
-	tx.change(catalog.ReplacePartition{Database: t.Database, Name: t.Name, Old: old.Values, New: next})
+	tx.change(catalog.ReplacePartition{Database: t.Database, Name: t.Name, Old: old.Values, New: next, Was: &old})
 	return tx.commit(ctx)
 }
 

@@ -21,10 +21,12 @@ type DropDatabase struct {
 // AlterDatabase is ALTER DATABASE … SET; exactly one of Props, Location and Owner is given.
 type AlterDatabase struct {
 	Pos
-	Name     Ident
-	Props    []Property
-	Location string
-	Owner    string
+	Name      Ident
+	Props     []Property
+	Location  string
+	Managed   bool // MANAGEDLOCATION
+	Owner     string
+	OwnerKind string // user, role or group
 }
 
 // Use is USE database.
