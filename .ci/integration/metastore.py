@@ -147,6 +147,34 @@ def filters(checker: Checker) -> None:
     checker.failed += not filtered
 
 
+def alters(checker: Checker, version: str, folder: Path) -> None:
+    """Each version of the metastore accepts the changes to tables, partitions, views and databases."""
+    for sql in (
+        f"create external table hive.logs.a (n int) partitioned by (p string) location '{folder}-a'",
+        "alter table hive.logs.a add partition (p='a b/c')",
+        "alter table hive.logs.a add columns (s string) cascade",
+        f"alter table hive.logs.a partition (p='a b/c') set location '{folder}/day=00003'",
+        "alter table hive.logs.a partition (p='a b/c') set serdeproperties ('field.delim'=',')",
+        "alter table hive.logs.a partition (p='a b/c') rename to partition (p='d')",
+        "alter table hive.logs.a set owner user bob",
+        "alter table hive.logs.a rename to b",
+        "alter database hive.logs set dbproperties ('team'='web')",
+        "alter database hive.logs set owner user bob",
+        "create view hive.logs.v as select array(1) l",
+        "create or replace view hive.logs.v as select * from hive.logs.b",
+        "alter view hive.logs.v rename to w",
+    ):
+        ask(checker.server, sql)
+    checker.want("altered", "select * from hive.logs.w", "3,x,d")
+    try:
+        ask(checker.server, f"alter database hive.logs set location '{folder}-db'")
+    except RuntimeError as e:
+        if version != "2" or "needs Hive 3" not in str(e):
+            raise
+    else:
+        assert f"{folder}-db" in ask(checker.server, "describe database hive.logs")
+
+
 def check(winnow: str, version: str, partitions: int) -> int:
     metastore = Metastore(version)
     try:
@@ -172,6 +200,7 @@ def check(winnow: str, version: str, partitions: int) -> int:
                 first.want("listed again", 'select count(*) from hive.logs."t$partitions"', str(partitions))
                 checker.failed += first.failed
             filters(checker)
+            alters(checker, version, folder)
             outlives(checker, "hive.logs.t", metastore.restart)
             checker.want("inserted", "insert into hive.logs.t partition (day='99999') values (1, 'y')", "")
             checker.want("read", "select s from hive.logs.t where day = '99999'", "y")

@@ -66,12 +66,13 @@ class Engines:
 
     def ask(self, who: str, sql: str) -> str:
         """Returns the rows as the cases write them, or the error."""
-        if not who.startswith("winnow"):
+        if not who.startswith(("winnow", "athena")):
             assert self.client.stdout
             print(json.dumps([who, sql]), file=self.client.stdin, flush=True)
             error, rows = json.loads(self.client.stdout.readline())
         else:  # by a new process, which has no earlier answers of the metastore
-            winnow = Winnow(*self.arguments, "--database", "hive.shop", "--engine", who.partition(">")[2] or "local")
+            dialect = "athena" if who == "athena" else "hive"
+            winnow = Winnow(*self.arguments, "--dialect", dialect, "--database", "hive.shop", "--engine", who.partition(">")[2] or "local")
             error, _, rows = winnow.ask(sql)
             winnow.close()
         return f"ERROR {error}" if error else " | ".join(",".join("NULL" if v is None else str(v) for v in row) for row in rows)

@@ -194,7 +194,7 @@ func (e *Env) check(t *catalog.Table, at diag.Span) error {
 			return err
 		}
 	}
-	if t.Handler != "" || t.Kind == catalog.View || t.Foreign || tableformat.Of(t).Readable() {
+	if t.Handler != "" || t.Kind == catalog.View || t.Refused != nil || tableformat.Of(t).Readable() {
 		return checkTime(t, at)
 	}
 	types, err := e.Check(t)

@@ -65,14 +65,18 @@ func (e *Env) rewriteShared(v *catalog.Table) error {
 	if !isAthena {
 		quote = ast.HiveName
 		v.View.Dialect = ""
-		if err := nameColumns(changes, v, q, fields); err != nil {
-			return err
-		}
 	}
+	nameColumns(changes, v, q, fields)
 	if db := e.snapshot().Database(v.View.Database); db == nil || db.Catalog == "" {
 		v.View.Database = v.Database
 	}
-	v.View.Text, err = parse.Requote(d, changes.apply(v.View.Text, 0), quote)
+	if v.View.Text, err = parse.Requote(d, changes.apply(v.View.Text, 0), quote); err != nil {
+		return err
+	}
+	d.Database = v.View.Database
+	if q, err = e.parseQuery(d, v.View.Text); err == nil { // a view that cannot be read must not replace a good one
+		_, _, err = e.sharedTables(v, q)
+	}
 	return err
 }
 
@@ -126,32 +130,27 @@ func (e *Env) sharedTables(v *catalog.Table, q *ast.Query) (map[diag.Span]*catal
 	return tables, n.Fields(), nil
 }
 
-// nameColumns makes q, whose columns are fields, return the column names of v. Hive and Spark match them by name.
-func nameColumns(changes edits, v *catalog.Table, q *ast.Query, fields []logical.Field) error {
+// nameColumns makes q, whose columns are fields, return the column names of v, as the other engines require.
+func nameColumns(changes edits, v *catalog.Table, q *ast.Query, fields []logical.Field) {
 	items := firstItems(q)
-	var list []string
+	byItems := len(items) == len(fields) // not so for VALUES and table functions
+	var list, names []string
 	renames, taken := false, map[string]bool{}
-	for i, f := range fields {
-		name := f.Name
-		if len(items) == len(fields) && !items[i].Alias.Given() && len(items[i].Aliases) == 0 {
-			_, isColumn := items[i].Expr.(*ast.Name)
-			if taken[name] {
-				name = v.Columns[i].Name
-			}
-			if !isColumn || name != f.Name { // each engine invents other names
-				changes.insert(items[i].Span().End, " AS "+ast.HiveName(name))
-			}
+	for i, c := range v.Columns {
+		name := fields[i].Name
+		if byItems {
+			name = nameItem(changes, items[i], name, taken)
 		}
-		if taken[name] {
-			return diag.Errorf(diag.Exists, "the query of the view has two columns named %q", name).
-				WithHint("give one of them another alias")
-		}
-		taken[name] = true
-		renames = renames || name != v.Columns[i].Name
-		list = append(list, ast.HiveName(name)+" AS "+ast.HiveName(v.Columns[i].Name))
+		renames = renames || name != c.Name
+		names = append(names, ast.HiveName(c.Name))
+		list = append(list, ast.HiveName(name)+" AS "+names[i])
 	}
-	if !renames {
-		return nil
+	alias := ast.HiveName(v.Name)
+	if !byItems && v.View.Dialect == dialect.Athena.Name {
+		list = names
+		alias += " (" + strings.Join(names, ", ") + ")"
+	} else if !renames {
+		return
 	}
 	outer := "SELECT " + strings.Join(list, ", ") + " FROM ("
 	if len(q.With) > 0 && !strings.HasPrefix(v.View.Text, "(") { // Hive has no WITH in a subquery
@@ -159,8 +158,34 @@ func nameColumns(changes edits, v *catalog.Table, q *ast.Query, fields []logical
 	} else {
 		changes.insert(0, outer)
 	}
-	changes.insert(len(v.View.Text), ") "+ast.HiveName(v.Name))
-	return nil
+	changes.insert(len(v.View.Text), ") "+alias)
+}
+
+// nameItem returns the name of a select item. It gives the item the alias want if it has no name, or one that is taken.
+func nameItem(changes edits, item ast.SelectItem, want string, taken map[string]bool) string {
+	alias := item.Alias
+	if len(item.Aliases) == 1 {
+		alias = item.Aliases[0]
+	}
+	name := alias.Name
+	if column, ok := item.Expr.(*ast.Name); ok && name == "" {
+		name = column.Parts[len(column.Parts)-1].Name
+	}
+	if item.Unit != "" && name != want { // the month of d + 1 month
+		alias, name = ast.Ident{}, ""
+	}
+	if name == "" || taken[name] {
+		for name = strings.ReplaceAll(want, ".", "_"); taken[name]; {
+			name += "_"
+		}
+		if alias.Given() {
+			changes[alias.Span()] = ast.HiveName(name)
+		} else {
+			changes.insert(item.Span().End, " AS "+ast.HiveName(name))
+		}
+	}
+	taken[name] = true
+	return name
 }
 
 // firstItems returns the select list that names the columns of q, or nil.

@@ -196,9 +196,6 @@ func (e *Env) AlterViewAs(st *ast.AlterViewAs) (catalog.Change, error) {
 	if next.Columns, err = viewColumns(nil, n.Fields(), st.Name.Span()); err != nil {
 		return nil, err
 	}
-	if err := distinct(next, st.Name.Span()); err != nil && t.Catalog != "" {
-		return nil, err
-	}
 	if next.Grants, err = privileges.Redefine(e.Bind.Rights, t, next, nil); err != nil {
 		return nil, diag.Place(err, st.Name.Span())
 	}
