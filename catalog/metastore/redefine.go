@@ -45,7 +45,7 @@ func (s *Source) redefine(t *hmspb.Table, old, next *catalog.Table) error {
 	if err := setStorage(t, old, next); err != nil {
 		return err
 	}
-	return tableformat.ReadOnly(next)
+	return alterable(t, next)
 }
 
 // alterable returns an error if t has metadata outside its definition, which would not follow a change.
@@ -57,7 +57,13 @@ func alterable(t *hmspb.Table, table *catalog.Table) error {
 	if table.Kind == catalog.View {
 		return nil
 	}
-	return tableformat.ReadOnly(table)
+	if err := tableformat.ReadOnly(table); err != nil {
+		return err
+	}
+	if handler := t.Parameters["storage_handler"]; handler != "" {
+		return cannotAlter(table, "winnow does not support the storage handler "+handler).WithHint(hint)
+	}
+	return nil
 }
 
 // movesFolders reports whether a Hive metastore moves the folder of t or of a partition when that is renamed.
@@ -247,7 +253,8 @@ func setColumns(sd *hmspb.StorageDescriptor, old, next *catalog.Table) error {
 	if identical(old.Columns, next.Columns) {
 		return nil
 	}
-	if len(sd.Cols) == 0 {
+	props := old.Properties()
+	if len(sd.Cols) == 0 || props["avro.schema.literal"] != "" || props["avro.schema.url"] != "" {
 		return cannotAlter(old, "its columns come from its SerDe or from a schema registry")
 	}
 	sd.Cols = withColumns(sd.Cols, old.Columns, next.Columns)

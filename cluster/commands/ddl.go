@@ -116,7 +116,7 @@ func (s *Statement) dropTable(ctx context.Context, name ast.QName, ifExists, vie
 		}
 		return err
 	}
-	if (t.Kind == catalog.View) != view {
+	if damagedView := t.Kind == catalog.View && t.Damaged != nil; (t.Kind == catalog.View) != view && !damagedView {
 		if ifExists {
 			return nil
 		}

@@ -194,7 +194,7 @@ func (b *binder) within(env Env, d dialect.Dialect, database string, r *privileg
 	} else {
 		env.Place = nil // the text is an administrator's
 	}
-	env.Params, env.WantParam, env.Star = nil, nil, nil
+	env.Params, env.WantParam, env.Star, env.Reads = nil, nil, nil, nil
 	b.env, b.d, b.db, b.foreignText = &env, d, database, true
 	return func() { b.env, b.d, b.db, b.foreignText = old, oldDialect, db, foreign }
 }

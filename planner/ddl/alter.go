@@ -1,6 +1,7 @@
 package ddl
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -24,7 +25,7 @@ func (e *Env) Alter(st *ast.AlterTable) (change catalog.Change, ok bool, err err
 	if err != nil {
 		return nil, false, err
 	}
-	if err := applies(st, t); err != nil {
+	if err := cmp.Or(applies(st, t), checkShared(st, t)); err != nil {
 		return nil, false, err
 	}
 	if needless(t, st.Action) {
@@ -47,7 +48,7 @@ func (e *Env) Alter(st *ast.AlterTable) (change catalog.Change, ok bool, err err
 		}
 	case *ast.UnsetProps:
 		if !a.SerDe {
-			err = unset(next.Props, a)
+			err = unsetTableProps(next, a)
 		}
 	case *ast.AddColumn:
 		err = addColumns(next, &ast.AddColumns{Columns: []ast.ColumnDef{a.Column}})
@@ -117,13 +118,14 @@ func (e *Env) Alter(st *ast.AlterTable) (change catalog.Change, ok bool, err err
 	if err != nil {
 		return nil, false, err
 	}
+	keepCSVTypes(next)
 	if err := e.check(next, st.Span()); err != nil {
 		return nil, false, err
 	}
 	if next.Grants, err = privileges.Redefine(e.Bind.Rights, t, next, st.Action); err != nil {
 		return nil, false, diag.Place(err, st.Action.Span())
 	}
-	return catalog.ReplaceTable{Old: t, New: next}, true, nil
+	return catalog.ReplaceTable{Old: t, New: next, Cascade: cascades(st.Action)}, true, nil
 }
 
 // applies returns an error if the action of st is not valid for the kind of table or view that t is.
