@@ -87,7 +87,10 @@ func (s *Source) forgetStatistics(ctx context.Context, c catalog.DropStatistics)
 			counted = append(counted, c.Table.PartitionName(valuesOf(p.Values)))
 		}
 	}
-	return s.service.AlterPartitions(ctx, there, counted, func(p *hmspb.Partition) error {
+	if counted == nil {
+		return nil
+	}
+	return s.alterPartitions(ctx, &definition{there, c.Table}, counted, func(p *hmspb.Partition) error {
 		dropStatistics(p.Parameters)
 		return nil
 	})

@@ -148,7 +148,10 @@ func (s *Statement) replaceInPlace(
 	tx := s.begin()
 	defer tx.end()
 	next := old.Clone()
-	next.Comment, next.Columns, next.Props = t.Comment, t.Columns, t.Props
+	next.Comment, next.Columns, next.Props = t.Comment, t.Columns, maps.Clone(t.Props)
+	if external, ok := old.Props["EXTERNAL"]; ok { // a metastore adds it
+		next.Props["EXTERNAL"] = external
+	}
 	tx.change(catalog.ReplaceTable{Old: old, New: next})
 	if err := tx.refill(ctx, old, t); err != nil {
 		return err

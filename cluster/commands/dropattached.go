@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/trash"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -168,6 +169,13 @@ func (s *Statement) droppedFiles(ctx context.Context, d *catalog.Discarded) (map
 	if len(d.Folders) == 0 {
 		return nil, nil
 	}
+	moved, err := s.Source.Discard(ctx, s.Trash, func(other *catalog.Discarded) bool { return other.Number == d.Number })
+	if err != nil {
+		return nil, err
+	}
+	if len(moved) > 0 { // a killed DROP had not finished
+		d = moved[0]
+	}
 	found := map[string]connectors.Object{}
 	for _, folder := range append([]string{d.Folders[0].Path}, d.Trash...) {
 		store, err := s.Set.Store(folder)
@@ -178,7 +186,7 @@ func (s *Statement) droppedFiles(ctx context.Context, d *catalog.Discarded) (map
 			if err != nil {
 				return nil, err
 			}
-			found[strings.TrimPrefix(o.Path, folder+"/")] = o
+			found[strings.TrimSuffix(o.Path[len(folder)+1:], trash.Suffix)] = o
 		}
 	}
 	byFolder := map[string][]connectors.Object{}

@@ -89,9 +89,9 @@ type contents struct {
 	visible []connectors.Object
 	// debris are the files that earlier runs have left uncommitted, or have replaced but not removed. Only winnow skips
 	// them, and the warehouse that would clean up may be gone.
-	debris []connectors.Object
-	staged []string // earlier writes with files in a staging folder
-	busy   bool     // it has invisible files that are not those of earlier runs
+	debris     []connectors.Object
+	unfinished []string // earlier writes that have left staged files or tombstones
+	busy       bool     // it has invisible files that are not those of earlier runs
 }
 
 // contentsOf lists a folder. It refuses the files of a table format.
@@ -102,11 +102,14 @@ func (s *Statement) contentsOf(ctx context.Context, o output, folder string, dee
 		return c, err
 	}
 	var written []connectors.Object
+	hasTombstones := map[string]bool{}
 	watch := s.watch(folder, (*tableformat.Found).Unchanged)
 	listing := func(yield func(connectors.Object, error) bool) {
 		for f, err := range watch.Listing(ctx, folder, store.List(ctx, folder+"/")) {
 			if catalog.WriteOf(f.Path) != "" {
 				written = append(written, f)
+			} else if visibility.Replaces(f.Path) {
+				hasTombstones[visibility.WriterOf(f.Path)] = true
 			}
 			if !yield(f, err) {
 				return
@@ -127,7 +130,8 @@ func (s *Statement) contentsOf(ctx context.Context, o output, folder string, dee
 	for _, f := range written {
 		name := strings.TrimPrefix(f.Path, folder+"/")
 		staged := strings.HasPrefix(name, connectors.WritingFolder+"/")
-		if visible[f.Path] || !staged && visibility.Hidden(name) {
+		settled := visible[f.Path] && !hasTombstones[catalog.WriteOf(f.Path)]
+		if settled || !staged && visibility.Hidden(name) {
 			continue
 		}
 		switch earlier, err := s.ofEarlierRun(o, f.Path); {
@@ -135,8 +139,8 @@ func (s *Statement) contentsOf(ctx context.Context, o output, folder string, dee
 			return c, err
 		case !earlier:
 			c.busy = true
-		case staged:
-			c.staged = append(c.staged, catalog.WriteOf(f.Path))
+		case staged, visible[f.Path]:
+			c.unfinished = append(c.unfinished, catalog.WriteOf(f.Path))
 		default:
 			c.debris = append(c.debris, f)
 		}
@@ -154,7 +158,7 @@ type overtaken struct{ root, write string }
 // barred from committing. If that comes too late, it counts as a write before this one.
 func (t *transaction) sweep(ctx context.Context, c contents) ([]catalog.File, error) {
 	o, folder := c.of, c.folder
-	writes := slices.Clone(c.staged)
+	writes := slices.Clone(c.unfinished)
 	for _, f := range c.debris {
 		writes = append(writes, catalog.WriteOf(f.Path))
 	}
@@ -218,7 +222,7 @@ func (s *Statement) isEarlierOutput(t *catalog.Table, c contents) (bool, error) 
 }
 
 // clearOvertaken removes the staged files of the overtaken writes after the commit, and their markers unless those
-// still hide something in a folder that the transaction has not emptied.
+// still concern a file that the transaction has not replaced.
 func (t *transaction) clearOvertaken(ctx context.Context) (err error) {
 	for _, w := range t.overtaken {
 		err = errors.Join(err, t.clear(ctx, w))
@@ -242,21 +246,28 @@ func (t *transaction) clear(ctx context.Context, w overtaken) error {
 		return err
 	}
 	var tombstones []string
+	replaced, stays := t.replacedPaths(), map[string]bool{}
 	for f, err := range store.List(ctx, w.root+"/") {
 		if err != nil {
 			return err
 		}
 		if !visibility.Wrote(w.write, f.Path) {
+			if emptied[parent(f.Path)] && !replaced[f.Path] {
+				stays[visibility.AsTarget(f)] = true
+			}
 			continue
 		}
 		if !emptied[parent(f.Path)] {
 			return nil
 		}
-		if _, isTombstone := visibility.TargetOf(f.Path); isTombstone {
+		if visibility.Replaces(f.Path) {
 			tombstones = append(tombstones, f.Path)
 		}
 	}
 	for _, p := range tombstones {
+		if target, _ := visibility.TargetOf(p); stays[target] {
+			return nil
+		}
 		if err := set.Remove(ctx, p); err != nil {
 			return err
 		}

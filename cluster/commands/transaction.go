@@ -233,7 +233,8 @@ func (t *transaction) copyIn(
 		return nil, err
 	}
 	for i, o := range files {
-		f := written{final: fmt.Sprintf("%s/%s-%d-%s", folder, name, i, catalog.Bare(o.Path))}
+		original := strings.TrimSuffix(catalog.Bare(o.Path), trash.Suffix) // the extension can name the compression
+		f := written{final: fmt.Sprintf("%s/%s-%d-%s", folder, name, i, original)}
 		f.path = f.final
 		if staging != "" {
 			f.path = staging + "/" + path.Base(f.final)
