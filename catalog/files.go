@@ -151,6 +151,8 @@ type Discarded struct {
 	Trash    []string // the trash folders that hold it now; empty: it is in its original place
 	Deleting bool     // vacuum has begun to delete the table, which cannot be restored any more
 	Stays    bool     // files could not be moved, so they stay in their original place
+
+	Dropped *DroppedTable // as in Replace
 }
 
 // Waits reports whether d has yet to go to the trash.

@@ -68,6 +68,11 @@ func vacuum(cmd *cobra.Command, e *instance.Engine, warehouse string, yes bool, 
 			continue
 		}
 		when := t.When.Format("2006-01-02 15:04:05")
+		if t.Kept != nil {
+			fmt.Fprintf(out, "%s  %s  is not deleted: %s\n", when, t.Name, redact.Text(t.Kept.Error()))
+			empty = "nothing can be deleted"
+			continue
+		}
 		if t.Left != "" {
 			fmt.Fprintf(out, "%s  %s  stays in %s: it belongs to another warehouse (see winnow restore --take-over)\n", when, t.Name, redact.Text(t.Left))
 			empty = "nothing can be deleted"

@@ -1,6 +1,8 @@
 package parquet
 
 import (
+	"io"
+	"slices"
 	"strings"
 	"sync"
 
@@ -9,20 +11,18 @@ import (
 	"github.com/apache/arrow/go/v15/parquet/compress"
 	"github.com/apache/arrow/go/v15/parquet/schema"
 
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// ByPosition reports whether a table with these properties matches columns by position.
-func ByPosition(props map[string]string) bool { return property.ParquetByPosition.Get(props) }
-
 // Format describes how the files of a table are written.
 type Format struct {
 	Slot *slots.Slot // lends the cores that encode columns and compress pages; nil: one core does
 
-	columns []Column
+	columns []columnar.Column
 	codec   compress.Compression
 	times   string
 
@@ -30,20 +30,18 @@ type Format struct {
 }
 
 // NewFormat validates the columns and properties of a table and returns the format for writing its files. The keys of props must be in lower case.
-func NewFormat(columns []Column, props map[string]string) (*Format, error) {
+func NewFormat(columns []columnar.Column, props map[string]string) (*Format, error) {
 	f := &Format{columns: columns}
 	f.scratch.New = func() any { return new(buffers) }
 	f.bodies.New = func() any { return new(rawPage) }
-	for _, name := range []string{props[property.ParquetCompression.Key], props[property.WriteCompression.Key], props[property.Compression.Key], "snappy"} {
-		if name == "" || strings.HasPrefix(name, "org.apache.") { // a class of settings for text
-			continue
-		}
-		var ok bool
-		if f.codec, ok = codec(name); !ok {
-			return nil, diag.Errorf(diag.Unsupported, "compression %q is not supported for Parquet files", name).
-				WithHint("use snappy, gzip, zstd, brotli or none")
-		}
-		break
+	name := askedCodec(props)
+	if isOnlyRead(name) {
+		name = defaultCodec
+	}
+	var ok bool
+	if f.codec, ok = codec(name); !ok {
+		return nil, diag.Errorf(diag.Unsupported, "compression %q is not supported for Parquet files", name).
+			WithHint("use snappy, gzip, zstd, brotli or none")
 	}
 	var err error
 	if f.times, err = property.ParquetTimestamp.Read(props); err != nil {
@@ -51,6 +49,47 @@ func NewFormat(columns []Column, props map[string]string) (*Format, error) {
 	}
 	_, err = f.schema()
 	return f, err
+}
+
+func checkTable(columns []columnar.Column, props map[string]string) error {
+	_, err := NewFormat(columns, props)
+	return err
+}
+
+func prepareOutput(
+	columns []columnar.Column, props map[string]string, slot *slots.Slot,
+) (func(io.Writer) (columnar.Writer, error), error) {
+	f, err := NewFormat(columns, props)
+	if err != nil {
+		return nil, err
+	}
+	f.Slot = slot
+	return func(w io.Writer) (columnar.Writer, error) { return f.NewWriter(w) }, nil
+}
+
+const defaultCodec = "snappy"
+
+func askedCodec(props map[string]string) string {
+	for _, key := range []string{property.ParquetCompression.Key, property.WriteCompression.Key, property.Compression.Key} {
+		name := props[key]
+		if ofText := strings.HasPrefix(name, "org.apache."); name != "" && !ofText {
+			return name
+		}
+	}
+	return defaultCodec
+}
+
+// isOnlyRead reports whether a codec has no encoder here. Each file names its codec, so a table can have several.
+func isOnlyRead(name string) bool {
+	name = strings.ToLower(name)
+	return slices.Contains([]string{"lzo", "lzop", "lz4", "lz4_raw"}, name) || strings.Contains(name, ".lzo.")
+}
+
+func substitution(props map[string]string) string {
+	if name := askedCodec(props); isOnlyRead(name) {
+		return "the new Parquet files are compressed with " + defaultCodec + ", because winnow does not write " + name
+	}
+	return ""
 }
 
 func codec(name string) (compress.Compression, bool) {

@@ -11,9 +11,11 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -254,8 +256,16 @@ func (b *binder) target(t *ast.InsertTarget, out *Target) error {
 	if tab.Kind == catalog.View {
 		return diag.At(t.Table.Span(), diag.Unsupported, "%s is a view: rows can be inserted into tables only", tab.FullName())
 	}
-	if tab.Refused != nil {
-		return diag.Place(tab.Refused, t.Table.Span())
+	if err := cmp.Or(tableformat.ReadOnly(tab), tab.Refused); err != nil {
+		return diag.Place(err, t.Table.Span())
+	}
+	if err := serde.RefuseWriting(tab.Format.Reader(), tab.FullName()); err != nil {
+		err.Hint = "copy its rows to a table that is " + serde.StoredLosslessly()
+		if tab.IsPartitioned() && !tab.PathPartitioned() {
+			err.Hint = "new partitions can be written, and the old ones stay readable, after: alter table " +
+				tab.FullName() + " set fileformat " + serde.DefaultColumnar().Name
+		}
+		return diag.Place(err, t.Table.Span())
 	}
 	out.Table = tab
 	out.Static, out.Dynamic, err = b.partitionSpec(tab, t.Partition)

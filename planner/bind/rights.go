@@ -28,11 +28,13 @@ func (b *binder) readable(t *catalog.Table, alias string, at diag.Span) (rel rel
 	if g.Table.Damaged != nil {
 		return relation{}, false, g.Table.Damaged
 	}
+	whole, err := b.offloaded(g.Table, at) // restrictions are about the columns in the catalog, so they get no others
 	switch {
+	case err != nil:
 	case g.Table.Kind == catalog.View:
 		rel, err = b.view(g.Table, alias, at)
 	case g.All:
-		return b.scan(g.Table, alias, at), true, nil
+		return b.scan(whole, alias, at), true, nil
 	default: // the session's settings of how files are read could make errors of values that are hidden
 		leave := b.within(*b.env, b.d, b.db, r)
 		rel, isScan = b.scan(g.Table, alias, at), true
@@ -192,7 +194,7 @@ func (b *binder) within(env Env, d dialect.Dialect, database string, r *privileg
 	} else {
 		env.Place = nil // the text is an administrator's
 	}
-	env.Params, env.WantParam, env.Star = nil, nil, nil
+	env.Params, env.WantParam, env.Star, env.Reads = nil, nil, nil, nil
 	b.env, b.d, b.db, b.foreignText = &env, d, database, true
 	return func() { b.env, b.d, b.db, b.foreignText = old, oldDialect, db, foreign }
 }
