@@ -103,7 +103,13 @@ func isSuspect(file string, columnar bool) bool {
 	name := path.Base(file)
 	task, isPart := strings.CutPrefix(name, "part-")
 	bySpark := isPart && len(task) > 5 && isNumeric(task[:5]) && task[5] == '-'
-	return (columnar || bySpark || isColumnar(name)) && catalog.WriteOf(name) == ""
+	return (columnar || bySpark || isColumnar(name)) && !IsOwn(name)
+}
+
+// IsOwn reports whether winnow has named a file. Its older names do not count, because Spark's can look the same.
+func IsOwn(file string) bool {
+	write, _ := catalog.ParseWrite(catalog.WriteOf(file))
+	return write.ID != ""
 }
 
 // Hive pads the numbers of writes to seven digits. One without a leading zero could be a date, so it needs more proof.

@@ -38,7 +38,7 @@ func (t *Trash) formatOfReplaced(ctx context.Context, d *catalog.Discarded) (*ta
 	for _, f := range d.Folders {
 		var files []connectors.Object
 		for _, file := range f.Files {
-			if catalog.WriteOf(file.Name) == "" {
+			if !tableformat.IsOwn(file.Name) {
 				files = append(files, connectors.Object{Path: f.Path + "/" + file.Name})
 			}
 		}
