@@ -82,8 +82,11 @@ func fromTable(prefix string, t *hmspb.Table, check func(*catalog.Table) error) 
 	}
 	delete(out.Props, "comment")
 	if err := define(prefix, out, t, check); err != nil {
+		if out.Kind != catalog.View {
+			out.Kind = catalog.External
+		}
 		return &catalog.Table{
-			Database: out.Database, Catalog: Catalog, Name: out.Name, Kind: catalog.External, Location: out.Location,
+			Database: out.Database, Catalog: Catalog, Name: out.Name, Kind: out.Kind, Location: out.Location,
 			Props:   out.Props, // they can name a table format, which DROP must know
 			Damaged: diag.Errorf(diag.KindOf(err), "the metastore's definition of %s: %s", out.FullName(), messageOf(err)),
 		}
@@ -124,6 +127,7 @@ func define(prefix string, out *catalog.Table, t *hmspb.Table, check func(*catal
 	if out.Kind != catalog.Managed {
 		out.Kind = catalog.External
 	}
+	readFlags(out)
 	out.Format = fromFormat(t.Sd)
 	out.Bucketing = catalog.Bucketing{Columns: t.Sd.BucketCols, Buckets: int(max(0, t.Sd.NumBuckets))}
 	for _, o := range t.Sd.SortCols {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/tableformat"
-	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -115,30 +114,6 @@ func unchanged(found *tableformat.Found, err error) error {
 func (s *Statement) watch(folder string, refuse func(*tableformat.Found) error) *tableformat.Watch {
 	folder = strings.TrimSuffix(folder, "/")
 	return (&tableformat.Guard{Set: s.Set, Folder: folder, Refuse: refuse}).Watch(folder)
-}
-
-// plainIn is like objectsIn, for files that are about to be replaced. It refuses those of a table format.
-func (s *Statement) plainIn(
-	ctx context.Context, t *catalog.Table, folder string, deep bool,
-) (all []connectors.Object, _ error) {
-	store, err := s.Set.Store(folder)
-	if err != nil {
-		return nil, err
-	}
-	watch := s.watch(folder, (*tableformat.Found).Unchanged)
-	listed := watch.Listing(ctx, folder, store.List(ctx, folder+"/"))
-	visible := &visibility.Filter{Snapshot: s.env.Bind.Snapshot}
-	err = visible.Among(ctx, s.Set, t, folder+"/", nil, listed, s.Warn, func(files []connectors.Object) error {
-		if !deep {
-			files = directlyIn(folder, files)
-		}
-		all = append(all, files...)
-		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	return all, watch.Check(ctx, all)
 }
 
 // warnKeptFolder warns if the folder of a managed table will not go to the trash with it. The trash checks for itself,
