@@ -79,7 +79,7 @@ class Lake:
     def statements(self, t: Table, n: int) -> dict[str, str]:
         """Returns the writes that are possible for a table, by kind. New rows begin at n."""
         p = self.random.randrange(3)
-        rows = f"select explode(sequence({n}, {n + self.random.randrange(4)})) n"
+        rows = f"select cast(x as int) n from (select explode(sequence({n}, {n + self.random.randrange(4)})) x) s"
         if t is self.export:
             export = f"insert overwrite directory '{t.folder}' stored as parquet select n from ({rows}) r"
             unload = f"set winnow.force.overwrite=true; unload ({rows}) to '{t.folder}' with (format = 'parquet')"

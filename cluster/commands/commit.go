@@ -156,10 +156,15 @@ func (t *transaction) replacedPaths() map[string]bool {
 // if its folder does not exist.
 func (t *transaction) keepEmptied(ctx context.Context) {
 	needsFolder := func(table *catalog.Table) bool { return table.Kind == catalog.External && !table.IsPartitioned() }
+	seen := map[string]bool{}
 	keep := func(folder string) {
-		if !t.writesTo(folder) {
-			t.s.warnCleanUp(visibility.KeepFolder(ctx, t.s.Set, folder))
+		if !seen[folder] && !t.writesTo(folder) {
+			// Credentials can be limited to partitions.
+			if err := visibility.KeepFolder(ctx, t.s.Set, folder); diag.KindOf(err) != diag.Denied {
+				t.s.warnCleanUp(err)
+			}
 		}
+		seen[folder] = true
 	}
 	for _, change := range t.changes {
 		switch c := change.(type) {
@@ -167,6 +172,8 @@ func (t *transaction) keepEmptied(ctx context.Context) {
 			emptiedExport := c.Of == nil && len(c.Files) > 0
 			if emptiedExport || (c.Of != nil && needsFolder(c.Of)) {
 				keep(c.Path)
+			} else if len(c.Files) > 0 && c.Dropped == nil && !managed(c.Of) { // other engines expect the folder
+				keep(c.RootFolder())
 			}
 		case catalog.CreateTable:
 			if fromQuery := t.targets > 0; fromQuery && needsFolder(c.Table) {

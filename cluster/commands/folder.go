@@ -27,6 +27,9 @@ func (t *transaction) settle(ctx context.Context, table *catalog.Table, st *ast.
 		if err = t.chooseFolder(ctx, table, filled); st.Location != "" && table.Location != named {
 			s.Warn(warning.SharedFolder.New(named + " is already in use, so " + table.FullName() + " starts empty in " +
 				table.Location + ": an external table can read the existing files"))
+		} else if table.Location != named && managed(table) && connectors.Scheme(catalog.Canonical(named)) != "" {
+			s.Warn(warning.OldFiles.Newf("%s is stored in %s: programs that read %s still find the files that were there",
+				table.FullName(), table.Location, named).InFile(named))
 		}
 	default:
 		err = t.useFolder(ctx, table, filled)

@@ -79,10 +79,7 @@ func TestTakeOverRollsForward(t *testing.T) {
 				}
 				state := func(p process) string {
 					text := enginetest.SortedRows(t, p.conn, "select * from "+c.table)
-					if strings.HasPrefix(shared, "s3:") { // tombstones stay there
-						text += enginetest.SortedRows(t, p.conn, "show partitions d.p")
-					}
-					return text
+					return text + enginetest.SortedRows(t, p.conn, "show partitions d.p")
 				}
 				lost := sharingWarehouse(t, shared)
 				do(lost, c.before)

@@ -153,7 +153,7 @@ func Missing(ctx context.Context, set *connectors.Set, table, location string) e
 				return nil
 			}
 		}
-	} else if entries, err := visibility.Entries(ctx, set, base); len(entries) > 0 || err != nil { // see KeepFolder
+	} else if kept, err := visibility.HasEntries(ctx, store, base); kept || err != nil {
 		return err
 	}
 	return diag.Errorf(diag.NotFound, "nothing exists at %s, the location of table %s", location, table).

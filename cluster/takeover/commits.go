@@ -77,7 +77,13 @@ func (t *takeover) scan(ctx context.Context, p *place) error {
 			}
 		}
 	}
-	return nil
+	if !slices.ContainsFunc(p.tables, registers) {
+		return nil
+	}
+	bins := trash.Trash{Set: t.set, Warehouse: t.store.Warehouse(), Source: t.store}
+	left, err := bins.Tombstones(ctx, p.folder)
+	p.found = append(p.found, left...)
+	return err
 }
 
 // gather sorts the objects of all places by write, and returns the writes in the order in which they began.

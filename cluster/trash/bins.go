@@ -10,8 +10,10 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // A bin is the folder with the trash entries of one table or export outside the warehouse. It is in the same storage,
@@ -22,6 +24,8 @@ const (
 	OutsideFolder = ".winnow-trash"
 	// Suffix ends the names of the files there, so that a pattern for the extension of data files misses them.
 	Suffix = ".replaced"
+	// goneFolder is an extra level above the files of a partition that was dropped, and not just emptied.
+	goneFolder = "dropped-partition"
 )
 
 // Contains reports whether a path is in a trash.
@@ -69,6 +73,45 @@ func (t *Trash) binsBeside(ctx context.Context, root string) (bins []string, err
 		isTable = tables[r.Folder(above)] || isTable && isPartitionFolder(path.Base(folder))
 		folder = above
 	}
+}
+
+// eachInBins calls each with the files in those of the bins that the credentials cover.
+func (t *Trash) eachInBins(ctx context.Context, bins []string, each func(bin string, o connectors.Object)) error {
+	for _, bin := range bins {
+		store, err := t.Set.Store(bin)
+		if err != nil {
+			return err
+		}
+		for o, err := range store.List(ctx, bin+"/") {
+			if err == nil {
+				each(bin, o)
+			} else if diag.KindOf(err) != diag.Denied {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// Tombstones returns a stand-in for the tombstones that have left each folder of a canonical root with their files. They
+// hide nothing, and show a take-over which write has emptied or dropped a partition.
+func (t *Trash) Tombstones(ctx context.Context, root string) (tombstones []connectors.Object, err error) {
+	bins, err := t.binsBeside(ctx, root)
+	if err != nil {
+		return nil, err
+	}
+	err = t.eachInBins(ctx, append(bins, root+"/"+OutsideFolder), func(bin string, o connectors.Object) {
+		entry, file, _ := strings.Cut(strings.TrimPrefix(o.Path, bin+"/"), "/")
+		fields := strings.Split(entry, "-")
+		write := strings.Join(fields[max(0, len(fields)-2):], "-")
+		folder, _ := parent(root + "/" + file)
+		p := visibility.Emptied(folder, write)
+		if partition, _, gone := strings.Cut(folder+"/", "/"+goneFolder+"/"); gone {
+			p = visibility.Gone(partition, write)
+		}
+		tombstones = append(tombstones, connectors.Object{Path: p})
+	})
+	return slices.Compact(tombstones), err
 }
 
 // makePrivate creates a local bin with the permissions of its root, which may be all that protects the files.

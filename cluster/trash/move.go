@@ -99,9 +99,13 @@ func (m *move) destinations(i int) (all []destination) {
 	}
 	root, folder := catalog.Canonical(f.RootFolder()), catalog.Canonical(f.Path)
 	inside := slices.Compact([]string{root + "/" + OutsideFolder, folder + "/" + OutsideFolder})
+	below := strings.TrimPrefix(folder, root)
+	if f.Gone && below != "" {
+		below += "/" + goneFolder
+	}
 	for _, bin := range slices.Concat(m.beside[root], inside) {
 		entry := bin + "/" + binEntry(m.d)
-		all = append(all, destination{bin, entry, entry + strings.TrimPrefix(folder, root), Suffix})
+		all = append(all, destination{bin, entry, entry + below, Suffix})
 	}
 	return all
 }

@@ -58,5 +58,8 @@ func (t *Trash) formatOf(ctx context.Context, e Entry) (*tableformat.Found, erro
 	if e.known != nil && len(e.known.Folders) > 0 {
 		return t.formatOfReplaced(ctx, e.known)
 	}
+	if e.buried != nil {
+		return t.formatOfReplaced(ctx, &catalog.Discarded{Folders: e.buried})
+	}
 	return t.formatAt(ctx, e.folders()...)
 }

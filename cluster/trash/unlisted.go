@@ -80,14 +80,8 @@ func (s *search) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, bin := range bins {
-		for o, err := range store.List(ctx, bin+"/") {
-			if err == nil {
-				s.inBin(bin, o)
-			} else if diag.KindOf(err) != diag.Denied {
-				return err
-			}
-		}
+	if err := s.eachInBins(ctx, bins, s.inBin); err != nil {
+		return err
 	}
 	for o, err := range store.List(ctx, s.root+"/") {
 		if err != nil {
@@ -111,7 +105,7 @@ func (s *search) allowed(ctx context.Context) (bool, error) {
 	folder := new(catalog.Resolver).Folder(s.root)
 	owner, _ := record.Owner()
 	copied := owner.Family == me.Family || me.Inherits(folder) || slices.Contains(me.Vacated, folder)
-	ofOriginal := copied && record.Foreign(me)
+	ofOriginal := me.Original != "" || copied && record.Foreign(me)
 	return record.Fence(me) == nil && !ofOriginal, nil
 }
 
@@ -164,12 +158,15 @@ func (s *search) followTombstones(ctx context.Context) error {
 	}
 	return visibility.EachBuried(ctx, s.Set, snap, s.tombstones, func(tombstone connectors.Object, files []connectors.Object) {
 		e := s.entry(visibility.WriterOf(tombstone.Path), tombstone.ModTime)
-		e.buried = true
+		folder, _ := parent(tombstone.Path)
+		f := catalog.Folder{Path: folder, Root: s.root}
 		for _, o := range files {
+			f.Files = append(f.Files, catalog.FileOf(o))
 			e.paths = append(e.paths, o.Path)
 			e.Files++
 			e.Bytes += o.Size
 		}
+		e.buried = append(e.buried, f)
 		e.paths = append(e.paths, tombstone.Path)
 	})
 }

@@ -29,8 +29,8 @@ type Entry struct {
 
 	paths  []string // files and folders to delete
 	known  *catalog.Discarded
-	root   string // of an entry outside the warehouse that is not known
-	buried bool   // its paths are files in the folder of a table, and their tombstones
+	root   string           // of an entry outside the warehouse that is not known
+	buried []catalog.Folder // its files, if they are still in the folder of a table
 }
 
 // List returns the entries that Vacuum can delete, oldest first.
@@ -130,7 +130,7 @@ func (t *Trash) used(ctx context.Context, folders []string) (bool, error) {
 // place need no such check, since no table reads them.
 func (e Entry) folders() []string {
 	switch {
-	case e.buried:
+	case e.buried != nil:
 		return nil
 	case e.known == nil || len(e.paths) == 0:
 		return e.paths

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/connectors"
+	cached "github.com/winnowdb/winnow/connectors/stores/listing"
 )
 
 // An entry is a marker that stays as long as its table. It is an empty folder, because patterns such as table/*/* match
@@ -52,4 +53,17 @@ func Entries(ctx context.Context, set *connectors.Set, folder string) (paths []s
 		paths = append(paths, strings.TrimSuffix(o.Path, "/"))
 	}
 	return paths, nil
+}
+
+// HasEntries reports whether a folder without files exists in an object store, because of entries such as KeepFolder's.
+func HasEntries(ctx context.Context, store connectors.Store, folder string) (bool, error) {
+	if cache, ok := store.(*cached.Store); ok { // it derives folders from their files
+		store = cache.Pager
+	}
+	if lister, ok := store.(connectors.DirLister); ok {
+		for _, err := range lister.ListDir(ctx, folder+"/") {
+			return err == nil, err
+		}
+	}
+	return false, nil
 }

@@ -104,6 +104,9 @@ func AsTarget(o connectors.Object) string { return path.Dir(o.Path) + "/" + keyO
 // Gone returns the path of the tombstone which records that a write has dropped the partition in folder.
 func Gone(folder, write string) string { return folder + "/" + tombstonePrefix + write + "-" + goneKey }
 
+// Emptied is like Gone, for a folder from which a write has only removed files.
+func Emptied(folder, write string) string { return folder + "/" + tombstonePrefix + write + "-files" }
+
 func pendingIn(ctx context.Context, set *connectors.Set, root string) (map[string]bool, error) {
 	store, err := set.Store(root)
 	if err != nil {
