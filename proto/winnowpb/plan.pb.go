@@ -182,7 +182,7 @@ func (x ScanColumn_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ScanColumn_Source.Descriptor instead.
 func (ScanColumn_Source) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{26, 0}
+	return file_plan_proto_rawDescGZIP(), []int{31, 0}
 }
 
 type Aggregate_Phase int32
@@ -234,7 +234,7 @@ func (x Aggregate_Phase) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Aggregate_Phase.Descriptor instead.
 func (Aggregate_Phase) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{32, 0}
+	return file_plan_proto_rawDescGZIP(), []int{37, 0}
 }
 
 type Join_Kind int32
@@ -310,7 +310,7 @@ func (x Join_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Join_Kind.Descriptor instead.
 func (Join_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{35, 0}
+	return file_plan_proto_rawDescGZIP(), []int{40, 0}
 }
 
 type Window_Ranking int32
@@ -359,7 +359,7 @@ func (x Window_Ranking) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Window_Ranking.Descriptor instead.
 func (Window_Ranking) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{39, 0}
+	return file_plan_proto_rawDescGZIP(), []int{44, 0}
 }
 
 // ONE_ROW returns the first row of each match. WINDOW returns each row, with the match in its frame.
@@ -415,7 +415,7 @@ func (x RowPattern_Output) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RowPattern_Output.Descriptor instead.
 func (RowPattern_Output) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{40, 0}
+	return file_plan_proto_rawDescGZIP(), []int{45, 0}
 }
 
 type RowPattern_Skip int32
@@ -467,7 +467,7 @@ func (x RowPattern_Skip) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RowPattern_Skip.Descriptor instead.
 func (RowPattern_Skip) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{40, 1}
+	return file_plan_proto_rawDescGZIP(), []int{45, 1}
 }
 
 type PatternTerm_Kind int32
@@ -531,7 +531,7 @@ func (x PatternTerm_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use PatternTerm_Kind.Descriptor instead.
 func (PatternTerm_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{41, 0}
+	return file_plan_proto_rawDescGZIP(), []int{46, 0}
 }
 
 type MatchValue_Column int32
@@ -580,7 +580,7 @@ func (x MatchValue_Column) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use MatchValue_Column.Descriptor instead.
 func (MatchValue_Column) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{42, 0}
+	return file_plan_proto_rawDescGZIP(), []int{47, 0}
 }
 
 type Frame_Unit int32
@@ -629,7 +629,7 @@ func (x Frame_Unit) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Frame_Unit.Descriptor instead.
 func (Frame_Unit) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{44, 0}
+	return file_plan_proto_rawDescGZIP(), []int{49, 0}
 }
 
 // Exclude removes rows from the frame: the current row, it and its ties, or only its ties.
@@ -682,7 +682,7 @@ func (x Frame_Exclude) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Frame_Exclude.Descriptor instead.
 func (Frame_Exclude) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{44, 1}
+	return file_plan_proto_rawDescGZIP(), []int{49, 1}
 }
 
 type Frame_Bound_Kind int32
@@ -737,7 +737,7 @@ func (x Frame_Bound_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Frame_Bound_Kind.Descriptor instead.
 func (Frame_Bound_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{44, 0, 0}
+	return file_plan_proto_rawDescGZIP(), []int{49, 0, 0}
 }
 
 // Field is a column: its name, and its type as Hive writes it ("map<string,int>").
@@ -2347,10 +2347,11 @@ type FileRange struct {
 	Partition        string                 `protobuf:"bytes,8,opt,name=partition,proto3" json:"partition,omitempty"`
 	// pack is the same for neighbouring ranges that share their cache entries, and the same in later queries. 0: the range is not cached, because the
 	// file is so new that a later change could go unnoticed.
-	Pack          uint64     `protobuf:"fixed64,9,opt,name=pack,proto3" json:"pack,omitempty"`
-	Summarize     bool       `protobuf:"varint,10,opt,name=summarize,proto3" json:"summarize,omitempty"` // the coordinator lacks statistics of the range
-	Time          *TimeRange `protobuf:"bytes,11,opt,name=time,proto3" json:"time,omitempty"`            // as in PartitionDir
-	Excerpt       *Excerpt   `protobuf:"bytes,12,opt,name=excerpt,proto3" json:"excerpt,omitempty"`      // if it is set, the file is not read, and offset is that of its records in the text of the file
+	Pack          uint64      `protobuf:"fixed64,9,opt,name=pack,proto3" json:"pack,omitempty"`
+	Summarize     bool        `protobuf:"varint,10,opt,name=summarize,proto3" json:"summarize,omitempty"` // the coordinator lacks statistics of the range
+	Time          *TimeRange  `protobuf:"bytes,11,opt,name=time,proto3" json:"time,omitempty"`            // as in PartitionDir
+	Excerpt       *Excerpt    `protobuf:"bytes,12,opt,name=excerpt,proto3" json:"excerpt,omitempty"`      // if it is set, the file is not read, and offset is that of its records in the text of the file
+	Listed        *ListedFile `protobuf:"bytes,13,opt,name=listed,proto3" json:"listed,omitempty"`        // set if and only if the scan has field_ids
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2469,6 +2470,326 @@ func (x *FileRange) GetExcerpt() *Excerpt {
 	return nil
 }
 
+func (x *FileRange) GetListed() *ListedFile {
+	if x != nil {
+		return x.Listed
+	}
+	return nil
+}
+
+// ListedFile is what the metadata of a table says about one of its files. Such files never change, so that path and size identify them.
+type ListedFile struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Format        string                 `protobuf:"bytes,1,opt,name=format,proto3" json:"format,omitempty"`   // the name of a columnar format
+	Rows          int64                  `protobuf:"varint,2,opt,name=rows,proto3" json:"rows,omitempty"`      // of the whole file, with the deleted ones
+	Deletes       []*DeleteFile          `protobuf:"bytes,3,rep,name=deletes,proto3" json:"deletes,omitempty"` // those that may name rows of this file
+	Name          string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`       // its path as the delete files spell it; "": FileRange.path
+	Constants     []*FieldConstant       `protobuf:"bytes,5,rep,name=constants,proto3" json:"constants,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListedFile) Reset() {
+	*x = ListedFile{}
+	mi := &file_plan_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListedFile) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListedFile) ProtoMessage() {}
+
+func (x *ListedFile) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListedFile.ProtoReflect.Descriptor instead.
+func (*ListedFile) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *ListedFile) GetFormat() string {
+	if x != nil {
+		return x.Format
+	}
+	return ""
+}
+
+func (x *ListedFile) GetRows() int64 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+func (x *ListedFile) GetDeletes() []*DeleteFile {
+	if x != nil {
+		return x.Deletes
+	}
+	return nil
+}
+
+func (x *ListedFile) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ListedFile) GetConstants() []*FieldConstant {
+	if x != nil {
+		return x.Constants
+	}
+	return nil
+}
+
+// DeleteFile is a columnar file whose rows name deleted rows, by the path of their file and their position in it.
+type DeleteFile struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Path          string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
+	Size          int64                  `protobuf:"varint,2,opt,name=size,proto3" json:"size,omitempty"`
+	Format        string                 `protobuf:"bytes,3,opt,name=format,proto3" json:"format,omitempty"`
+	Rows          int64                  `protobuf:"varint,4,opt,name=rows,proto3" json:"rows,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteFile) Reset() {
+	*x = DeleteFile{}
+	mi := &file_plan_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteFile) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteFile) ProtoMessage() {}
+
+func (x *DeleteFile) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteFile.ProtoReflect.Descriptor instead.
+func (*DeleteFile) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *DeleteFile) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *DeleteFile) GetSize() int64 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
+}
+
+func (x *DeleteFile) GetFormat() string {
+	if x != nil {
+		return x.Format
+	}
+	return ""
+}
+
+func (x *DeleteFile) GetRows() int64 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+// FieldConstant is the value of a column, or of a field of a struct, in all rows of a file that lacks it.
+type FieldConstant struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            int32                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Value         *Expr                  `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"` // a literal of the field's type in the table
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FieldConstant) Reset() {
+	*x = FieldConstant{}
+	mi := &file_plan_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FieldConstant) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FieldConstant) ProtoMessage() {}
+
+func (x *FieldConstant) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FieldConstant.ProtoReflect.Descriptor instead.
+func (*FieldConstant) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *FieldConstant) GetId() int32 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *FieldConstant) GetValue() *Expr {
+	if x != nil {
+		return x.Value
+	}
+	return nil
+}
+
+// FieldID is the number that identifies a column, or a part of one, under any name.
+type FieldID struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            int32                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Parts         []*FieldID             `protobuf:"bytes,2,rep,name=parts,proto3" json:"parts,omitempty"` // the fields of a struct in their order, the item of an array, or the key and the value of a map
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FieldID) Reset() {
+	*x = FieldID{}
+	mi := &file_plan_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FieldID) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FieldID) ProtoMessage() {}
+
+func (x *FieldID) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FieldID.ProtoReflect.Descriptor instead.
+func (*FieldID) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *FieldID) GetId() int32 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *FieldID) GetParts() []*FieldID {
+	if x != nil {
+		return x.Parts
+	}
+	return nil
+}
+
+// MappedName gives an ID to a column, or to a part of one, in files that have no IDs.
+type MappedName struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Names         []string               `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"` // the item of an array is called element, and the parts of a map key and value
+	Id            int32                  `protobuf:"varint,2,opt,name=id,proto3" json:"id,omitempty"`
+	Parts         []*MappedName          `protobuf:"bytes,3,rep,name=parts,proto3" json:"parts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MappedName) Reset() {
+	*x = MappedName{}
+	mi := &file_plan_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MappedName) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MappedName) ProtoMessage() {}
+
+func (x *MappedName) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MappedName.ProtoReflect.Descriptor instead.
+func (*MappedName) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *MappedName) GetNames() []string {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
+func (x *MappedName) GetId() int32 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *MappedName) GetParts() []*MappedName {
+	if x != nil {
+		return x.Parts
+	}
+	return nil
+}
+
 // Excerpt is a part of the text of a file, decompressed, that the coordinator has read for TAIL.
 type Excerpt struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2480,7 +2801,7 @@ type Excerpt struct {
 
 func (x *Excerpt) Reset() {
 	*x = Excerpt{}
-	mi := &file_plan_proto_msgTypes[22]
+	mi := &file_plan_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2492,7 +2813,7 @@ func (x *Excerpt) String() string {
 func (*Excerpt) ProtoMessage() {}
 
 func (x *Excerpt) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[22]
+	mi := &file_plan_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2505,7 +2826,7 @@ func (x *Excerpt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Excerpt.ProtoReflect.Descriptor instead.
 func (*Excerpt) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{22}
+	return file_plan_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Excerpt) GetStart() []byte {
@@ -2541,7 +2862,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_plan_proto_msgTypes[23]
+	mi := &file_plan_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2553,7 +2874,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[23]
+	mi := &file_plan_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2566,7 +2887,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{23}
+	return file_plan_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Task) GetQueryId() string {
@@ -2673,7 +2994,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_plan_proto_msgTypes[24]
+	mi := &file_plan_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2685,7 +3006,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[24]
+	mi := &file_plan_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2698,7 +3019,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{24}
+	return file_plan_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Node) GetInputs() []*Node {
@@ -3028,21 +3349,25 @@ type Scan struct {
 	PartitionColumns []*Field               `protobuf:"bytes,5,rep,name=partition_columns,json=partitionColumns,proto3" json:"partition_columns,omitempty"`
 	Columns          []*ScanColumn          `protobuf:"bytes,6,rep,name=columns,proto3" json:"columns,omitempty"`
 	// filters use the output columns. Only rows for which all are true are returned.
-	Filters       []*Expr     `protobuf:"bytes,7,rep,name=filters,proto3" json:"filters,omitempty"`
-	Table         string      `protobuf:"bytes,8,opt,name=table,proto3" json:"table,omitempty"`
-	Limit         int64       `protobuf:"varint,9,opt,name=limit,proto3" json:"limit,omitempty"` // a task stops after this many rows; 0: no limit
-	Strict        bool        `protobuf:"varint,10,opt,name=strict,proto3" json:"strict,omitempty"`
-	Path          string      `protobuf:"bytes,12,opt,name=path,proto3" json:"path,omitempty"`        // of a query by path, without secrets; "" for a declared table
-	Time          *TimeColumn `protobuf:"bytes,11,opt,name=time,proto3" json:"time,omitempty"`        // unset: the scan checks no times
-	Guessed       bool        `protobuf:"varint,13,opt,name=guessed,proto3" json:"guessed,omitempty"` // the definition is from a sample: the first records that do not fit end the scan with a Misfit
-	Named         bool        `protobuf:"varint,14,opt,name=named,proto3" json:"named,omitempty"`     // the query has no *, so keys and header names that are no columns do not matter, even if it reads all columns
+	Filters []*Expr     `protobuf:"bytes,7,rep,name=filters,proto3" json:"filters,omitempty"`
+	Table   string      `protobuf:"bytes,8,opt,name=table,proto3" json:"table,omitempty"`
+	Limit   int64       `protobuf:"varint,9,opt,name=limit,proto3" json:"limit,omitempty"` // a task stops after this many rows; 0: no limit
+	Strict  bool        `protobuf:"varint,10,opt,name=strict,proto3" json:"strict,omitempty"`
+	Path    string      `protobuf:"bytes,12,opt,name=path,proto3" json:"path,omitempty"`        // of a query by path, without secrets; "" for a declared table
+	Time    *TimeColumn `protobuf:"bytes,11,opt,name=time,proto3" json:"time,omitempty"`        // unset: the scan checks no times
+	Guessed bool        `protobuf:"varint,13,opt,name=guessed,proto3" json:"guessed,omitempty"` // the definition is from a sample: the first records that do not fit end the scan with a Misfit
+	Named   bool        `protobuf:"varint,14,opt,name=named,proto3" json:"named,omitempty"`     // the query has no *, so keys and header names that are no columns do not matter, even if it reads all columns
+	// field_ids has an entry for each data column if the metadata of the table lists its files. Each file then has its own format, and `format` is not
+	// the name of a SerDe, so that a worker that does not know this field fails.
+	FieldIds      []*FieldID    `protobuf:"bytes,15,rep,name=field_ids,json=fieldIds,proto3" json:"field_ids,omitempty"`
+	NameMapping   []*MappedName `protobuf:"bytes,16,rep,name=name_mapping,json=nameMapping,proto3" json:"name_mapping,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Scan) Reset() {
 	*x = Scan{}
-	mi := &file_plan_proto_msgTypes[25]
+	mi := &file_plan_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3054,7 +3379,7 @@ func (x *Scan) String() string {
 func (*Scan) ProtoMessage() {}
 
 func (x *Scan) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[25]
+	mi := &file_plan_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3067,7 +3392,7 @@ func (x *Scan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scan.ProtoReflect.Descriptor instead.
 func (*Scan) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{25}
+	return file_plan_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Scan) GetScanId() uint32 {
@@ -3168,6 +3493,20 @@ func (x *Scan) GetNamed() bool {
 	return false
 }
 
+func (x *Scan) GetFieldIds() []*FieldID {
+	if x != nil {
+		return x.FieldIds
+	}
+	return nil
+}
+
+func (x *Scan) GetNameMapping() []*MappedName {
+	if x != nil {
+		return x.NameMapping
+	}
+	return nil
+}
+
 type ScanColumn struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Source ScanColumn_Source      `protobuf:"varint,1,opt,name=source,proto3,enum=winnow.v1.ScanColumn_Source" json:"source,omitempty"`
@@ -3183,7 +3522,7 @@ type ScanColumn struct {
 
 func (x *ScanColumn) Reset() {
 	*x = ScanColumn{}
-	mi := &file_plan_proto_msgTypes[26]
+	mi := &file_plan_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3195,7 +3534,7 @@ func (x *ScanColumn) String() string {
 func (*ScanColumn) ProtoMessage() {}
 
 func (x *ScanColumn) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[26]
+	mi := &file_plan_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3208,7 +3547,7 @@ func (x *ScanColumn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanColumn.ProtoReflect.Descriptor instead.
 func (*ScanColumn) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{26}
+	return file_plan_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ScanColumn) GetSource() ScanColumn_Source {
@@ -3244,7 +3583,7 @@ type HandlerScan struct {
 
 func (x *HandlerScan) Reset() {
 	*x = HandlerScan{}
-	mi := &file_plan_proto_msgTypes[27]
+	mi := &file_plan_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3256,7 +3595,7 @@ func (x *HandlerScan) String() string {
 func (*HandlerScan) ProtoMessage() {}
 
 func (x *HandlerScan) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[27]
+	mi := &file_plan_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3269,7 +3608,7 @@ func (x *HandlerScan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HandlerScan.ProtoReflect.Descriptor instead.
 func (*HandlerScan) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{27}
+	return file_plan_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *HandlerScan) GetHandler() string {
@@ -3303,7 +3642,7 @@ type Values struct {
 
 func (x *Values) Reset() {
 	*x = Values{}
-	mi := &file_plan_proto_msgTypes[28]
+	mi := &file_plan_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3315,7 +3654,7 @@ func (x *Values) String() string {
 func (*Values) ProtoMessage() {}
 
 func (x *Values) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[28]
+	mi := &file_plan_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3328,7 +3667,7 @@ func (x *Values) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Values.ProtoReflect.Descriptor instead.
 func (*Values) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{28}
+	return file_plan_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Values) GetRows() []*Row {
@@ -3347,7 +3686,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_plan_proto_msgTypes[29]
+	mi := &file_plan_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3359,7 +3698,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[29]
+	mi := &file_plan_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3372,7 +3711,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{29}
+	return file_plan_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Row) GetValues() []*Expr {
@@ -3391,7 +3730,7 @@ type Filter struct {
 
 func (x *Filter) Reset() {
 	*x = Filter{}
-	mi := &file_plan_proto_msgTypes[30]
+	mi := &file_plan_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3403,7 +3742,7 @@ func (x *Filter) String() string {
 func (*Filter) ProtoMessage() {}
 
 func (x *Filter) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[30]
+	mi := &file_plan_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3416,7 +3755,7 @@ func (x *Filter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Filter.ProtoReflect.Descriptor instead.
 func (*Filter) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{30}
+	return file_plan_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Filter) GetPredicate() *Expr {
@@ -3435,7 +3774,7 @@ type Project struct {
 
 func (x *Project) Reset() {
 	*x = Project{}
-	mi := &file_plan_proto_msgTypes[31]
+	mi := &file_plan_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3447,7 +3786,7 @@ func (x *Project) String() string {
 func (*Project) ProtoMessage() {}
 
 func (x *Project) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[31]
+	mi := &file_plan_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3460,7 +3799,7 @@ func (x *Project) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Project.ProtoReflect.Descriptor instead.
 func (*Project) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{31}
+	return file_plan_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Project) GetExprs() []*Expr {
@@ -3484,7 +3823,7 @@ type Aggregate struct {
 
 func (x *Aggregate) Reset() {
 	*x = Aggregate{}
-	mi := &file_plan_proto_msgTypes[32]
+	mi := &file_plan_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3496,7 +3835,7 @@ func (x *Aggregate) String() string {
 func (*Aggregate) ProtoMessage() {}
 
 func (x *Aggregate) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[32]
+	mi := &file_plan_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3509,7 +3848,7 @@ func (x *Aggregate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Aggregate.ProtoReflect.Descriptor instead.
 func (*Aggregate) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{32}
+	return file_plan_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Aggregate) GetPhase() Aggregate_Phase {
@@ -3562,7 +3901,7 @@ type AggCall struct {
 
 func (x *AggCall) Reset() {
 	*x = AggCall{}
-	mi := &file_plan_proto_msgTypes[33]
+	mi := &file_plan_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3574,7 +3913,7 @@ func (x *AggCall) String() string {
 func (*AggCall) ProtoMessage() {}
 
 func (x *AggCall) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[33]
+	mi := &file_plan_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3587,7 +3926,7 @@ func (x *AggCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggCall.ProtoReflect.Descriptor instead.
 func (*AggCall) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{33}
+	return file_plan_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *AggCall) GetName() string {
@@ -3652,7 +3991,7 @@ type GroupingSets struct {
 
 func (x *GroupingSets) Reset() {
 	*x = GroupingSets{}
-	mi := &file_plan_proto_msgTypes[34]
+	mi := &file_plan_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3664,7 +4003,7 @@ func (x *GroupingSets) String() string {
 func (*GroupingSets) ProtoMessage() {}
 
 func (x *GroupingSets) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[34]
+	mi := &file_plan_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3677,7 +4016,7 @@ func (x *GroupingSets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupingSets.ProtoReflect.Descriptor instead.
 func (*GroupingSets) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{34}
+	return file_plan_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *GroupingSets) GetKeys() []uint32 {
@@ -3718,7 +4057,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_plan_proto_msgTypes[35]
+	mi := &file_plan_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3730,7 +4069,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[35]
+	mi := &file_plan_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3743,7 +4082,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{35}
+	return file_plan_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Join) GetKind() Join_Kind {
@@ -3820,7 +4159,7 @@ type SortKey struct {
 
 func (x *SortKey) Reset() {
 	*x = SortKey{}
-	mi := &file_plan_proto_msgTypes[36]
+	mi := &file_plan_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3832,7 +4171,7 @@ func (x *SortKey) String() string {
 func (*SortKey) ProtoMessage() {}
 
 func (x *SortKey) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[36]
+	mi := &file_plan_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3845,7 +4184,7 @@ func (x *SortKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SortKey.ProtoReflect.Descriptor instead.
 func (*SortKey) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{36}
+	return file_plan_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *SortKey) GetExpr() *Expr {
@@ -3879,7 +4218,7 @@ type Sort struct {
 
 func (x *Sort) Reset() {
 	*x = Sort{}
-	mi := &file_plan_proto_msgTypes[37]
+	mi := &file_plan_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3891,7 +4230,7 @@ func (x *Sort) String() string {
 func (*Sort) ProtoMessage() {}
 
 func (x *Sort) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[37]
+	mi := &file_plan_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3904,7 +4243,7 @@ func (x *Sort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sort.ProtoReflect.Descriptor instead.
 func (*Sort) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{37}
+	return file_plan_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Sort) GetKeys() []*SortKey {
@@ -3931,7 +4270,7 @@ type Limit struct {
 
 func (x *Limit) Reset() {
 	*x = Limit{}
-	mi := &file_plan_proto_msgTypes[38]
+	mi := &file_plan_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3943,7 +4282,7 @@ func (x *Limit) String() string {
 func (*Limit) ProtoMessage() {}
 
 func (x *Limit) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[38]
+	mi := &file_plan_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3956,7 +4295,7 @@ func (x *Limit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Limit.ProtoReflect.Descriptor instead.
 func (*Limit) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{38}
+	return file_plan_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Limit) GetOffset() int64 {
@@ -3989,7 +4328,7 @@ type Window struct {
 
 func (x *Window) Reset() {
 	*x = Window{}
-	mi := &file_plan_proto_msgTypes[39]
+	mi := &file_plan_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4001,7 +4340,7 @@ func (x *Window) String() string {
 func (*Window) ProtoMessage() {}
 
 func (x *Window) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[39]
+	mi := &file_plan_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4014,7 +4353,7 @@ func (x *Window) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Window.ProtoReflect.Descriptor instead.
 func (*Window) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{39}
+	return file_plan_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Window) GetPartitionBy() []*Expr {
@@ -4077,7 +4416,7 @@ type RowPattern struct {
 
 func (x *RowPattern) Reset() {
 	*x = RowPattern{}
-	mi := &file_plan_proto_msgTypes[40]
+	mi := &file_plan_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4089,7 +4428,7 @@ func (x *RowPattern) String() string {
 func (*RowPattern) ProtoMessage() {}
 
 func (x *RowPattern) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[40]
+	mi := &file_plan_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4102,7 +4441,7 @@ func (x *RowPattern) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowPattern.ProtoReflect.Descriptor instead.
 func (*RowPattern) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{40}
+	return file_plan_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *RowPattern) GetPattern() *PatternTerm {
@@ -4183,7 +4522,7 @@ type PatternTerm struct {
 
 func (x *PatternTerm) Reset() {
 	*x = PatternTerm{}
-	mi := &file_plan_proto_msgTypes[41]
+	mi := &file_plan_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4195,7 +4534,7 @@ func (x *PatternTerm) String() string {
 func (*PatternTerm) ProtoMessage() {}
 
 func (x *PatternTerm) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[41]
+	mi := &file_plan_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4208,7 +4547,7 @@ func (x *PatternTerm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatternTerm.ProtoReflect.Descriptor instead.
 func (*PatternTerm) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{41}
+	return file_plan_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *PatternTerm) GetKind() PatternTerm_Kind {
@@ -4269,7 +4608,7 @@ type MatchValue struct {
 
 func (x *MatchValue) Reset() {
 	*x = MatchValue{}
-	mi := &file_plan_proto_msgTypes[42]
+	mi := &file_plan_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4281,7 +4620,7 @@ func (x *MatchValue) String() string {
 func (*MatchValue) ProtoMessage() {}
 
 func (x *MatchValue) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[42]
+	mi := &file_plan_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4294,7 +4633,7 @@ func (x *MatchValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MatchValue.ProtoReflect.Descriptor instead.
 func (*MatchValue) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{42}
+	return file_plan_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *MatchValue) GetColumns() []int32 {
@@ -4361,7 +4700,7 @@ type WindowCall struct {
 
 func (x *WindowCall) Reset() {
 	*x = WindowCall{}
-	mi := &file_plan_proto_msgTypes[43]
+	mi := &file_plan_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4373,7 +4712,7 @@ func (x *WindowCall) String() string {
 func (*WindowCall) ProtoMessage() {}
 
 func (x *WindowCall) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[43]
+	mi := &file_plan_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4386,7 +4725,7 @@ func (x *WindowCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WindowCall.ProtoReflect.Descriptor instead.
 func (*WindowCall) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{43}
+	return file_plan_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *WindowCall) GetName() string {
@@ -4450,7 +4789,7 @@ type Frame struct {
 
 func (x *Frame) Reset() {
 	*x = Frame{}
-	mi := &file_plan_proto_msgTypes[44]
+	mi := &file_plan_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4462,7 +4801,7 @@ func (x *Frame) String() string {
 func (*Frame) ProtoMessage() {}
 
 func (x *Frame) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[44]
+	mi := &file_plan_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4475,7 +4814,7 @@ func (x *Frame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame.ProtoReflect.Descriptor instead.
 func (*Frame) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{44}
+	return file_plan_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Frame) GetUnit() Frame_Unit {
@@ -4515,7 +4854,7 @@ type Union struct {
 
 func (x *Union) Reset() {
 	*x = Union{}
-	mi := &file_plan_proto_msgTypes[45]
+	mi := &file_plan_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4527,7 +4866,7 @@ func (x *Union) String() string {
 func (*Union) ProtoMessage() {}
 
 func (x *Union) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[45]
+	mi := &file_plan_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4540,7 +4879,7 @@ func (x *Union) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Union.ProtoReflect.Descriptor instead.
 func (*Union) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{45}
+	return file_plan_proto_rawDescGZIP(), []int{50}
 }
 
 // SetOp is INTERSECT or EXCEPT of two inputs with equal schemas.
@@ -4554,7 +4893,7 @@ type SetOp struct {
 
 func (x *SetOp) Reset() {
 	*x = SetOp{}
-	mi := &file_plan_proto_msgTypes[46]
+	mi := &file_plan_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4566,7 +4905,7 @@ func (x *SetOp) String() string {
 func (*SetOp) ProtoMessage() {}
 
 func (x *SetOp) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[46]
+	mi := &file_plan_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4579,7 +4918,7 @@ func (x *SetOp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetOp.ProtoReflect.Descriptor instead.
 func (*SetOp) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{46}
+	return file_plan_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SetOp) GetExcept() bool {
@@ -4606,7 +4945,7 @@ type EnforceSingleRow struct {
 
 func (x *EnforceSingleRow) Reset() {
 	*x = EnforceSingleRow{}
-	mi := &file_plan_proto_msgTypes[47]
+	mi := &file_plan_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4618,7 +4957,7 @@ func (x *EnforceSingleRow) String() string {
 func (*EnforceSingleRow) ProtoMessage() {}
 
 func (x *EnforceSingleRow) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[47]
+	mi := &file_plan_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4631,7 +4970,7 @@ func (x *EnforceSingleRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnforceSingleRow.ProtoReflect.Descriptor instead.
 func (*EnforceSingleRow) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{47}
+	return file_plan_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *EnforceSingleRow) GetWhat() string {
@@ -4653,7 +4992,7 @@ type Generate struct {
 
 func (x *Generate) Reset() {
 	*x = Generate{}
-	mi := &file_plan_proto_msgTypes[48]
+	mi := &file_plan_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4665,7 +5004,7 @@ func (x *Generate) String() string {
 func (*Generate) ProtoMessage() {}
 
 func (x *Generate) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[48]
+	mi := &file_plan_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4678,7 +5017,7 @@ func (x *Generate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Generate.ProtoReflect.Descriptor instead.
 func (*Generate) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{48}
+	return file_plan_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Generate) GetFunction() string {
@@ -4716,7 +5055,7 @@ type Sample struct {
 
 func (x *Sample) Reset() {
 	*x = Sample{}
-	mi := &file_plan_proto_msgTypes[49]
+	mi := &file_plan_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4728,7 +5067,7 @@ func (x *Sample) String() string {
 func (*Sample) ProtoMessage() {}
 
 func (x *Sample) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[49]
+	mi := &file_plan_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4741,7 +5080,7 @@ func (x *Sample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sample.ProtoReflect.Descriptor instead.
 func (*Sample) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{49}
+	return file_plan_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Sample) GetRowsPerTask() int64 {
@@ -4795,7 +5134,7 @@ type Transform struct {
 
 func (x *Transform) Reset() {
 	*x = Transform{}
-	mi := &file_plan_proto_msgTypes[50]
+	mi := &file_plan_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4807,7 +5146,7 @@ func (x *Transform) String() string {
 func (*Transform) ProtoMessage() {}
 
 func (x *Transform) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[50]
+	mi := &file_plan_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4820,7 +5159,7 @@ func (x *Transform) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transform.ProtoReflect.Descriptor instead.
 func (*Transform) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{50}
+	return file_plan_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Transform) GetCommand() []string {
@@ -4884,7 +5223,7 @@ type Exchange struct {
 
 func (x *Exchange) Reset() {
 	*x = Exchange{}
-	mi := &file_plan_proto_msgTypes[51]
+	mi := &file_plan_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4896,7 +5235,7 @@ func (x *Exchange) String() string {
 func (*Exchange) ProtoMessage() {}
 
 func (x *Exchange) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[51]
+	mi := &file_plan_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4909,7 +5248,7 @@ func (x *Exchange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Exchange.ProtoReflect.Descriptor instead.
 func (*Exchange) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{51}
+	return file_plan_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Exchange) GetStage() uint32 {
@@ -4957,7 +5296,7 @@ type Write struct {
 
 func (x *Write) Reset() {
 	*x = Write{}
-	mi := &file_plan_proto_msgTypes[52]
+	mi := &file_plan_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4969,7 +5308,7 @@ func (x *Write) String() string {
 func (*Write) ProtoMessage() {}
 
 func (x *Write) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[52]
+	mi := &file_plan_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4982,7 +5321,7 @@ func (x *Write) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Write.ProtoReflect.Descriptor instead.
 func (*Write) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{52}
+	return file_plan_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Write) GetFormat() string {
@@ -5095,7 +5434,7 @@ type Run struct {
 
 func (x *Run) Reset() {
 	*x = Run{}
-	mi := &file_plan_proto_msgTypes[53]
+	mi := &file_plan_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5107,7 +5446,7 @@ func (x *Run) String() string {
 func (*Run) ProtoMessage() {}
 
 func (x *Run) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[53]
+	mi := &file_plan_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5120,7 +5459,7 @@ func (x *Run) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Run.ProtoReflect.Descriptor instead.
 func (*Run) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{53}
+	return file_plan_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Run) GetId() string {
@@ -5182,7 +5521,7 @@ type Stats struct {
 
 func (x *Stats) Reset() {
 	*x = Stats{}
-	mi := &file_plan_proto_msgTypes[54]
+	mi := &file_plan_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5194,7 +5533,7 @@ func (x *Stats) String() string {
 func (*Stats) ProtoMessage() {}
 
 func (x *Stats) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[54]
+	mi := &file_plan_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5207,7 +5546,7 @@ func (x *Stats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stats.ProtoReflect.Descriptor instead.
 func (*Stats) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{54}
+	return file_plan_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Stats) GetFiles() int64 {
@@ -5429,7 +5768,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_plan_proto_msgTypes[55]
+	mi := &file_plan_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5441,7 +5780,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[55]
+	mi := &file_plan_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5454,7 +5793,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{55}
+	return file_plan_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Header) GetTable() string {
@@ -5523,7 +5862,7 @@ type Warning struct {
 
 func (x *Warning) Reset() {
 	*x = Warning{}
-	mi := &file_plan_proto_msgTypes[56]
+	mi := &file_plan_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5535,7 +5874,7 @@ func (x *Warning) String() string {
 func (*Warning) ProtoMessage() {}
 
 func (x *Warning) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[56]
+	mi := &file_plan_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5548,7 +5887,7 @@ func (x *Warning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Warning.ProtoReflect.Descriptor instead.
 func (*Warning) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{56}
+	return file_plan_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Warning) GetCode() string {
@@ -5623,7 +5962,7 @@ type Stray struct {
 
 func (x *Stray) Reset() {
 	*x = Stray{}
-	mi := &file_plan_proto_msgTypes[57]
+	mi := &file_plan_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5635,7 +5974,7 @@ func (x *Stray) String() string {
 func (*Stray) ProtoMessage() {}
 
 func (x *Stray) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[57]
+	mi := &file_plan_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5648,7 +5987,7 @@ func (x *Stray) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stray.ProtoReflect.Descriptor instead.
 func (*Stray) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{57}
+	return file_plan_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Stray) GetColumn() string {
@@ -5712,7 +6051,7 @@ type BadValues struct {
 
 func (x *BadValues) Reset() {
 	*x = BadValues{}
-	mi := &file_plan_proto_msgTypes[58]
+	mi := &file_plan_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5724,7 +6063,7 @@ func (x *BadValues) String() string {
 func (*BadValues) ProtoMessage() {}
 
 func (x *BadValues) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[58]
+	mi := &file_plan_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5737,7 +6076,7 @@ func (x *BadValues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BadValues.ProtoReflect.Descriptor instead.
 func (*BadValues) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{58}
+	return file_plan_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *BadValues) GetTable() string {
@@ -5783,7 +6122,7 @@ type NodeStats struct {
 
 func (x *NodeStats) Reset() {
 	*x = NodeStats{}
-	mi := &file_plan_proto_msgTypes[59]
+	mi := &file_plan_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5795,7 +6134,7 @@ func (x *NodeStats) String() string {
 func (*NodeStats) ProtoMessage() {}
 
 func (x *NodeStats) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[59]
+	mi := &file_plan_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5808,7 +6147,7 @@ func (x *NodeStats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStats.ProtoReflect.Descriptor instead.
 func (*NodeStats) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{59}
+	return file_plan_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *NodeStats) GetNode() uint32 {
@@ -5870,7 +6209,7 @@ type GroupingSets_Set struct {
 
 func (x *GroupingSets_Set) Reset() {
 	*x = GroupingSets_Set{}
-	mi := &file_plan_proto_msgTypes[63]
+	mi := &file_plan_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5882,7 +6221,7 @@ func (x *GroupingSets_Set) String() string {
 func (*GroupingSets_Set) ProtoMessage() {}
 
 func (x *GroupingSets_Set) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[63]
+	mi := &file_plan_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5895,7 +6234,7 @@ func (x *GroupingSets_Set) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupingSets_Set.ProtoReflect.Descriptor instead.
 func (*GroupingSets_Set) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{34, 0}
+	return file_plan_proto_rawDescGZIP(), []int{39, 0}
 }
 
 func (x *GroupingSets_Set) GetKeys() []uint32 {
@@ -5924,7 +6263,7 @@ type RowPattern_Variable struct {
 
 func (x *RowPattern_Variable) Reset() {
 	*x = RowPattern_Variable{}
-	mi := &file_plan_proto_msgTypes[64]
+	mi := &file_plan_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5936,7 +6275,7 @@ func (x *RowPattern_Variable) String() string {
 func (*RowPattern_Variable) ProtoMessage() {}
 
 func (x *RowPattern_Variable) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[64]
+	mi := &file_plan_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5949,7 +6288,7 @@ func (x *RowPattern_Variable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowPattern_Variable.ProtoReflect.Descriptor instead.
 func (*RowPattern_Variable) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{40, 0}
+	return file_plan_proto_rawDescGZIP(), []int{45, 0}
 }
 
 func (x *RowPattern_Variable) GetName() string {
@@ -5990,7 +6329,7 @@ type RowPattern_Condition struct {
 
 func (x *RowPattern_Condition) Reset() {
 	*x = RowPattern_Condition{}
-	mi := &file_plan_proto_msgTypes[65]
+	mi := &file_plan_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6002,7 +6341,7 @@ func (x *RowPattern_Condition) String() string {
 func (*RowPattern_Condition) ProtoMessage() {}
 
 func (x *RowPattern_Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[65]
+	mi := &file_plan_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6015,7 +6354,7 @@ func (x *RowPattern_Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowPattern_Condition.ProtoReflect.Descriptor instead.
 func (*RowPattern_Condition) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{40, 1}
+	return file_plan_proto_rawDescGZIP(), []int{45, 1}
 }
 
 func (x *RowPattern_Condition) GetExpr() *Expr {
@@ -6042,7 +6381,7 @@ type Frame_Bound struct {
 
 func (x *Frame_Bound) Reset() {
 	*x = Frame_Bound{}
-	mi := &file_plan_proto_msgTypes[66]
+	mi := &file_plan_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6054,7 +6393,7 @@ func (x *Frame_Bound) String() string {
 func (*Frame_Bound) ProtoMessage() {}
 
 func (x *Frame_Bound) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[66]
+	mi := &file_plan_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6067,7 +6406,7 @@ func (x *Frame_Bound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame_Bound.ProtoReflect.Descriptor instead.
 func (*Frame_Bound) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{44, 0}
+	return file_plan_proto_rawDescGZIP(), []int{49, 0}
 }
 
 func (x *Frame_Bound) GetKind() Frame_Bound_Kind {
@@ -6225,7 +6564,7 @@ const file_plan_proto_rawDesc = "" +
 	"\x02of\x18\x04 \x01(\v2\x18.winnow.v1.WantedSummaryR\x02of\x12\x12\n" +
 	"\x04data\x18\x05 \x01(\fR\x04data\x12(\n" +
 	"\x05flaws\x18\x06 \x03(\v2\x12.winnow.v1.WarningR\x05flaws\x12)\n" +
-	"\x06header\x18\a \x01(\v2\x11.winnow.v1.HeaderR\x06header\"\x81\x03\n" +
+	"\x06header\x18\a \x01(\v2\x11.winnow.v1.HeaderR\x06header\"\xb0\x03\n" +
 	"\tFileRange\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x12\n" +
@@ -6239,7 +6578,32 @@ const file_plan_proto_rawDesc = "" +
 	"\tsummarize\x18\n" +
 	" \x01(\bR\tsummarize\x12(\n" +
 	"\x04time\x18\v \x01(\v2\x14.winnow.v1.TimeRangeR\x04time\x12,\n" +
-	"\aexcerpt\x18\f \x01(\v2\x12.winnow.v1.ExcerptR\aexcerpt\"9\n" +
+	"\aexcerpt\x18\f \x01(\v2\x12.winnow.v1.ExcerptR\aexcerpt\x12-\n" +
+	"\x06listed\x18\r \x01(\v2\x15.winnow.v1.ListedFileR\x06listed\"\xb5\x01\n" +
+	"\n" +
+	"ListedFile\x12\x16\n" +
+	"\x06format\x18\x01 \x01(\tR\x06format\x12\x12\n" +
+	"\x04rows\x18\x02 \x01(\x03R\x04rows\x12/\n" +
+	"\adeletes\x18\x03 \x03(\v2\x15.winnow.v1.DeleteFileR\adeletes\x12\x12\n" +
+	"\x04name\x18\x04 \x01(\tR\x04name\x126\n" +
+	"\tconstants\x18\x05 \x03(\v2\x18.winnow.v1.FieldConstantR\tconstants\"`\n" +
+	"\n" +
+	"DeleteFile\x12\x12\n" +
+	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
+	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x16\n" +
+	"\x06format\x18\x03 \x01(\tR\x06format\x12\x12\n" +
+	"\x04rows\x18\x04 \x01(\x03R\x04rows\"F\n" +
+	"\rFieldConstant\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x05R\x02id\x12%\n" +
+	"\x05value\x18\x02 \x01(\v2\x0f.winnow.v1.ExprR\x05value\"C\n" +
+	"\aFieldID\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x05R\x02id\x12(\n" +
+	"\x05parts\x18\x02 \x03(\v2\x12.winnow.v1.FieldIDR\x05parts\"_\n" +
+	"\n" +
+	"MappedName\x12\x14\n" +
+	"\x05names\x18\x01 \x03(\tR\x05names\x12\x0e\n" +
+	"\x02id\x18\x02 \x01(\x05R\x02id\x12+\n" +
+	"\x05parts\x18\x03 \x03(\v2\x15.winnow.v1.MappedNameR\x05parts\"9\n" +
 	"\aExcerpt\x12\x14\n" +
 	"\x05start\x18\x01 \x01(\fR\x05start\x12\x18\n" +
 	"\arecords\x18\x02 \x01(\fR\arecords\"\xe7\x02\n" +
@@ -6281,7 +6645,7 @@ const file_plan_proto_rawDesc = "" +
 	"\x06set_op\x18\x14 \x01(\v2\x10.winnow.v1.SetOpH\x00R\x05setOp\x12K\n" +
 	"\x12enforce_single_row\x18\x15 \x01(\v2\x1b.winnow.v1.EnforceSingleRowH\x00R\x10enforceSingleRow\x12+\n" +
 	"\x06sample\x18\x16 \x01(\v2\x11.winnow.v1.SampleH\x00R\x06sampleB\x04\n" +
-	"\x02op\"\xba\x04\n" +
+	"\x02op\"\xa5\x05\n" +
 	"\x04Scan\x12\x17\n" +
 	"\ascan_id\x18\x01 \x01(\rR\x06scanId\x12\x16\n" +
 	"\x06format\x18\x02 \x01(\tR\x06format\x12?\n" +
@@ -6299,7 +6663,9 @@ const file_plan_proto_rawDesc = "" +
 	"\x04path\x18\f \x01(\tR\x04path\x12)\n" +
 	"\x04time\x18\v \x01(\v2\x15.winnow.v1.TimeColumnR\x04time\x12\x18\n" +
 	"\aguessed\x18\r \x01(\bR\aguessed\x12\x14\n" +
-	"\x05named\x18\x0e \x01(\bR\x05named\x1a=\n" +
+	"\x05named\x18\x0e \x01(\bR\x05named\x12/\n" +
+	"\tfield_ids\x18\x0f \x03(\v2\x12.winnow.v1.FieldIDR\bfieldIds\x128\n" +
+	"\fname_mapping\x18\x10 \x03(\v2\x15.winnow.v1.MappedNameR\vnameMapping\x1a=\n" +
 	"\x0fPropertiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf1\x01\n" +
@@ -6676,7 +7042,7 @@ func file_plan_proto_rawDescGZIP() []byte {
 }
 
 var file_plan_proto_enumTypes = make([]protoimpl.EnumInfo, 13)
-var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 74)
+var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
 var file_plan_proto_goTypes = []any{
 	(Output_Kind)(0),             // 0: winnow.v1.Output.Kind
 	(TimeForm_Clock)(0),          // 1: winnow.v1.TimeForm.Clock
@@ -6713,58 +7079,63 @@ var file_plan_proto_goTypes = []any{
 	(*WantedSummary)(nil),        // 32: winnow.v1.WantedSummary
 	(*FileSummary)(nil),          // 33: winnow.v1.FileSummary
 	(*FileRange)(nil),            // 34: winnow.v1.FileRange
-	(*Excerpt)(nil),              // 35: winnow.v1.Excerpt
-	(*Task)(nil),                 // 36: winnow.v1.Task
-	(*Node)(nil),                 // 37: winnow.v1.Node
-	(*Scan)(nil),                 // 38: winnow.v1.Scan
-	(*ScanColumn)(nil),           // 39: winnow.v1.ScanColumn
-	(*HandlerScan)(nil),          // 40: winnow.v1.HandlerScan
-	(*Values)(nil),               // 41: winnow.v1.Values
-	(*Row)(nil),                  // 42: winnow.v1.Row
-	(*Filter)(nil),               // 43: winnow.v1.Filter
-	(*Project)(nil),              // 44: winnow.v1.Project
-	(*Aggregate)(nil),            // 45: winnow.v1.Aggregate
-	(*AggCall)(nil),              // 46: winnow.v1.AggCall
-	(*GroupingSets)(nil),         // 47: winnow.v1.GroupingSets
-	(*Join)(nil),                 // 48: winnow.v1.Join
-	(*SortKey)(nil),              // 49: winnow.v1.SortKey
-	(*Sort)(nil),                 // 50: winnow.v1.Sort
-	(*Limit)(nil),                // 51: winnow.v1.Limit
-	(*Window)(nil),               // 52: winnow.v1.Window
-	(*RowPattern)(nil),           // 53: winnow.v1.RowPattern
-	(*PatternTerm)(nil),          // 54: winnow.v1.PatternTerm
-	(*MatchValue)(nil),           // 55: winnow.v1.MatchValue
-	(*WindowCall)(nil),           // 56: winnow.v1.WindowCall
-	(*Frame)(nil),                // 57: winnow.v1.Frame
-	(*Union)(nil),                // 58: winnow.v1.Union
-	(*SetOp)(nil),                // 59: winnow.v1.SetOp
-	(*EnforceSingleRow)(nil),     // 60: winnow.v1.EnforceSingleRow
-	(*Generate)(nil),             // 61: winnow.v1.Generate
-	(*Sample)(nil),               // 62: winnow.v1.Sample
-	(*Transform)(nil),            // 63: winnow.v1.Transform
-	(*Exchange)(nil),             // 64: winnow.v1.Exchange
-	(*Write)(nil),                // 65: winnow.v1.Write
-	(*Run)(nil),                  // 66: winnow.v1.Run
-	(*Stats)(nil),                // 67: winnow.v1.Stats
-	(*Header)(nil),               // 68: winnow.v1.Header
-	(*Warning)(nil),              // 69: winnow.v1.Warning
-	(*Stray)(nil),                // 70: winnow.v1.Stray
-	(*BadValues)(nil),            // 71: winnow.v1.BadValues
-	(*NodeStats)(nil),            // 72: winnow.v1.NodeStats
-	nil,                          // 73: winnow.v1.Session.SettingsEntry
-	nil,                          // 74: winnow.v1.Scan.PropertiesEntry
-	nil,                          // 75: winnow.v1.HandlerScan.PropertiesEntry
-	(*GroupingSets_Set)(nil),     // 76: winnow.v1.GroupingSets.Set
-	(*RowPattern_Variable)(nil),  // 77: winnow.v1.RowPattern.Variable
-	(*RowPattern_Condition)(nil), // 78: winnow.v1.RowPattern.Condition
-	(*Frame_Bound)(nil),          // 79: winnow.v1.Frame.Bound
-	nil,                          // 80: winnow.v1.Transform.InFormatEntry
-	nil,                          // 81: winnow.v1.Transform.OutFormatEntry
-	nil,                          // 82: winnow.v1.Write.PropertiesEntry
-	nil,                          // 83: winnow.v1.Write.HandlerPropertiesEntry
-	nil,                          // 84: winnow.v1.Stats.BadTextsEntry
-	nil,                          // 85: winnow.v1.Stats.FilesRuledOutEntry
-	nil,                          // 86: winnow.v1.Stray.FilesEntry
+	(*ListedFile)(nil),           // 35: winnow.v1.ListedFile
+	(*DeleteFile)(nil),           // 36: winnow.v1.DeleteFile
+	(*FieldConstant)(nil),        // 37: winnow.v1.FieldConstant
+	(*FieldID)(nil),              // 38: winnow.v1.FieldID
+	(*MappedName)(nil),           // 39: winnow.v1.MappedName
+	(*Excerpt)(nil),              // 40: winnow.v1.Excerpt
+	(*Task)(nil),                 // 41: winnow.v1.Task
+	(*Node)(nil),                 // 42: winnow.v1.Node
+	(*Scan)(nil),                 // 43: winnow.v1.Scan
+	(*ScanColumn)(nil),           // 44: winnow.v1.ScanColumn
+	(*HandlerScan)(nil),          // 45: winnow.v1.HandlerScan
+	(*Values)(nil),               // 46: winnow.v1.Values
+	(*Row)(nil),                  // 47: winnow.v1.Row
+	(*Filter)(nil),               // 48: winnow.v1.Filter
+	(*Project)(nil),              // 49: winnow.v1.Project
+	(*Aggregate)(nil),            // 50: winnow.v1.Aggregate
+	(*AggCall)(nil),              // 51: winnow.v1.AggCall
+	(*GroupingSets)(nil),         // 52: winnow.v1.GroupingSets
+	(*Join)(nil),                 // 53: winnow.v1.Join
+	(*SortKey)(nil),              // 54: winnow.v1.SortKey
+	(*Sort)(nil),                 // 55: winnow.v1.Sort
+	(*Limit)(nil),                // 56: winnow.v1.Limit
+	(*Window)(nil),               // 57: winnow.v1.Window
+	(*RowPattern)(nil),           // 58: winnow.v1.RowPattern
+	(*PatternTerm)(nil),          // 59: winnow.v1.PatternTerm
+	(*MatchValue)(nil),           // 60: winnow.v1.MatchValue
+	(*WindowCall)(nil),           // 61: winnow.v1.WindowCall
+	(*Frame)(nil),                // 62: winnow.v1.Frame
+	(*Union)(nil),                // 63: winnow.v1.Union
+	(*SetOp)(nil),                // 64: winnow.v1.SetOp
+	(*EnforceSingleRow)(nil),     // 65: winnow.v1.EnforceSingleRow
+	(*Generate)(nil),             // 66: winnow.v1.Generate
+	(*Sample)(nil),               // 67: winnow.v1.Sample
+	(*Transform)(nil),            // 68: winnow.v1.Transform
+	(*Exchange)(nil),             // 69: winnow.v1.Exchange
+	(*Write)(nil),                // 70: winnow.v1.Write
+	(*Run)(nil),                  // 71: winnow.v1.Run
+	(*Stats)(nil),                // 72: winnow.v1.Stats
+	(*Header)(nil),               // 73: winnow.v1.Header
+	(*Warning)(nil),              // 74: winnow.v1.Warning
+	(*Stray)(nil),                // 75: winnow.v1.Stray
+	(*BadValues)(nil),            // 76: winnow.v1.BadValues
+	(*NodeStats)(nil),            // 77: winnow.v1.NodeStats
+	nil,                          // 78: winnow.v1.Session.SettingsEntry
+	nil,                          // 79: winnow.v1.Scan.PropertiesEntry
+	nil,                          // 80: winnow.v1.HandlerScan.PropertiesEntry
+	(*GroupingSets_Set)(nil),     // 81: winnow.v1.GroupingSets.Set
+	(*RowPattern_Variable)(nil),  // 82: winnow.v1.RowPattern.Variable
+	(*RowPattern_Condition)(nil), // 83: winnow.v1.RowPattern.Condition
+	(*Frame_Bound)(nil),          // 84: winnow.v1.Frame.Bound
+	nil,                          // 85: winnow.v1.Transform.InFormatEntry
+	nil,                          // 86: winnow.v1.Transform.OutFormatEntry
+	nil,                          // 87: winnow.v1.Write.PropertiesEntry
+	nil,                          // 88: winnow.v1.Write.HandlerPropertiesEntry
+	nil,                          // 89: winnow.v1.Stats.BadTextsEntry
+	nil,                          // 90: winnow.v1.Stats.FilesRuledOutEntry
+	nil,                          // 91: winnow.v1.Stray.FilesEntry
 }
 var file_plan_proto_depIdxs = []int32{
 	15,  // 0: winnow.v1.Expr.literal:type_name -> winnow.v1.Literal
@@ -6778,10 +7149,10 @@ var file_plan_proto_depIdxs = []int32{
 	14,  // 8: winnow.v1.Case.else:type_name -> winnow.v1.Expr
 	14,  // 9: winnow.v1.When.cond:type_name -> winnow.v1.Expr
 	14,  // 10: winnow.v1.When.then:type_name -> winnow.v1.Expr
-	73,  // 11: winnow.v1.Session.settings:type_name -> winnow.v1.Session.SettingsEntry
+	78,  // 11: winnow.v1.Session.settings:type_name -> winnow.v1.Session.SettingsEntry
 	22,  // 12: winnow.v1.Plan.stages:type_name -> winnow.v1.Stage
 	20,  // 13: winnow.v1.Plan.session:type_name -> winnow.v1.Session
-	37,  // 14: winnow.v1.Stage.root:type_name -> winnow.v1.Node
+	42,  // 14: winnow.v1.Stage.root:type_name -> winnow.v1.Node
 	13,  // 15: winnow.v1.Stage.schema:type_name -> winnow.v1.Field
 	23,  // 16: winnow.v1.Stage.output:type_name -> winnow.v1.Output
 	24,  // 17: winnow.v1.Stage.scans:type_name -> winnow.v1.ScanSource
@@ -6796,115 +7167,123 @@ var file_plan_proto_depIdxs = []int32{
 	31,  // 26: winnow.v1.Split.caching:type_name -> winnow.v1.Caching
 	32,  // 27: winnow.v1.Caching.summaries:type_name -> winnow.v1.WantedSummary
 	32,  // 28: winnow.v1.FileSummary.of:type_name -> winnow.v1.WantedSummary
-	69,  // 29: winnow.v1.FileSummary.flaws:type_name -> winnow.v1.Warning
-	68,  // 30: winnow.v1.FileSummary.header:type_name -> winnow.v1.Header
+	74,  // 29: winnow.v1.FileSummary.flaws:type_name -> winnow.v1.Warning
+	73,  // 30: winnow.v1.FileSummary.header:type_name -> winnow.v1.Header
 	29,  // 31: winnow.v1.FileRange.values:type_name -> winnow.v1.PartitionValue
 	26,  // 32: winnow.v1.FileRange.time:type_name -> winnow.v1.TimeRange
-	35,  // 33: winnow.v1.FileRange.excerpt:type_name -> winnow.v1.Excerpt
-	22,  // 34: winnow.v1.Task.stage:type_name -> winnow.v1.Stage
-	30,  // 35: winnow.v1.Task.splits:type_name -> winnow.v1.Split
-	20,  // 36: winnow.v1.Task.session:type_name -> winnow.v1.Session
-	37,  // 37: winnow.v1.Node.inputs:type_name -> winnow.v1.Node
-	13,  // 38: winnow.v1.Node.schema:type_name -> winnow.v1.Field
-	38,  // 39: winnow.v1.Node.scan:type_name -> winnow.v1.Scan
-	41,  // 40: winnow.v1.Node.values:type_name -> winnow.v1.Values
-	43,  // 41: winnow.v1.Node.filter:type_name -> winnow.v1.Filter
-	44,  // 42: winnow.v1.Node.project:type_name -> winnow.v1.Project
-	45,  // 43: winnow.v1.Node.aggregate:type_name -> winnow.v1.Aggregate
-	48,  // 44: winnow.v1.Node.join:type_name -> winnow.v1.Join
-	50,  // 45: winnow.v1.Node.sort:type_name -> winnow.v1.Sort
-	51,  // 46: winnow.v1.Node.limit:type_name -> winnow.v1.Limit
-	52,  // 47: winnow.v1.Node.window:type_name -> winnow.v1.Window
-	58,  // 48: winnow.v1.Node.union:type_name -> winnow.v1.Union
-	61,  // 49: winnow.v1.Node.generate:type_name -> winnow.v1.Generate
-	63,  // 50: winnow.v1.Node.transform:type_name -> winnow.v1.Transform
-	64,  // 51: winnow.v1.Node.exchange:type_name -> winnow.v1.Exchange
-	65,  // 52: winnow.v1.Node.write:type_name -> winnow.v1.Write
-	47,  // 53: winnow.v1.Node.grouping_sets:type_name -> winnow.v1.GroupingSets
-	40,  // 54: winnow.v1.Node.handler_scan:type_name -> winnow.v1.HandlerScan
-	59,  // 55: winnow.v1.Node.set_op:type_name -> winnow.v1.SetOp
-	60,  // 56: winnow.v1.Node.enforce_single_row:type_name -> winnow.v1.EnforceSingleRow
-	62,  // 57: winnow.v1.Node.sample:type_name -> winnow.v1.Sample
-	74,  // 58: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
-	13,  // 59: winnow.v1.Scan.data_columns:type_name -> winnow.v1.Field
-	13,  // 60: winnow.v1.Scan.partition_columns:type_name -> winnow.v1.Field
-	39,  // 61: winnow.v1.Scan.columns:type_name -> winnow.v1.ScanColumn
-	14,  // 62: winnow.v1.Scan.filters:type_name -> winnow.v1.Expr
-	27,  // 63: winnow.v1.Scan.time:type_name -> winnow.v1.TimeColumn
-	2,   // 64: winnow.v1.ScanColumn.source:type_name -> winnow.v1.ScanColumn.Source
-	75,  // 65: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
-	42,  // 66: winnow.v1.Values.rows:type_name -> winnow.v1.Row
-	14,  // 67: winnow.v1.Row.values:type_name -> winnow.v1.Expr
-	14,  // 68: winnow.v1.Filter.predicate:type_name -> winnow.v1.Expr
-	14,  // 69: winnow.v1.Project.exprs:type_name -> winnow.v1.Expr
-	3,   // 70: winnow.v1.Aggregate.phase:type_name -> winnow.v1.Aggregate.Phase
-	14,  // 71: winnow.v1.Aggregate.keys:type_name -> winnow.v1.Expr
-	46,  // 72: winnow.v1.Aggregate.calls:type_name -> winnow.v1.AggCall
-	14,  // 73: winnow.v1.Aggregate.always:type_name -> winnow.v1.Expr
-	14,  // 74: winnow.v1.AggCall.args:type_name -> winnow.v1.Expr
-	14,  // 75: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
-	14,  // 76: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
-	76,  // 77: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
-	45,  // 78: winnow.v1.GroupingSets.merge:type_name -> winnow.v1.Aggregate
-	4,   // 79: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
-	14,  // 80: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
-	14,  // 81: winnow.v1.Join.right_keys:type_name -> winnow.v1.Expr
-	14,  // 82: winnow.v1.Join.residual:type_name -> winnow.v1.Expr
-	14,  // 83: winnow.v1.SortKey.expr:type_name -> winnow.v1.Expr
-	49,  // 84: winnow.v1.Sort.keys:type_name -> winnow.v1.SortKey
-	14,  // 85: winnow.v1.Window.partition_by:type_name -> winnow.v1.Expr
-	49,  // 86: winnow.v1.Window.order_by:type_name -> winnow.v1.SortKey
-	56,  // 87: winnow.v1.Window.calls:type_name -> winnow.v1.WindowCall
-	5,   // 88: winnow.v1.Window.first_by:type_name -> winnow.v1.Window.Ranking
-	53,  // 89: winnow.v1.Window.pattern:type_name -> winnow.v1.RowPattern
-	54,  // 90: winnow.v1.RowPattern.pattern:type_name -> winnow.v1.PatternTerm
-	14,  // 91: winnow.v1.RowPattern.inputs:type_name -> winnow.v1.Expr
-	77,  // 92: winnow.v1.RowPattern.variables:type_name -> winnow.v1.RowPattern.Variable
-	55,  // 93: winnow.v1.RowPattern.measures:type_name -> winnow.v1.MatchValue
-	6,   // 94: winnow.v1.RowPattern.output:type_name -> winnow.v1.RowPattern.Output
-	7,   // 95: winnow.v1.RowPattern.skip:type_name -> winnow.v1.RowPattern.Skip
-	57,  // 96: winnow.v1.RowPattern.frame:type_name -> winnow.v1.Frame
-	8,   // 97: winnow.v1.PatternTerm.kind:type_name -> winnow.v1.PatternTerm.Kind
-	54,  // 98: winnow.v1.PatternTerm.terms:type_name -> winnow.v1.PatternTerm
-	56,  // 99: winnow.v1.MatchValue.call:type_name -> winnow.v1.WindowCall
-	14,  // 100: winnow.v1.WindowCall.args:type_name -> winnow.v1.Expr
-	57,  // 101: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
-	14,  // 102: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
-	10,  // 103: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
-	79,  // 104: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
-	79,  // 105: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
-	11,  // 106: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
-	14,  // 107: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
-	14,  // 108: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
-	14,  // 109: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
-	80,  // 110: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
-	81,  // 111: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
-	49,  // 112: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
-	82,  // 113: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
-	13,  // 114: winnow.v1.Write.columns:type_name -> winnow.v1.Field
-	83,  // 115: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
-	66,  // 116: winnow.v1.Write.run:type_name -> winnow.v1.Run
-	71,  // 117: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
-	72,  // 118: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
-	84,  // 119: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
-	33,  // 120: winnow.v1.Stats.summaries:type_name -> winnow.v1.FileSummary
-	70,  // 121: winnow.v1.Stats.strays:type_name -> winnow.v1.Stray
-	85,  // 122: winnow.v1.Stats.files_ruled_out:type_name -> winnow.v1.Stats.FilesRuledOutEntry
-	69,  // 123: winnow.v1.Stats.coded_warnings:type_name -> winnow.v1.Warning
-	68,  // 124: winnow.v1.Stats.headers:type_name -> winnow.v1.Header
-	86,  // 125: winnow.v1.Stray.files:type_name -> winnow.v1.Stray.FilesEntry
-	78,  // 126: winnow.v1.RowPattern.Variable.whole:type_name -> winnow.v1.RowPattern.Condition
-	78,  // 127: winnow.v1.RowPattern.Variable.fixed:type_name -> winnow.v1.RowPattern.Condition
-	14,  // 128: winnow.v1.RowPattern.Condition.expr:type_name -> winnow.v1.Expr
-	55,  // 129: winnow.v1.RowPattern.Condition.operands:type_name -> winnow.v1.MatchValue
-	12,  // 130: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
-	14,  // 131: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
-	26,  // 132: winnow.v1.Stray.FilesEntry.value:type_name -> winnow.v1.TimeRange
-	133, // [133:133] is the sub-list for method output_type
-	133, // [133:133] is the sub-list for method input_type
-	133, // [133:133] is the sub-list for extension type_name
-	133, // [133:133] is the sub-list for extension extendee
-	0,   // [0:133] is the sub-list for field type_name
+	40,  // 33: winnow.v1.FileRange.excerpt:type_name -> winnow.v1.Excerpt
+	35,  // 34: winnow.v1.FileRange.listed:type_name -> winnow.v1.ListedFile
+	36,  // 35: winnow.v1.ListedFile.deletes:type_name -> winnow.v1.DeleteFile
+	37,  // 36: winnow.v1.ListedFile.constants:type_name -> winnow.v1.FieldConstant
+	14,  // 37: winnow.v1.FieldConstant.value:type_name -> winnow.v1.Expr
+	38,  // 38: winnow.v1.FieldID.parts:type_name -> winnow.v1.FieldID
+	39,  // 39: winnow.v1.MappedName.parts:type_name -> winnow.v1.MappedName
+	22,  // 40: winnow.v1.Task.stage:type_name -> winnow.v1.Stage
+	30,  // 41: winnow.v1.Task.splits:type_name -> winnow.v1.Split
+	20,  // 42: winnow.v1.Task.session:type_name -> winnow.v1.Session
+	42,  // 43: winnow.v1.Node.inputs:type_name -> winnow.v1.Node
+	13,  // 44: winnow.v1.Node.schema:type_name -> winnow.v1.Field
+	43,  // 45: winnow.v1.Node.scan:type_name -> winnow.v1.Scan
+	46,  // 46: winnow.v1.Node.values:type_name -> winnow.v1.Values
+	48,  // 47: winnow.v1.Node.filter:type_name -> winnow.v1.Filter
+	49,  // 48: winnow.v1.Node.project:type_name -> winnow.v1.Project
+	50,  // 49: winnow.v1.Node.aggregate:type_name -> winnow.v1.Aggregate
+	53,  // 50: winnow.v1.Node.join:type_name -> winnow.v1.Join
+	55,  // 51: winnow.v1.Node.sort:type_name -> winnow.v1.Sort
+	56,  // 52: winnow.v1.Node.limit:type_name -> winnow.v1.Limit
+	57,  // 53: winnow.v1.Node.window:type_name -> winnow.v1.Window
+	63,  // 54: winnow.v1.Node.union:type_name -> winnow.v1.Union
+	66,  // 55: winnow.v1.Node.generate:type_name -> winnow.v1.Generate
+	68,  // 56: winnow.v1.Node.transform:type_name -> winnow.v1.Transform
+	69,  // 57: winnow.v1.Node.exchange:type_name -> winnow.v1.Exchange
+	70,  // 58: winnow.v1.Node.write:type_name -> winnow.v1.Write
+	52,  // 59: winnow.v1.Node.grouping_sets:type_name -> winnow.v1.GroupingSets
+	45,  // 60: winnow.v1.Node.handler_scan:type_name -> winnow.v1.HandlerScan
+	64,  // 61: winnow.v1.Node.set_op:type_name -> winnow.v1.SetOp
+	65,  // 62: winnow.v1.Node.enforce_single_row:type_name -> winnow.v1.EnforceSingleRow
+	67,  // 63: winnow.v1.Node.sample:type_name -> winnow.v1.Sample
+	79,  // 64: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
+	13,  // 65: winnow.v1.Scan.data_columns:type_name -> winnow.v1.Field
+	13,  // 66: winnow.v1.Scan.partition_columns:type_name -> winnow.v1.Field
+	44,  // 67: winnow.v1.Scan.columns:type_name -> winnow.v1.ScanColumn
+	14,  // 68: winnow.v1.Scan.filters:type_name -> winnow.v1.Expr
+	27,  // 69: winnow.v1.Scan.time:type_name -> winnow.v1.TimeColumn
+	38,  // 70: winnow.v1.Scan.field_ids:type_name -> winnow.v1.FieldID
+	39,  // 71: winnow.v1.Scan.name_mapping:type_name -> winnow.v1.MappedName
+	2,   // 72: winnow.v1.ScanColumn.source:type_name -> winnow.v1.ScanColumn.Source
+	80,  // 73: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
+	47,  // 74: winnow.v1.Values.rows:type_name -> winnow.v1.Row
+	14,  // 75: winnow.v1.Row.values:type_name -> winnow.v1.Expr
+	14,  // 76: winnow.v1.Filter.predicate:type_name -> winnow.v1.Expr
+	14,  // 77: winnow.v1.Project.exprs:type_name -> winnow.v1.Expr
+	3,   // 78: winnow.v1.Aggregate.phase:type_name -> winnow.v1.Aggregate.Phase
+	14,  // 79: winnow.v1.Aggregate.keys:type_name -> winnow.v1.Expr
+	51,  // 80: winnow.v1.Aggregate.calls:type_name -> winnow.v1.AggCall
+	14,  // 81: winnow.v1.Aggregate.always:type_name -> winnow.v1.Expr
+	14,  // 82: winnow.v1.AggCall.args:type_name -> winnow.v1.Expr
+	14,  // 83: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
+	14,  // 84: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
+	81,  // 85: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
+	50,  // 86: winnow.v1.GroupingSets.merge:type_name -> winnow.v1.Aggregate
+	4,   // 87: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
+	14,  // 88: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
+	14,  // 89: winnow.v1.Join.right_keys:type_name -> winnow.v1.Expr
+	14,  // 90: winnow.v1.Join.residual:type_name -> winnow.v1.Expr
+	14,  // 91: winnow.v1.SortKey.expr:type_name -> winnow.v1.Expr
+	54,  // 92: winnow.v1.Sort.keys:type_name -> winnow.v1.SortKey
+	14,  // 93: winnow.v1.Window.partition_by:type_name -> winnow.v1.Expr
+	54,  // 94: winnow.v1.Window.order_by:type_name -> winnow.v1.SortKey
+	61,  // 95: winnow.v1.Window.calls:type_name -> winnow.v1.WindowCall
+	5,   // 96: winnow.v1.Window.first_by:type_name -> winnow.v1.Window.Ranking
+	58,  // 97: winnow.v1.Window.pattern:type_name -> winnow.v1.RowPattern
+	59,  // 98: winnow.v1.RowPattern.pattern:type_name -> winnow.v1.PatternTerm
+	14,  // 99: winnow.v1.RowPattern.inputs:type_name -> winnow.v1.Expr
+	82,  // 100: winnow.v1.RowPattern.variables:type_name -> winnow.v1.RowPattern.Variable
+	60,  // 101: winnow.v1.RowPattern.measures:type_name -> winnow.v1.MatchValue
+	6,   // 102: winnow.v1.RowPattern.output:type_name -> winnow.v1.RowPattern.Output
+	7,   // 103: winnow.v1.RowPattern.skip:type_name -> winnow.v1.RowPattern.Skip
+	62,  // 104: winnow.v1.RowPattern.frame:type_name -> winnow.v1.Frame
+	8,   // 105: winnow.v1.PatternTerm.kind:type_name -> winnow.v1.PatternTerm.Kind
+	59,  // 106: winnow.v1.PatternTerm.terms:type_name -> winnow.v1.PatternTerm
+	61,  // 107: winnow.v1.MatchValue.call:type_name -> winnow.v1.WindowCall
+	14,  // 108: winnow.v1.WindowCall.args:type_name -> winnow.v1.Expr
+	62,  // 109: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
+	14,  // 110: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
+	10,  // 111: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
+	84,  // 112: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
+	84,  // 113: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
+	11,  // 114: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
+	14,  // 115: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
+	14,  // 116: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
+	14,  // 117: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
+	85,  // 118: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
+	86,  // 119: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
+	54,  // 120: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
+	87,  // 121: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
+	13,  // 122: winnow.v1.Write.columns:type_name -> winnow.v1.Field
+	88,  // 123: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
+	71,  // 124: winnow.v1.Write.run:type_name -> winnow.v1.Run
+	76,  // 125: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
+	77,  // 126: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
+	89,  // 127: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
+	33,  // 128: winnow.v1.Stats.summaries:type_name -> winnow.v1.FileSummary
+	75,  // 129: winnow.v1.Stats.strays:type_name -> winnow.v1.Stray
+	90,  // 130: winnow.v1.Stats.files_ruled_out:type_name -> winnow.v1.Stats.FilesRuledOutEntry
+	74,  // 131: winnow.v1.Stats.coded_warnings:type_name -> winnow.v1.Warning
+	73,  // 132: winnow.v1.Stats.headers:type_name -> winnow.v1.Header
+	91,  // 133: winnow.v1.Stray.files:type_name -> winnow.v1.Stray.FilesEntry
+	83,  // 134: winnow.v1.RowPattern.Variable.whole:type_name -> winnow.v1.RowPattern.Condition
+	83,  // 135: winnow.v1.RowPattern.Variable.fixed:type_name -> winnow.v1.RowPattern.Condition
+	14,  // 136: winnow.v1.RowPattern.Condition.expr:type_name -> winnow.v1.Expr
+	60,  // 137: winnow.v1.RowPattern.Condition.operands:type_name -> winnow.v1.MatchValue
+	12,  // 138: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
+	14,  // 139: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
+	26,  // 140: winnow.v1.Stray.FilesEntry.value:type_name -> winnow.v1.TimeRange
+	141, // [141:141] is the sub-list for method output_type
+	141, // [141:141] is the sub-list for method input_type
+	141, // [141:141] is the sub-list for extension type_name
+	141, // [141:141] is the sub-list for extension extendee
+	0,   // [0:141] is the sub-list for field type_name
 }
 
 func init() { file_plan_proto_init() }
@@ -6926,7 +7305,7 @@ func file_plan_proto_init() {
 		(*Literal_Bytes)(nil),
 		(*Literal_Ipc)(nil),
 	}
-	file_plan_proto_msgTypes[24].OneofWrappers = []any{
+	file_plan_proto_msgTypes[29].OneofWrappers = []any{
 		(*Node_Scan)(nil),
 		(*Node_Values)(nil),
 		(*Node_Filter)(nil),
@@ -6953,7 +7332,7 @@ func file_plan_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_plan_proto_rawDesc), len(file_plan_proto_rawDesc)),
 			NumEnums:      13,
-			NumMessages:   74,
+			NumMessages:   79,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
