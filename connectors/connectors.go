@@ -56,6 +56,9 @@ type Object struct {
 	ETag    string // names the version; "" if the store has none
 	ModTime time.Time
 	Archive Archive
+	// Edition stands in for the ETag in caches, for an object that is known from a table's metadata and never changes.
+	// It tells the object from an earlier one with the same path. 0: there is none.
+	Edition uint32
 }
 
 // Archive says whether an object is in archive storage, from which it must be restored before it can be read, and how the session treats it.

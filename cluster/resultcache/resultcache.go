@@ -274,6 +274,7 @@ func FilesDigest(scans map[uint32]*splits.Listing) (d Digest) {
 				h.text(f.Path)
 				h.text(f.Etag)
 				h.text(f.Partition)
+				h.text(string(scan.AppendListed(nil, f.Listed)))
 				h.numbers(f.Size, f.ModTimeUnixNanos, f.Offset, f.Length)
 			}
 		}

@@ -65,6 +65,16 @@ func (s *Shared) Do(slot *slots.Slot, key any, build func() (any, error)) (any, 
 	return e.value, e.err
 }
 
+// Has reports whether the value for key exists or is being built. s may be nil.
+func (s *Shared) Has(key any) bool {
+	if s == nil {
+		return false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.m[key] != nil
+}
+
 // Forget drops the value for key, so that the next call of Do builds it again.
 func (s *Shared) Forget(key any) {
 	s.mu.Lock()

@@ -24,6 +24,7 @@ type node struct {
 	kids []*node
 	leaf int            // its place among the file's leaves
 	col  *schema.Column // of a leaf
+	of   schema.Node    // has its ID and the spelling of its name
 }
 
 type nodeKind uint8
@@ -59,7 +60,7 @@ func (f *File) node(s schema.Node, def, rep, item int16, leaves *int, depth int)
 		def++
 	case parquet.Repetitions.Repeated:
 		// A repeated field without an enclosing list is treated as a list without NULLs.
-		n := &node{name: strings.ToLower(s.Name()), kind: listNode, def: def, rep: rep, item: item}
+		n := &node{name: strings.ToLower(s.Name()), of: s, kind: listNode, def: def, rep: rep, item: item}
 		return n.with(f.value(s, def+1, rep+1, def+1, leaves, depth+1))
 	}
 	return f.value(s, def, rep, item, leaves, depth)
@@ -70,7 +71,7 @@ func (f *File) value(s schema.Node, def, rep, item int16, leaves *int, depth int
 	if depth > mostDepth {
 		return nil
 	}
-	n := &node{name: strings.ToLower(s.Name()), def: def, rep: rep, item: item}
+	n := &node{name: strings.ToLower(s.Name()), of: s, def: def, rep: rep, item: item}
 	group, isGroup := s.(*schema.GroupNode)
 	if !isGroup {
 		n.leaf, n.col = *leaves, f.meta.Schema.Column(*leaves)

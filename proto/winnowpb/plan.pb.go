@@ -2477,7 +2477,7 @@ func (x *FileRange) GetListed() *ListedFile {
 	return nil
 }
 
-// ListedFile is what the metadata of a table says about one of its files. Such files never change, so that path and size identify them.
+// ListedFile is what the metadata of a table says about one of its files. Such files never change, and have no ETag or time.
 type ListedFile struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Format        string                 `protobuf:"bytes,1,opt,name=format,proto3" json:"format,omitempty"`   // the name of a columnar format
@@ -2485,6 +2485,7 @@ type ListedFile struct {
 	Deletes       []*DeleteFile          `protobuf:"bytes,3,rep,name=deletes,proto3" json:"deletes,omitempty"` // those that may name rows of this file
 	Name          string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`       // its path as the delete files spell it; "": FileRange.path
 	Constants     []*FieldConstant       `protobuf:"bytes,5,rep,name=constants,proto3" json:"constants,omitempty"`
+	Commit        int64                  `protobuf:"varint,6,opt,name=commit,proto3" json:"commit,omitempty"` // the ID of the snapshot that added it; for caches, because a later table may reuse the path
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2554,6 +2555,13 @@ func (x *ListedFile) GetConstants() []*FieldConstant {
 	return nil
 }
 
+func (x *ListedFile) GetCommit() int64 {
+	if x != nil {
+		return x.Commit
+	}
+	return 0
+}
+
 // DeleteFile is a columnar file whose rows name deleted rows, by the path of their file and their position in it.
 type DeleteFile struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2561,6 +2569,7 @@ type DeleteFile struct {
 	Size          int64                  `protobuf:"varint,2,opt,name=size,proto3" json:"size,omitempty"`
 	Format        string                 `protobuf:"bytes,3,opt,name=format,proto3" json:"format,omitempty"`
 	Rows          int64                  `protobuf:"varint,4,opt,name=rows,proto3" json:"rows,omitempty"`
+	Commit        int64                  `protobuf:"varint,5,opt,name=commit,proto3" json:"commit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2619,6 +2628,13 @@ func (x *DeleteFile) GetFormat() string {
 func (x *DeleteFile) GetRows() int64 {
 	if x != nil {
 		return x.Rows
+	}
+	return 0
+}
+
+func (x *DeleteFile) GetCommit() int64 {
+	if x != nil {
+		return x.Commit
 	}
 	return 0
 }
@@ -6579,20 +6595,22 @@ const file_plan_proto_rawDesc = "" +
 	" \x01(\bR\tsummarize\x12(\n" +
 	"\x04time\x18\v \x01(\v2\x14.winnow.v1.TimeRangeR\x04time\x12,\n" +
 	"\aexcerpt\x18\f \x01(\v2\x12.winnow.v1.ExcerptR\aexcerpt\x12-\n" +
-	"\x06listed\x18\r \x01(\v2\x15.winnow.v1.ListedFileR\x06listed\"\xb5\x01\n" +
+	"\x06listed\x18\r \x01(\v2\x15.winnow.v1.ListedFileR\x06listed\"\xcd\x01\n" +
 	"\n" +
 	"ListedFile\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\tR\x06format\x12\x12\n" +
 	"\x04rows\x18\x02 \x01(\x03R\x04rows\x12/\n" +
 	"\adeletes\x18\x03 \x03(\v2\x15.winnow.v1.DeleteFileR\adeletes\x12\x12\n" +
 	"\x04name\x18\x04 \x01(\tR\x04name\x126\n" +
-	"\tconstants\x18\x05 \x03(\v2\x18.winnow.v1.FieldConstantR\tconstants\"`\n" +
+	"\tconstants\x18\x05 \x03(\v2\x18.winnow.v1.FieldConstantR\tconstants\x12\x16\n" +
+	"\x06commit\x18\x06 \x01(\x03R\x06commit\"x\n" +
 	"\n" +
 	"DeleteFile\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x16\n" +
 	"\x06format\x18\x03 \x01(\tR\x06format\x12\x12\n" +
-	"\x04rows\x18\x04 \x01(\x03R\x04rows\"F\n" +
+	"\x04rows\x18\x04 \x01(\x03R\x04rows\x12\x16\n" +
+	"\x06commit\x18\x05 \x01(\x03R\x06commit\"F\n" +
 	"\rFieldConstant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12%\n" +
 	"\x05value\x18\x02 \x01(\v2\x0f.winnow.v1.ExprR\x05value\"C\n" +

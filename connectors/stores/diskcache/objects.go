@@ -14,15 +14,22 @@ import (
 )
 
 // sumBytes is the length of the checksum at the end of a cached copy of an object range. The checksum covers the copy's file name and its data. Objects
-// without a version (ETag) are not copied.
+// without a version (ETag or edition) are not copied.
 const sumBytes = 4
 
 // objectName returns the file name of the cached copy of n bytes of o, starting at off. Unlike other entry names, this name is the same for all builds
 // of winnow, because the cached bytes are the same too. Older releases use a different checksum, and therefore different names.
 func objectName(o connectors.Object, off, n int64) string {
 	// The time matters on servers that give every version the same ETag.
-	h := sha256.Sum256(fmt.Appendf(nil, "2 %d %q %q %d %d %d", o.Size, o.Path, o.ETag, o.ModTime.UnixNano(), off, n))
+	h := sha256.Sum256(fmt.Appendf(nil, "2 %d %q %q %d %d %d", o.Size, o.Path, versionOf(o), o.ModTime.UnixNano(), off, n))
 	return hex.EncodeToString(h[:hashBytes]) + "." + string(Objects)
+}
+
+func versionOf(o connectors.Object) string {
+	if o.Edition != 0 {
+		return fmt.Sprint("edition ", o.Edition)
+	}
+	return o.ETag
 }
 
 func nameSum(name string) uint32 { return crc32.Checksum([]byte(name), castagnoli) }
@@ -30,7 +37,7 @@ func nameSum(name string) uint32 { return crc32.Checksum([]byte(name), castagnol
 // Open returns a reader of the cached copy of n bytes of o, starting at off. It returns nil if the range is not cached or the copy is damaged. If the
 // copy becomes damaged while it is read, the reader returns connectors.ErrChanged.
 func (c *Cache) Open(o connectors.Object, off, n int64) io.ReadCloser {
-	if c == nil || o.ETag == "" {
+	if c == nil || versionOf(o) == "" {
 		return nil
 	}
 	name := objectName(o, off, n)
@@ -106,7 +113,7 @@ func (r *reader) Close() error {
 // Tee returns a reader that passes through the data of src and stores it in the cache once all of it has been read. src must supply n bytes of o,
 // starting at off. If the data cannot be written to the cache, it is not stored, and no error is reported.
 func (c *Cache) Tee(o connectors.Object, off, n int64, src io.ReadCloser) io.ReadCloser {
-	if o.ETag == "" || !c.writable() || n+sumBytes > c.Limit()/2 {
+	if versionOf(o) == "" || !c.writable() || n+sumBytes > c.Limit()/2 {
 		return src
 	}
 	name := objectName(o, off, n)

@@ -176,9 +176,6 @@ type fetch struct {
 
 // check returns an error if the file no longer matches the version that was listed.
 func (f *fetch) check() error {
-	if f.o.ETag == "" {
-		return nil
-	}
 	info, err := f.c.stat(f.ctx, f.name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%s: %w (%w)", f.o.Path, connectors.ErrChanged, fs.ErrNotExist)
@@ -189,7 +186,11 @@ func (f *fetch) check() error {
 	if err := readable(info, f.o.Path); err != nil {
 		return err
 	}
-	if etag(info) != f.o.ETag && !(info.Size() > f.o.Size && sameFile(f.o.ETag, info)) {
+	same := info.Size() >= f.o.Size
+	if f.o.ETag != "" {
+		same = etag(info) == f.o.ETag || info.Size() > f.o.Size && sameFile(f.o.ETag, info)
+	}
+	if !same {
 		return fmt.Errorf("%s: %w", f.o.Path, connectors.ErrChanged)
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"sync"
 
 	"github.com/winnowdb/winnow/connectors"
@@ -85,6 +86,21 @@ func pinned(f *fixture) {
 	f.write("p", after[:100])
 	if _, err := f.read(old, 0, size); !errors.Is(err, connectors.ErrChanged) {
 		f.Errorf("read of a version that was longer: %v, want ErrChanged", err)
+	}
+}
+
+// unlisted reads objects of which only the path and the size are known.
+func unlisted(f *fixture) {
+	f.write("u", "abcdef")
+	path := f.one("u").Path
+	if got, err := f.read(connectors.Object{Path: path, Size: 6}, 2, 4); got != "cdef" || err != nil {
+		f.Errorf("got %q, %v", got, err)
+	}
+	if got, err := f.read(connectors.Object{Path: path, Size: 9}, 2, 7); !errors.Is(err, connectors.ErrChanged) {
+		f.Errorf("read of a truncated object: %q, %v, want ErrChanged", got, err)
+	}
+	if got, err := f.read(connectors.Object{Path: path + "2", Size: 6}, 0, 6); !errors.Is(err, fs.ErrNotExist) {
+		f.Errorf("read of a missing object: %q, %v, want ErrNotExist", got, err)
 	}
 }
 

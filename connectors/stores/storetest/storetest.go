@@ -35,6 +35,7 @@ func Run(t *testing.T, open func(t *testing.T) (connectors.Store, string)) {
 		{"ranges", ranges},
 		{"pinned", pinned},
 		{"pinned gone", pinnedGone},
+		{"unlisted", unlisted},
 		{"create", create},
 		{"create replaces", createReplaces},
 		{"abort", abort},

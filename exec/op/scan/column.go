@@ -141,6 +141,9 @@ func fileValue(c *winnowpb.ScanColumn, f *winnowpb.FileRange, t arrow.DataType) 
 	case winnowpb.ScanColumn_FILE_SIZE:
 		text = strconv.FormatInt(f.Size, 10)
 	case winnowpb.ScanColumn_FILE_MODIFIED:
+		if f.Listed != nil {
+			return nil, diag.Errorf(diag.Unsupported, "the table's metadata has no $file_modified_time for %s", f.Path)
+		}
 		if text = time.Unix(0, f.ModTimeUnixNanos).UTC().Format("2006-01-02 15:04:05.999"); datatype.IsInteger(t) {
 			text = strconv.FormatInt(f.ModTimeUnixNanos/int64(time.Millisecond), 10)
 		}

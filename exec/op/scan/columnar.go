@@ -29,7 +29,8 @@ import (
 // format.
 type columnarScan struct {
 	*scan
-	kind         *columnar.Format
+	kind         *columnar.Format // nil if the files are listed, each with its format
+	byID         *columnar.Schema // nil unless they are
 	byPosition   bool
 	want         []columnar.Column // the needed data columns
 	names        []string          // of all data columns
@@ -39,6 +40,7 @@ type columnarScan struct {
 	open         *columnarRange
 	all          []int         // the output columns
 	sequence     []int32       // 0, 1, 2 and so on
+	live         []int32       // memory for the rows of a batch that are not deleted
 	data         []arrow.Array // memory for the needed data columns
 	owned        []arrow.Array
 }
@@ -48,13 +50,15 @@ type columnarRange struct {
 	rng    *winnowpb.FileRange
 	file   columnar.File
 	groups []int // that have not been begun
+	group  int   // that is being read
 	rows   columnar.Reader
 	batch  int  // the rows of its batch
 	timed  bool // the times of the row group's rows are to be checked
 	stats  *winnowpb.Stats
 	stop   context.CancelFunc
 
-	total, skipped int64 // rows of all its row groups, and of those that were left out
+	deleted        *deletedRows // nil: none
+	total, skipped int64        // rows of all its row groups, and of those that were left out
 }
 
 func newColumnarScan(s *scan, kind *columnar.Format) (op.Operator, error) {
@@ -65,7 +69,11 @@ func newColumnarScan(s *scan, kind *columnar.Format) (op.Operator, error) {
 	}
 	s.bad = newBadData(s.spec, props)
 	if s.records != nil {
-		return nil, diag.Errorf(diag.Unsupported, "cannot return raw lines or row offsets for %s: its files are %s", s.spec.Table, kind.Title)
+		title := "columnar"
+		if kind != nil {
+			title = kind.Title
+		}
+		return nil, diag.Errorf(diag.Unsupported, "cannot return raw lines or row offsets for %s: its files are %s", s.spec.Table, title)
 	}
 	for i, c := range s.columns.need.Columns {
 		t, err := datatype.Parse(s.spec.DataColumns[c].Type)
@@ -78,7 +86,11 @@ func newColumnarScan(s *scan, kind *columnar.Format) (op.Operator, error) {
 		}
 		p.want = append(p.want, column)
 	}
-	p.byPosition = kind.ByPosition(props)
+	if isListed(s.spec) {
+		p.byID = p.schemaByID()
+	} else {
+		p.byPosition = kind.ByPosition(props)
+	}
 	for _, c := range s.spec.DataColumns {
 		p.names = append(p.names, strings.ToLower(c.Name))
 	}
@@ -133,7 +145,7 @@ func (p *columnarScan) Next(ctx context.Context) (arrow.Record, error) {
 		case errors.Is(err, io.EOF):
 			err = p.closeRange()
 		case err != nil:
-			err = p.bad.damaged(located(rng, err), rng.Path, "the rows before it are kept", p.env.Counters)
+			err = p.failed(rng, err, "the rows before it are kept")
 			if closeErr := p.closeRange(); err == nil {
 				err = closeErr
 			}
@@ -158,10 +170,10 @@ func (p *columnarScan) nextBatch() (arrow.Record, error) {
 	}
 	if len(p.all) == 0 {
 		r.stats.RowsRead += int64(r.batch)
-		return array.NewRecord(p.schema, nil, int64(r.batch)), nil
-	}
-	for len(p.sequence) < r.batch {
-		p.sequence = append(p.sequence, int32(len(p.sequence)))
+		if n := r.liveCount(); n > 0 {
+			return array.NewRecord(p.schema, nil, int64(n)), nil
+		}
+		return nil, nil
 	}
 	left := r.rows.Left() + int64(r.batch)
 	rec, err := p.filtered()
@@ -177,12 +189,24 @@ func (p *columnarScan) nextBatch() (arrow.Record, error) {
 	return rec, err
 }
 
+// firstRows returns the numbers from 0 to n-1.
+func (p *columnarScan) firstRows(n int) []int32 {
+	for len(p.sequence) < n {
+		p.sequence = append(p.sequence, int32(len(p.sequence)))
+	}
+	return p.sequence[:n]
+}
+
 // filtered returns the rows of the reader's current batch that pass the row filters, or nil if no row passes.
 func (p *columnarScan) filtered() (arrow.Record, error) {
 	if err := p.checkBatchTimes(); err != nil {
 		return nil, err
 	}
-	rows, err := p.filterRows(p.sequence[:p.open.batch])
+	rows := p.liveRows()
+	if len(rows) == 0 {
+		return nil, nil
+	}
+	rows, err := p.filterRows(rows)
 	if len(rows) == 0 {
 		return nil, err
 	}
@@ -227,6 +251,7 @@ func (p *columnarScan) nextGroup() error {
 		for _, f := range p.rowFilters {
 			f.asked, f.kept, f.passes = f.asked/2, f.kept/2, f.passes[:0]
 		}
+		r.group = g
 		return r.rows.Begin(g)
 	}
 	return io.EOF
@@ -294,10 +319,18 @@ func (p *columnarScan) nextRange(ctx context.Context) (bool, error) {
 		if err == nil {
 			return true, nil
 		}
-		if err = p.bad.damaged(located(rng, err), rng.Path, "it is skipped", p.env.Counters); err != nil {
+		if err = p.failed(rng, err, "it is skipped"); err != nil {
 			return false, err
 		}
 	}
+}
+
+// failed returns the error for a range that cannot be read, or nil if the table tolerates that; see badData.damaged.
+func (p *columnarScan) failed(rng *winnowpb.FileRange, err error, kept string) error {
+	if p.byID != nil {
+		return p.listedError(rng, err)
+	}
+	return p.bad.damaged(located(rng, err), rng.Path, kept, p.env.Counters)
 }
 
 // located returns err annotated with the name of its file.
@@ -325,10 +358,13 @@ func (p *columnarScan) openRange(ctx context.Context, rng *winnowpb.FileRange) e
 	}
 	ctx, stop := context.WithCancel(ctx)
 	src := slowSource{columnar.Object(ctx, store, object(rng)), p.env.Slot}
-	f, err := p.footer(src, rng)
-	if err == nil && (p.byPosition || f.Nameless()) {
-		f = f.Named(p.names)
+	f, err := p.openColumns(ctx, src, rng)
+	if err != nil {
+		stop()
+		return err
 	}
+	groups := f.Groups(rng.Offset, rng.Offset+rng.Length)
+	deleted, err := p.findDeleted(ctx, rng, f, groups)
 	if err != nil {
 		stop()
 		return err
@@ -344,7 +380,7 @@ func (p *columnarScan) openRange(ctx context.Context, rng *winnowpb.FileRange) e
 	batch := p.full()
 	if len(p.all) == 0 {
 		batch = math.MaxInt
-	} else if len(p.written) > 0 {
+	} else if len(p.written) > 0 || deleted != nil {
 		batch = p.batchRows()
 	}
 	rows, err := f.NewReader(src, p.want, columnar.Options{
@@ -356,14 +392,26 @@ func (p *columnarScan) openRange(ctx context.Context, rng *winnowpb.FileRange) e
 		p.env.Counters.Add(stats)
 		return err
 	}
-	p.open = &columnarRange{rng: rng, file: f, groups: f.Groups(rng.Offset, rng.Offset+rng.Length), rows: rows, stats: stats, stop: stop}
+	p.open = &columnarRange{rng: rng, file: f, groups: groups, deleted: deleted, rows: rows, stats: stats, stop: stop}
 	for _, g := range p.open.groups {
 		p.open.total += f.GroupRows(g)
 	}
-	if p.open.total > 0 {
+	if p.open.total > 0 && p.byID == nil {
 		p.warnOfNames(f.Names(), rng.Path)
 	}
 	return nil
+}
+
+// openColumns opens a file, whose columns then have the names of the table.
+func (p *columnarScan) openColumns(ctx context.Context, src columnar.Source, rng *winnowpb.FileRange) (columnar.File, error) {
+	if p.byID != nil {
+		return p.openListed(ctx, src, rng, p.byID)
+	}
+	f, err := p.footer(ctx, p.kind, src, rng)
+	if err == nil && (p.byPosition || f.Nameless()) {
+		f = f.Named(p.names)
+	}
+	return f, err
 }
 
 // warnOfNames warns if a file lacks a needed column and has one that the table lacks. If it has no such column, the

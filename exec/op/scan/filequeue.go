@@ -124,5 +124,9 @@ func expect(ctx context.Context, set *connectors.Set, cached *columnCache, files
 }
 
 func object(f *winnowpb.FileRange) connectors.Object {
+	if f.Listed != nil {
+		commit := f.Listed.Commit
+		return connectors.Object{Path: f.Path, Size: f.Size, Edition: uint32(commit ^ commit>>32)}
+	}
 	return connectors.Object{Path: f.Path, Size: f.Size, ETag: f.Etag, ModTime: time.Unix(0, f.ModTimeUnixNanos)}
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/zeebo/xxh3"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -55,5 +56,19 @@ func Member(f *winnowpb.FileRange) diskcache.Member {
 	for _, n := range []int64{f.Size, f.ModTimeUnixNanos, f.Length} {
 		b = binary.LittleEndian.AppendUint64(b, uint64(n))
 	}
+	b = AppendListed(b, f.Listed)
 	return diskcache.Member{Name: xxh3.HashStringSeed(f.Path, uint64(f.Offset)), Version: xxh3.Hash(append(b, f.Etag...))}
+}
+
+// AppendListed appends what the metadata of a table says about a file, for the key of a cache: the same file has other
+// rows once a delete file applies to it. l may be nil.
+func AppendListed(b []byte, l *winnowpb.ListedFile) []byte {
+	if l == nil {
+		return b
+	}
+	encoded, err := proto.MarshalOptions{Deterministic: true}.Marshal(l)
+	if err != nil { // a path is not UTF-8
+		return append(b, l.String()...)
+	}
+	return append(b, encoded...)
 }

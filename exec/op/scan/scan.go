@@ -115,6 +115,9 @@ func New(env *op.Env, n *winnowpb.Node) (op.Operator, error) {
 		}
 	}
 	env.Counters.Add(stats)
+	if isListed(s.spec) {
+		return newColumnarScan(s, nil)
+	}
 	if kind := serde.Columnar(s.spec.Format); kind != nil {
 		return newColumnarScan(s, kind)
 	}

@@ -81,7 +81,7 @@ func (p *columnarScan) checkBatchTimes() error {
 	if !r.timed {
 		return nil
 	}
-	a, err := r.rows.Values(p.times.decoded, p.sequence[:r.batch])
+	a, err := r.rows.Values(p.times.decoded, p.firstRows(r.batch))
 	if err != nil {
 		return err
 	}
