@@ -102,6 +102,7 @@ check tpc "$bin bench:tpc" 'python3 .ci/bench/tpc_check.py "$winnow" "$scratch"'
 check dbt "$bin venv:dbt" 'integration dbt_project "$(venv dbt)/dbt"' 'a dbt project with the Trino adapter'
 check adbc_validation "$bin" 'integration adbc_validation' "Arrow's ADBC validation suite"
 check sqlfuzz "$bin venv:peers" 'use_venv peers; integration sqlfuzz --seconds 60' 'random queries, compared with DuckDB and with their variants'
+check iceberg_histories "$bin venv:lake" 'use_venv lake; integration iceberg_histories' 'Iceberg tables with random histories, compared with pyiceberg'
 check trino_clients "$java jars:trino-clients clients:trino" 'integration trino_clients' 'the clients of Trino and Presto'
 check workbooks "$bin clients:base program:soffice program:pdftoppm" 'use_clients; integration workbooks' 'workbooks stay intact in openpyxl and LibreOffice'
 check flight_jdbc "$java jars:flight-jdbc" 'integration flight_jdbc' 'the Flight SQL JDBC driver'

@@ -6,6 +6,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -69,6 +70,9 @@ type matcher struct {
 func (m *matcher) rename(
 	stored []Field, wanted []arrow.Field, ids []*winnowpb.FieldID, mapping []*winnowpb.MappedName, at []int,
 ) error {
+	if len(ids) != len(wanted) {
+		return wrongShape()
+	}
 	hasIDs := slices.ContainsFunc(stored, func(f Field) bool { return f.ID != NoID })
 	if len(stored) > 0 && !hasIDs && len(m.schema.Mapping) == 0 {
 		return Unsupported(m.path, "%s has no field ID, and the table has no name mapping", stored[0].Name).
@@ -111,6 +115,9 @@ func (m *matcher) renameParts(
 	case *arrow.ListType:
 		parts = []arrow.Field{{Name: "element", Type: t.Elem()}}
 	}
+	if len(id.Parts) != len(parts) {
+		return wrongShape()
+	}
 	for i, part := range parts[:min(len(parts), len(stored))] {
 		err := m.renameParts(stored[i].Parts, part.Type, id.Parts[i], mapped(entry.GetParts(), part.Name), append(at, i))
 		if err != nil {
@@ -118,6 +125,10 @@ func (m *matcher) renameParts(
 		}
 	}
 	return nil
+}
+
+func wrongShape() error {
+	return diag.Errorf(diag.Internal, "plan: the field IDs of a column do not fit its type")
 }
 
 func (m *matcher) lacks(id int32, at []int) {

@@ -62,6 +62,13 @@ func TestCopies(t *testing.T) {
 			t.Error("an object without a version was cached")
 		}
 	}
+	for edition := range uint32(2) {
+		now = now.Add(time.Minute)
+		o := connectors.Object{Path: "s3://b/a", Size: 10, Edition: 1 + edition}
+		if first, second := read(t, c, o), read(t, c, o); first || !second {
+			t.Errorf("edition %d: cached before: %v, and after: %v", o.Edition, first, second)
+		}
+	}
 }
 
 // TestDamagedCopies meets files of the cache that are not as they were written.

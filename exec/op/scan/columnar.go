@@ -87,7 +87,10 @@ func newColumnarScan(s *scan, kind *columnar.Format) (op.Operator, error) {
 		p.want = append(p.want, column)
 	}
 	if isListed(s.spec) {
-		p.byID = p.schemaByID()
+		var err error
+		if p.byID, err = p.schemaByID(); err != nil {
+			return nil, err
+		}
 	} else {
 		p.byPosition = kind.ByPosition(props)
 	}

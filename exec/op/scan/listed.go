@@ -20,12 +20,15 @@ import (
 func isListed(spec *winnowpb.Scan) bool { return len(spec.FieldIds) > 0 }
 
 // schemaByID returns the needed columns of such a table.
-func (p *columnarScan) schemaByID() *columnar.Schema {
+func (p *columnarScan) schemaByID() (*columnar.Schema, error) {
+	if len(p.spec.FieldIds) != len(p.spec.DataColumns) {
+		return nil, diag.Errorf(diag.Internal, "plan: not every column of %s has one field ID", p.spec.Table)
+	}
 	s := &columnar.Schema{Columns: p.want, Mapping: p.spec.NameMapping}
 	for _, c := range p.columns.need.Columns {
 		s.IDs = append(s.IDs, p.spec.FieldIds[c])
 	}
-	return s
+	return s, nil
 }
 
 // openListed opens a listed file, checks it against the metadata, and gives it the columns of schema.
