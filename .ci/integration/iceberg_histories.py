@@ -85,7 +85,8 @@ def predicate(r: random.Random, history: History) -> tuple[str, Test]:
     columns = scalars(schema)
     path, of = r.choice(columns + 3 * [column for column in columns if ".".join(column[0]) in sources])
     name = ".".join(path)
-    a, b = r.choices(range(history.rows + 1) if name == "id" else VALUES[kind(of)], k=2)
+    values: list[Any] = list(range(history.rows + 1)) if name == "id" else VALUES[kind(of)]
+    a, b = r.choices(values, k=2)
 
     def value(row: Any) -> Any:
         for step in path:
