@@ -3,7 +3,6 @@ package parquet
 import (
 	"bufio"
 	"fmt"
-	"io"
 	"math"
 	"path"
 
@@ -12,83 +11,9 @@ import (
 
 // Sizes of reads from a column, in bytes.
 const (
-	leastPiece = 64 << 10
 	leastAhead = 1 << 10
 	readAhead  = 32 << 10 // unless the header of a page is longer
 )
-
-// pieces reads a section of a file with a series of fixed-size range requests, so that no request stays open for long.
-type pieces struct {
-	src       columnar.Source
-	off, left int64
-	piece     int64
-	cur       io.ReadCloser
-	have      int64 // left in cur
-	total     *int64
-	failed    error
-}
-
-func (p *pieces) fail(err error) error {
-	p.failed = &sourceError{err}
-	return p.failed
-}
-
-// Read implements io.Reader.
-func (p *pieces) Read(b []byte) (int, error) {
-	if p.cur == nil {
-		if p.left == 0 {
-			return 0, io.EOF
-		}
-		p.have = min(p.piece, p.left)
-		cur, err := p.src.OpenRange(p.off, p.have)
-		if err != nil {
-			return 0, p.fail(err)
-		}
-		p.cur = cur
-		p.off += p.have
-		p.left -= p.have
-	}
-	n, err := p.cur.Read(b[:min(int64(len(b)), p.have)])
-	p.have -= int64(n)
-	*p.total += int64(n)
-	switch {
-	case err != nil && err != io.EOF:
-		return n, p.fail(err)
-	case err == io.EOF && p.have > 0:
-		return n, p.fail(io.ErrUnexpectedEOF)
-	case p.have == 0:
-		if err = p.Close(); err != nil {
-			return n, p.fail(err)
-		}
-	}
-	return n, nil
-}
-
-// Close closes the current range request, if any.
-func (p *pieces) Close() error {
-	if p.cur == nil {
-		return nil
-	}
-	err := p.cur.Close()
-	p.cur = nil
-	return err
-}
-
-// skip skips n bytes. Skipped bytes beyond the current range request are not fetched.
-func (p *pieces) skip(n int64) error {
-	if p.cur != nil && n < p.have {
-		_, err := io.CopyN(io.Discard, p, n)
-		return err
-	}
-	if n -= p.have; n > p.left {
-		return errCut
-	}
-	p.off, p.left, p.have = p.off+n, p.left-n, 0
-	if err := p.Close(); err != nil {
-		return p.fail(err)
-	}
-	return nil
-}
 
 // open starts reading the pages of the leaf column n in row group g.
 func (p *pages) open(g int, n *node) error {
@@ -118,7 +43,7 @@ func (p *pages) open(g int, n *node) error {
 	// Writers from before 2016 omit the header of the dictionary page from the size.
 	const oldSlack = 100
 	size = min(size+oldSlack, f.size-start)
-	p.src = pieces{src: p.of.src, off: start, left: size, piece: max(p.of.opts.Piece, leastPiece), total: &p.of.total}
+	p.src = columnar.NewPieces(p.of.src, start, size, p.of.opts.Piece, &p.of.total)
 	if buffer := min(max(size, leastAhead), readAhead); p.r == nil || int64(p.r.Size()) < buffer {
 		if err := p.of.hold(&p.held.input, buffer); err != nil {
 			return err

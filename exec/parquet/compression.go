@@ -7,11 +7,11 @@ import (
 	"io"
 
 	"github.com/andybalholm/brotli"
-	"github.com/klauspost/compress/s2"
 	"github.com/klauspost/compress/zstd"
 	"github.com/pierrec/lz4/v4"
 
 	"github.com/winnowdb/winnow/exec/inflate"
+	"github.com/winnowdb/winnow/exec/snappy"
 )
 
 // codecKind is a page compression codec, numbered as in the file format.
@@ -42,9 +42,7 @@ func (p *decompressor) decompress(codec codecKind, dst, src []byte) error {
 	n, err := 0, error(nil)
 	switch codec {
 	case snappyPages:
-		if n, err = s2.DecodedLen(src); err == nil && n == len(dst) {
-			err = unsnap(dst, src)
-		}
+		n, err = snappy.Decode(dst, src)
 	case gzipPages:
 		if p.gunzip == nil {
 			p.gunzip = inflate.NewReader(bytes.NewReader(src))

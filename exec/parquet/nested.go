@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/bitutil"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/vec"
 )
@@ -54,7 +55,7 @@ func (f *File) bindNode(n *node, t arrow.DataType, fields []string, leaves *[]*l
 		}
 		for _, field := range t.Fields() {
 			name := strings.ToLower(field.Name)
-			below, wanted := within(fields, name)
+			below, wanted := columnar.Within(fields, name)
 			var kid *bound
 			if k := n.kid(name); k != nil && wanted {
 				if kid = f.bindNode(k, field.Type, below, leaves); kid == nil {
@@ -92,23 +93,6 @@ func (n *node) kid(name string) *node {
 		}
 	}
 	return nil
-}
-
-// within narrows paths, a list of dotted paths of needed struct fields, to the field with the given name. It returns the paths relative to that field,
-// and whether the field is needed at all. In both the argument and the result, a nil slice means all fields.
-func within(paths []string, name string) (below []string, wanted bool) {
-	if paths == nil {
-		return nil, true
-	}
-	for _, p := range paths {
-		if p == name {
-			return nil, true
-		}
-		if rest, ok := strings.CutPrefix(p, name+"."); ok {
-			below = append(below, rest)
-		}
-	}
-	return below, below != nil
 }
 
 // readNested returns the next n rows of a nested column.

@@ -9,6 +9,8 @@ import (
 	"io"
 
 	"github.com/apache/arrow/go/v15/parquet"
+
+	"github.com/winnowdb/winnow/exec/columnar"
 )
 
 // Kinds of pages.
@@ -37,7 +39,7 @@ type page struct {
 type pages struct {
 	of    *Reader
 	r     *bufio.Reader
-	src   pieces
+	src   columnar.Pieces
 	codec codecKind
 	left  int64 // entries whose headers have not been read
 	most  int64 // bytes that a page may have
@@ -82,7 +84,7 @@ func (p *pages) skip() error {
 	if err != nil || n == int(p.cur.packed) {
 		return err
 	}
-	return p.src.skip(int64(p.cur.packed) - int64(n))
+	return p.cut(p.src.Skip(int64(p.cur.packed) - int64(n)))
 }
 
 // read reads the data of the page, which is valid until the next call.
@@ -120,8 +122,8 @@ func (p *pages) read() error {
 
 // cut translates a read error: it returns the source's error if the source failed, and errCut if the column ended early.
 func (p *pages) cut(err error) error {
-	if p.src.failed != nil {
-		return p.src.failed
+	if p.src.Failed() != nil {
+		return &sourceError{p.src.Failed()}
 	}
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return errCut
@@ -141,8 +143,8 @@ func (p *pages) header() error {
 			p.r = bufio.NewReaderSize(io.MultiReader(bytes.NewReader(have), &p.src), size)
 		}
 		b, err := p.r.Peek(size)
-		if err != nil && p.src.failed != nil {
-			return p.src.failed
+		if err != nil && p.src.Failed() != nil {
+			return &sourceError{p.src.Failed()}
 		}
 		t := compact{b: b}
 		p.cur = page{}

@@ -12,7 +12,6 @@ import (
 	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/vec"
-	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -120,23 +119,21 @@ func (f *File) bind(c columnar.Column) (*column, error) {
 	out := &column{}
 	out.bound = f.bindNode(n, c.Type, c.Fields, &out.leaves)
 	if out.bound == nil {
-		return nil, f.mismatch(c, n)
+		return nil, f.binding(c, n).Mismatch()
 	}
 	out.leaves[0].flat = n.kind == leafNode
 	return out, nil
 }
 
-// mismatch returns the error for a file column whose type is incompatible with the table's.
-func (f *File) mismatch(c columnar.Column, n *node) error {
-	return columnar.Unsupported(f.path, "column %s is %s in the file and %s in the table", c.Name, n.typeName(), datatype.Name(c.Type)).
-		WithHint("declare it as %s, or keep files of different types in different tables", n.typeName())
+func (f *File) binding(c columnar.Column, n *node) columnar.Binding {
+	return columnar.Binding{Column: c, Path: f.path, Stored: n.typeName()}
 }
 
 // CheckTexts implements columnar.Reader.
 func (r *Reader) CheckTexts() error {
 	for c, l := range r.leaves {
 		if k := l.change; k != nil && datatype.IsText(k.From) {
-			return r.file.mismatch(r.want[slices.Index(r.cols, c)], c.bound.node)
+			return r.file.binding(r.want[slices.Index(r.cols, c)], c.bound.node).Mismatch()
 		}
 	}
 	return nil
@@ -291,8 +288,7 @@ func (r *Reader) reading(i int, do func() error) error {
 			return fmt.Errorf("column %s has the value %s, which is not a valid %s", r.want[i].Name, m.value, r.cols[i].bound.typeName())
 		}
 		if errors.Is(err, errNullKey) {
-			return diag.Errorf(diag.BadValue, "%s: column %s has a key that does not fit %s", r.file.path, r.want[i].Name,
-				datatype.Name(r.want[i].Type)).WithHint("declare it as %s", r.cols[i].bound.typeName())
+			return r.file.binding(r.want[i], r.cols[i].bound.node).NullKey()
 		}
 		return fmt.Errorf("column %s: %w", r.want[i].Name, err)
 	})
@@ -313,9 +309,7 @@ func (r *Reader) tellUnfit(i int) error {
 			continue
 		}
 		l.told = true
-		w := warning.BadValues.Newf("%s: column %s is %s in the file, and its value %s is not a valid %s",
-			r.file.path, r.want[i].Name, r.cols[i].bound.typeName(), l.change.Lost, datatype.Name(l.change.To))
-		err := r.opts.Unfit(w.InFile(r.file.path).OfColumn(r.want[i].Name))
+		err := r.opts.Unfit(r.file.binding(r.want[i], r.cols[i].bound.node).Lost(l.change))
 		if err != nil {
 			return err
 		}
@@ -331,13 +325,7 @@ func (r *Reader) Changed() (all warning.List) {
 		if !cut && !converted {
 			continue
 		}
-		code, want := warning.LossyCast, r.want[slices.Index(r.cols, c)]
-		if converted && datatype.IsInteger(l.change.To) {
-			code = warning.LostFractions
-		}
-		w := code.Newf("%s: column %s is %s in the file, and values are changed to fit in %s",
-			r.file.path, want.Name, c.bound.typeName(), datatype.Name(want.Type))
-		all.AddNew(w.InFile(r.file.path).OfColumn(want.Name))
+		all.AddNew(r.file.binding(r.want[slices.Index(r.cols, c)], c.bound.node).Changed(l.change))
 	}
 	return all
 }

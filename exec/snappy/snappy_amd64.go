@@ -1,6 +1,6 @@
 //go:build !purego
 
-package parquet
+package snappy
 
 import (
 	"encoding/binary"
@@ -26,7 +26,10 @@ func unsnap(dst, src []byte) error {
 		if s += 1 + extra; s > len(src) {
 			return s2.ErrCorrupt
 		}
-		number := int(bitsAt(src, 8*(s-extra)) & lowBits(8*extra))
+		number := 0
+		for i, c := range src[s-extra : s] {
+			number |= int(c) << (8 * i)
+		}
 		switch {
 		case tag&3 == 1:
 			size, number = 4+tag>>2&7, tag>>5<<8|number
