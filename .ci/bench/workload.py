@@ -18,6 +18,7 @@ CACHE = Path(os.environ.get("WINNOW_BENCH_CACHE") or Path(os.environ.get("XDG_CA
 # one whose S3 extension is on PyPI.
 ENVIRONMENTS = {
     "peers": ["duckdb==2.0.1", "chdb==4.5.1", "polars==2.2.0", "datafusion==55.0.0"],
+    "formats": ["pyarrow==27.0.0", "pyiceberg[sql-sqlite]==0.12.0"],
     "tpchgen": ["tpchgen-cli==4.0.0"],
     "tpc": ["duckdb==1.1.3"],
     "duckdb-s3": ["duckdb==1.4.4", "duckdb-ext-httpfs==1.4.4.20260205"],
