@@ -378,9 +378,11 @@ func SplitBucket(path string) (host, rest string, err error) {
 	return host, rest, nil
 }
 
-// Hidden reports whether a file or folder name is not data: it begins with "_" or ".", or is a copy in progress (x._COPYING_) or an empty marker
-// (x_$folder$).
+// hiddenSuffixes mark a copy in progress, an empty folder, and the index that Hadoop keeps beside an LZO file.
+var hiddenSuffixes = []string{"._COPYING_", "_$folder$", ".lzo.index", ".lzo.index.tmp"}
+
+// Hidden reports whether a file or folder name is not data.
 func Hidden(name string) bool {
 	return strings.HasPrefix(name, "_") || strings.HasPrefix(name, ".") ||
-		strings.HasSuffix(name, "._COPYING_") || strings.HasSuffix(name, "_$folder$")
+		slices.ContainsFunc(hiddenSuffixes, func(suffix string) bool { return strings.HasSuffix(name, suffix) })
 }

@@ -280,7 +280,7 @@ func TestScanErrors(t *testing.T) {
 		{"x.parquet", "PAR1\x00\x00\x15\x04", nil, diag.BadFile, 0},
 		{"x.png", "\x89PNG\r\n\x1a\n", nil, diag.BadFile, 0},
 		{"x.xz", "\xfd7zXZ\x00", nil, diag.BadFile, 0},
-		{"x.lzo", "abc", nil, diag.Unsupported, -1},
+		{"x.7z", "abc", nil, diag.Unsupported, -1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := newScanWorld(t)

@@ -30,7 +30,10 @@ type Unportable struct {
 const portableRecords = 1000
 
 // hadoopSuffixes maps each compression codec to the file name suffix by which Hadoop recognises it.
-var hadoopSuffixes = map[string]string{"gzip": ".gz", "bzip2": ".bz2", "zstd": ".zst", "deflate": ".deflate", "lz4": ".lz4", "snappy": ".snappy"}
+var hadoopSuffixes = map[string]string{
+	"gzip": ".gz", "bzip2": ".bz2", "zstd": ".zst", "deflate": ".deflate", "lz4": ".lz4", "snappy": ".snappy",
+	"lzo": ".lzo",
+}
 
 var (
 	plainDate      = lazyregexp.New(`^\d{4}-\d\d?-\d\d?$`)
@@ -73,7 +76,7 @@ func (t Table) firstFile(ctx context.Context, prefix string) (o connectors.Objec
 func (u *Unportable) add(spec serde.Spec, t *serde.Table, path string, raw io.Reader) error {
 	in, err := t.OpenInput(path, raw, warning.Discard)
 	if kind := diag.KindOf(err); err != nil && (kind == diag.Unsupported || kind == diag.BadFile) {
-		return nil // winnow reads no rows from it that could differ; the engine may know its compression, such as lzo
+		return nil // winnow reads no rows from it that could differ; the engine may know its compression
 	} else if err != nil {
 		return err
 	}
@@ -81,7 +84,7 @@ func (u *Unportable) add(spec serde.Spec, t *serde.Table, path string, raw io.Re
 	switch suffix, known := hadoopSuffixes[in.Compression]; {
 	case in.Compression != "" && !known, strings.HasSuffix(path, ".tar"+suffix):
 		u.File = path + " is an archive or uses a compression that Hadoop does not support"
-	case !strings.HasSuffix(path, suffix):
+	case !strings.HasSuffix(path, suffix) && !strings.HasSuffix(path, ".lzo_deflate"):
 		u.File = fmt.Sprintf("%s is %s-compressed, and its name does not end with %s", path, in.Compression, suffix)
 	case in.Undivided:
 		u.File = path + " does not contain one UTF-8 record per line"

@@ -34,7 +34,8 @@ func TestUnportable(t *testing.T) {
 		{"a.gz", packed.String(), ""},
 		{"a", packed.String(), "a is gzip-compressed, and its name does not end with .gz"},
 		{"a", "\xff\xfe,\x00\n\x00", "a does not contain one UTF-8 record per line"},
-		{"a.lzo", "\x89LZO", ""},
+		{"a.7z", "7z", ""},
+		{"a.lzo_deflate", "\x00\x00\x00\x04\x00\x00\x00\x08\x15\\N,\n\x11\x00\x00", ""},
 	} {
 		var u Unportable
 		if err := u.add(spec, table, c.path, strings.NewReader(c.text)); err != nil || u.File+strings.Join(u.Columns, " ") != c.want {

@@ -26,8 +26,10 @@ type codec struct {
 	name  string
 	exts  []string
 	magic string // the first bytes of all files; "" if files have none in common
-	open  func(o *Opener, path string, raw io.Reader, warn warning.Func) (decompressor, error)
+	open  openCodec
 }
+
+type openCodec func(o *Opener, path string, raw io.Reader, warn warning.Func) (decompressor, error)
 
 // codecs lists the compression formats that are recognised, by magic bytes or otherwise by file name. An entry whose open function is nil is not
 // supported; it is listed so that the error can name the format.
@@ -39,7 +41,7 @@ var codecs = []codec{
 	{"xz", []string{".xz", ".txz"}, "\xfd7zXZ\x00", openXZ},
 	{"lz4", []string{".lz4"}, "\x04\x22\x4d\x18", openLZ4},
 	{"snappy", []string{".snappy", ".sz"}, "\xff\x06\x00\x00sNaPpY", openSnappy},
-	{"lzo", []string{".lzo", ".lzo_deflate"}, "\x89LZO", nil},
+	{"lzo", []string{".lzo", ".lzo_deflate"}, "\x89LZO", openLzop},
 	{"zip", []string{".zip"}, "PK\x03\x04", openZip},
 	{"tar", []string{".tar"}, "", openTar},
 	{"7z", []string{".7z"}, "7z\xbc\xaf\x27\x1c", nil},
@@ -54,6 +56,7 @@ var codecs = []codec{
 // a host in Brazil (.br).
 var unmarked = map[string]string{
 	".br": "brotli compression", ".lzma": "lzma compression", ".zz": "zlib compression under this name", ".snappy": "snappy compression without frames",
+	".lzo": "lzo compression without frames", ".lzo_deflate": "lzo compression without frames",
 	".gpg": "encryption", ".pgp": "encryption", ".age": "encryption", ".enc": "encryption",
 }
 
@@ -74,11 +77,12 @@ func unmarkedFormat(name string, head []byte) (format string, ok bool) {
 
 // hadoopCodecs lists the codecs whose files have no magic bytes if Hadoop wrote them.
 var hadoopCodecs = map[string]codec{
-	"snappy": {name: "snappy", open: openHadoopSnappy},
-	"lz4":    {name: "lz4", open: openHadoopLZ4},
+	"snappy": {name: "snappy", open: openHadoop("snappy", unsnap)},
+	"lz4":    {name: "lz4", open: openHadoop("lz4", unlz4)},
+	"lzo":    {name: "lzo", open: openHadoop("lzo", unlzo)},
 }
 
-const codecHint = "supported: gzip, bzip2, zstd, xz, lz4, snappy, deflate, zip, tar"
+const codecHint = "supported: gzip, bzip2, zstd, xz, lz4, lzo, snappy, deflate, zip, tar"
 
 // codecOf returns the codec of a file that begins with head: by its first bytes, or else by its name.
 func codecOf(path string, head []byte) (codec, bool) {
@@ -329,7 +333,7 @@ func (l *external) fault(err error) error {
 	switch {
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		what = l.name + " ends early"
-	case errors.Is(err, zlib.ErrChecksum) || errors.Is(err, zstd.ErrCRCMismatch):
+	case errors.Is(err, zlib.ErrChecksum), errors.Is(err, zstd.ErrCRCMismatch), errors.Is(err, errChecksum):
 		what = l.name + " has a wrong checksum"
 	}
 	return &DamagedError{What: what, Offset: l.raw.n - int64(l.in.Buffered()), Err: err}

@@ -19,52 +19,68 @@ const maxBlock = 64 << 20
 
 var errBlock = errors.New("a block is damaged")
 
-// hadoopBlocks reads files written by Hadoop's SnappyCodec and Lz4Codec. Each block consists of its uncompressed length followed by chunks. Each chunk
+// chunks is a reader of the texts that next returns, up to its first error.
+type chunks struct {
+	next func() ([]byte, error)
+	text []byte // of the current chunk, not yet returned
+	err  error
+}
+
+// Read implements io.Reader.
+func (c *chunks) Read(p []byte) (int, error) {
+	for len(c.text) == 0 {
+		if c.err != nil {
+			return 0, c.err
+		}
+		c.text, c.err = c.next()
+	}
+	n := copy(p, c.text)
+	c.text = c.text[n:]
+	return n, nil
+}
+
+// hadoopBlocks reads files written by Hadoop's Snappy, LZ4 and LZO codecs. Each block consists of its uncompressed length followed by chunks. Each chunk
 // consists of its compressed length followed by the compressed bytes. Lengths are 4 bytes, big-endian.
 type hadoopBlocks struct {
 	in     io.Reader
 	memory *budget.Buffers
 	decode func(dst, src []byte) ([]byte, error) // into dst, which has room for the rest of the block
 	left   int                                   // bytes of the block's text in the chunks to come
-	text   []byte                                // of the current chunk, not yet returned
 	dst    []byte
 	src    []byte
 }
 
-// Read implements io.Reader.
-func (h *hadoopBlocks) Read(p []byte) (int, error) {
-	for len(h.text) == 0 {
-		if err := h.chunk(); err != nil {
-			return 0, err
-		}
+// openHadoop returns the function that opens the files of one of Hadoop's codecs.
+func openHadoop(name string, decode func(dst, src []byte) ([]byte, error)) openCodec {
+	return func(o *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
+		l := newExternal(name, path, raw)
+		h := &hadoopBlocks{in: l.in, memory: o.Memory, decode: decode}
+		return l.reads(&chunks{next: h.chunk}), nil
 	}
-	n := copy(p, h.text)
-	h.text = h.text[n:]
-	return n, nil
 }
 
-func (h *hadoopBlocks) chunk() (err error) {
+func (h *hadoopBlocks) chunk() (text []byte, err error) {
 	if h.left == 0 {
 		if h.left, err = h.length(); err != nil || h.left == 0 {
-			return err
+			return nil, err
 		}
 	}
 	n, err := h.length()
 	if err != nil {
-		return noEOF(err)
+		return nil, noEOF(err)
 	}
 	if err := chargeWindow(h.memory, int64(n+h.left)); err != nil {
-		return err
+		return nil, err
 	}
 	h.src, h.dst = slices.Grow(h.src[:0], n)[:n], slices.Grow(h.dst[:0], h.left)
 	if _, err := io.ReadFull(h.in, h.src); err != nil {
-		return noEOF(err)
+		return nil, noEOF(err)
 	}
-	if h.text, err = h.decode(h.dst[:h.left], h.src); err != nil {
-		return err
+	if text, err = h.decode(h.dst[:h.left], h.src); err != nil {
+		return nil, err
 	}
-	h.left -= len(h.text)
-	return nil
+	h.left -= len(text)
+	return text, nil
 }
 
 func (h *hadoopBlocks) length() (int, error) {
@@ -94,16 +110,6 @@ func unlz4(dst, src []byte) ([]byte, error) {
 func openSnappy(_ *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
 	l := newExternal("snappy", path, raw)
 	return l.reads(snappy.NewReader(l.in)), nil
-}
-
-func openHadoopSnappy(o *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
-	l := newExternal("snappy", path, raw)
-	return l.reads(&hadoopBlocks{in: l.in, memory: o.Memory, decode: unsnap}), nil
-}
-
-func openHadoopLZ4(o *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
-	l := newExternal("lz4", path, raw)
-	return l.reads(&hadoopBlocks{in: l.in, memory: o.Memory, decode: unlz4}), nil
 }
 
 func openLZ4(_ *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {

@@ -20,6 +20,8 @@ var textInputs = []string{
 	"org.apache.hadoop.hive.ql.io.SymlinkTextInputFormat",
 	"com.amazon.emr.cloudtrail.CloudTrailInputFormat",
 	"com.hadoop.mapred.DeprecatedLzoTextInputFormat",
+	"com.hadoop.mapreduce.LzoTextInputFormat",
+	"com.twitter.elephantbird.mapred.input.DeprecatedLzoTextInputFormat",
 	"com.ibm.spss.hive.serde2.xml.XmlInputFormat",
 }
 
