@@ -16,8 +16,8 @@ const (
 	stripeBytes  = 128
 )
 
-// open reads the end of a file: the statistics of the stripes, the footer, the postscript and its length.
-func open(path string, src columnar.Source, size int64, memory *budget.Buffers) (columnar.File, error) {
+// Open reads the end of a file: the statistics of the stripes, the footer, the postscript and its length.
+func Open(path string, src columnar.Source, size int64, memory *budget.Buffers) (columnar.File, error) {
 	f := &file{path: path, size: size, tail: make([]byte, min(size, tailBytes))}
 	if size == 0 { // Hive writes such files for empty buckets
 		return f, nil
@@ -39,7 +39,7 @@ func open(path string, src columnar.Source, size int64, memory *budget.Buffers) 
 func (f *file) readPostscript(src columnar.Source) (message, error) {
 	last := len(f.tail) - 1
 	m := message(f.tail[max(0, last-int(f.tail[last])):last])
-	if !m.valid() || string(m.bytes(postscriptMagic)) != magic {
+	if !m.valid() || string(m.bytes(postscriptMagic)) != Magic {
 		if err := f.checkUnmarked(src, m); err != nil {
 			return nil, err
 		}
@@ -60,11 +60,11 @@ func (f *file) readPostscript(src columnar.Source) (message, error) {
 
 // checkUnmarked accepts a file whose postscript lacks the magic only if it is like those of Hive 0.11.
 func (f *file) checkUnmarked(src columnar.Source, postscript message) error {
-	head := make([]byte, min(f.size, int64(len(magic))))
+	head := make([]byte, min(f.size, int64(len(Magic))))
 	if err := columnar.ReadAt(src, 0, head); err != nil {
 		return err
 	}
-	if string(head) != magic {
+	if string(head) != Magic {
 		return columnar.Damaged(f.path, "it is not an ORC file")
 	}
 	_, rest, _ := postscript.cut()
@@ -112,7 +112,7 @@ func (f *file) readFooter(in *input, postscript message) error {
 			f.stripes[g].statistics = e.bytes
 		}
 	}
-	f.memory = parsed + int64(len(f.tail)+cap(statistics))
+	f.memory = parsed + int64(len(f.tail)+cap(footer)+cap(statistics))
 	return err
 }
 

@@ -19,12 +19,8 @@ import (
 	"github.com/winnowdb/winnow/exec/columnar"
 )
 
-const magic = "ORC"
-
-// Format describes ORC to the list of formats.
-var Format = &columnar.Format{Title: "ORC", Magic: magic, Open: open, ByPosition: byPosition}
-
-func byPosition(props map[string]string) bool { return false }
+// Magic is how an ORC file begins.
+const Magic = "ORC"
 
 // file implements columnar.File.
 type file struct {

@@ -11,12 +11,14 @@ import (
 
 // node is a column in the schema of a file, or a part of one, such as a list item or a struct field.
 type node struct {
-	id     int    // its position in the schema, in pre-order
-	name   string // in lower case
-	kind   kind
-	typ    arrow.DataType // that a table would declare
-	kids   []*node
-	length int64 // of a CHAR or VARCHAR
+	id       int    // its position in the schema, in pre-order
+	name     string // in lower case
+	kind     kind
+	typ      arrow.DataType // that a table would declare
+	spelling string         // of name in the file
+	stored   message        // the type in the footer
+	kids     []*node
+	length   int64 // of a CHAR or VARCHAR
 }
 
 // kind is a type, numbered as in the format.
@@ -76,7 +78,7 @@ func (f *file) readNode(types []message, depth int) (n *node, err error) {
 		return nil, columnar.Unsupported(f.path, "its schema is nested more than %d levels deep", datatype.MaxDepth)
 	}
 	m := types[f.nodes]
-	n = &node{id: f.nodes, kind: kind(m.length(typeKind))}
+	n = &node{id: f.nodes, stored: m, kind: kind(m.length(typeKind))}
 	f.nodes++
 	if n.kind > geographyKind {
 		return nil, columnar.Unsupported(f.path, "ORC type number %d is not supported", n.kind)
@@ -102,6 +104,7 @@ func (f *file) readNode(types []message, depth int) (n *node, err error) {
 	}
 	if n.kind == structKind {
 		for i, e := range m.all(typeNames) {
+			n.kids[i].spelling = string(e.bytes)
 			n.kids[i].name = strings.ToLower(string(e.bytes))
 		}
 	}
