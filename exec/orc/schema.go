@@ -179,6 +179,9 @@ func find(nodes []*node, name string) *node {
 // readAs returns the type in which the primitive n is decoded for a table of type t, or nil if there is none, and the
 // conversion that must follow, if any.
 func (n *node) readAs(t arrow.DataType) (arrow.DataType, *columnar.Conversion) {
+	if k := n.asText(); k != nil && datatype.Equal(t, k.To) {
+		return k.From, k
+	}
 	from := n.typ
 	switch {
 	case n.kind == oldDecimalKind: // only text has room for any scale

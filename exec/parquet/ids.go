@@ -41,11 +41,10 @@ func renamed(nodes []*node, fields []columnar.Field) []*node {
 // markUUID marks a column of 16 plain bytes as UUIDs, which some writers of tables with field IDs fail to do. The mark
 // has no effect if the table reads the column as binary.
 func markUUID(c *schema.Column) *schema.Column {
-	const size = 16
-	if width(c) != size || !c.LogicalType().IsNone() {
+	if width(c) != columnar.UUIDBytes || !c.LogicalType().IsNone() {
 		return c
 	}
 	n := schema.MustPrimitive(schema.NewPrimitiveNodeLogical(c.Name(), parquet.Repetitions.Optional,
-		schema.UUIDLogicalType{}, c.PhysicalType(), size, columnar.NoID))
+		schema.UUIDLogicalType{}, c.PhysicalType(), columnar.UUIDBytes, columnar.NoID))
 	return schema.NewColumn(n, c.MaxDefinitionLevel(), c.MaxRepetitionLevel())
 }

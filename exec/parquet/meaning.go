@@ -2,8 +2,6 @@ package parquet
 
 import (
 	"encoding/binary"
-	"encoding/hex"
-	"fmt"
 	"math"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -12,6 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/parquet"
 	"github.com/apache/arrow/go/v15/parquet/schema"
 
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
@@ -291,7 +290,7 @@ func newTexts(c *schema.Column, natural, t arrow.DataType) values {
 	out := &texts{width: width(c)}
 	switch l := c.LogicalType().(type) {
 	case schema.UUIDLogicalType:
-		out.show = appendUUID
+		out.show = columnar.AppendUUID
 		return out
 	case *schema.TimeLogicalType:
 		out.show = func(dst, b []byte) []byte { return appendClock(dst, b, l.TimeUnit()) }
@@ -311,32 +310,21 @@ func newTexts(c *schema.Column, natural, t arrow.DataType) values {
 	return out
 }
 
-func appendUUID(dst, b []byte) []byte {
-	for i, part := range [][]byte{b[:4], b[4:6], b[6:8], b[8:10], b[10:]} {
-		if i > 0 {
-			dst = append(dst, '-')
-		}
-		dst = hex.AppendEncode(dst, part)
-	}
-	return dst
-}
-
 // appendClock appends a time of day with the precision of its unit.
 func appendClock(dst, b []byte, unit schema.TimeUnitType) []byte {
-	v, digits, perSecond := int64(0), 9, int64(1_000_000_000)
+	v, perSecond := int64(0), int64(1_000_000_000)
 	switch unit {
 	case schema.TimeUnitMillis:
-		digits, perSecond = 3, 1000
+		perSecond = 1000
 	case schema.TimeUnitMicros:
-		digits, perSecond = 6, 1_000_000
+		perSecond = 1_000_000
 	}
 	if len(b) == 4 {
 		v = int64(binary.LittleEndian.Uint32(b))
 	} else {
 		v = int64(binary.LittleEndian.Uint64(b))
 	}
-	sec := v / perSecond
-	return fmt.Appendf(dst, "%02d:%02d:%02d.%0*d", sec/3600, sec/60%60, sec%60, digits, v%perSecond)
+	return columnar.AppendClock(dst, v, perSecond)
 }
 
 // firstRunes returns the first n characters of b.

@@ -55,7 +55,7 @@ const (
 	entryOverhead   = 256     // about the bytes of an empty deleteFile, or of an entry in it
 )
 
-// deleteSchema returns the columns of a delete file, with the IDs that Iceberg reserves for them.
+// deleteSchema returns the columns of a delete file, with their reserved IDs.
 func deleteSchema() *columnar.Schema {
 	const path, position = math.MaxInt32 - 101, math.MaxInt32 - 102
 	return &columnar.Schema{
