@@ -60,6 +60,10 @@ func (t *Trash) Discard(ctx context.Context, d *catalog.Discarded) error {
 		d.Stays = fenced
 		return err
 	}
+	if found, err := t.formatOfReplaced(ctx, d); found != nil || err != nil {
+		d.Stays = found != nil
+		return err
+	}
 	visible, err := t.visible(ctx)
 	if err != nil {
 		return err
@@ -115,8 +119,11 @@ func (t *Trash) discardTable(ctx context.Context, d *catalog.Discarded) error {
 
 // Movable implements catalog.Keeper. Besides the owner, it looks for files that a copy of the warehouse has added.
 func (t *Trash) Movable(ctx context.Context, table *catalog.Table) (bool, error) {
-	if local := connectors.Scheme(catalog.Canonical(table.Location)) == ""; !local || t.InWarehouse(table.Location) {
-		return local, nil
+	if local := connectors.Scheme(catalog.Canonical(table.Location)) == ""; !local || t.pinned(ctx, table.Location) {
+		return false, nil
+	}
+	if t.InWarehouse(table.Location) {
+		return true, nil
 	}
 	snap, err := t.Source.Load(ctx)
 	if err != nil {
