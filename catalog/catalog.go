@@ -90,6 +90,9 @@ type Table struct {
 	// LakeFormation is set if AWS Lake Formation manages the access to the table's location.
 	LakeFormation bool `json:"-"`
 
+	// Version is set in the copy that a statement reads, if the table's own metadata lists its files.
+	Version Version `json:"-"`
+
 	// Enriched is the definition that was inferred for a temporary table, if its files also have a plain form.
 	Enriched *Table `json:"-"`
 

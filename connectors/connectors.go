@@ -21,6 +21,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
+	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // ErrChanged means that an object is no longer the version that was listed.
@@ -59,6 +60,8 @@ type Object struct {
 	// Edition stands in for the ETag in caches, for an object that is known from a table's metadata and never changes.
 	// It tells the object from an earlier one with the same path. 0: there is none.
 	Edition uint32
+	// Listed is what that metadata says about the object. It is nil for objects from a Store.
+	Listed *winnowpb.ListedFile `json:"-"`
 }
 
 // Archive says whether an object is in archive storage, from which it must be restored before it can be read, and how the session treats it.

@@ -77,8 +77,17 @@ func (s *Statement) checkDeclared(ctx context.Context, st *ast.CreateTable, t *c
 	if format == tableformat.Plain || s.env.Keeps(st, t) {
 		return nil
 	}
+	pinned, err := s.env.Bind.Pinned(t)
+	if err != nil {
+		return err
+	}
+	t.Columns = pinned.Columns // for information_schema and GRANT, which read no metadata
+	if pinned.Refused != nil {
+		s.Warn(warning.TableVersion.Newf("%s cannot be read at present: %v", t.FullName(), pinned.Refused))
+	}
 	found, err := tableformat.FromContext(ctx).At(ctx, s.Set, t.Location)
 	switch {
+	case found == nil && pinned.Version != nil: // the location is a metadata file
 	case err != nil:
 		return err
 	case found == nil:

@@ -64,6 +64,9 @@ func (s *Statement) admit(ctx context.Context, p *planner.Planned) error {
 		if scan.Table.Catalog != "" && !slices.Contains(s.attached, scan.Table) {
 			s.attached = append(s.attached, scan.Table)
 		}
+		if scan.Table.Version != nil { // the rest is about folders
+			continue
+		}
 		s.warnTwice(scan)
 		s.warnStale(scan.Table)
 		if err := s.warnUnread(ctx, scan); err != nil {

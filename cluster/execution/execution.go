@@ -20,6 +20,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/cluster/trash"
+	"github.com/winnowdb/winnow/cluster/versions"
 	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
@@ -65,6 +66,7 @@ type Executor struct {
 
 // CachedCatalog is a catalog that caches the tables of another catalog.
 type CachedCatalog interface {
+	versions.Catalog
 	// Old returns the age of the cached definition of t if it should have been refreshed and the other catalog does not respond; else 0.
 	Old(t *catalog.Table) time.Duration
 	// Refresh drops t from the cache.
@@ -115,6 +117,7 @@ type Statement struct {
 	Warnings warning.List    // for the user
 	Stats    *winnowpb.Stats // metrics of the plans that have run to their end, such as those of an INSERT
 	Guesses  sample.Guesses  // the tables that were inferred for its paths
+	Versions versions.Pins
 	// LocalOnly names an input that no other engine has: a file, or a table such as sys.queries. The binder sets it.
 	LocalOnly string
 
@@ -157,7 +160,8 @@ type Statement struct {
 func (e *Executor) NewStatement(r Request) *Statement {
 	return &Statement{
 		Request: r, Stats: &winnowpb.Stats{}, executor: e, times: map[string]*timecolumn.Column{}, stepTables: &stepTables{},
-		judge: &tableformat.Judge{},
+		Versions: versions.Pins{Set: e.Set, Attached: e.metastore},
+		judge:    &tableformat.Judge{},
 	}
 }
 

@@ -115,6 +115,10 @@ func checkTail(n logical.Node) error {
 		if n.Table.Handler != "" {
 			return diag.Errorf(diag.Unsupported, "%s has no files to follow", n.Table.FullName())
 		}
+		if v := n.Table.Version; v != nil {
+			return diag.Errorf(diag.Unsupported, "TAIL cannot follow the %s table %s", v.Format(), n.Table.FullName()).
+				WithHint("select its newest rows with ORDER BY and LIMIT")
+		}
 	case *logical.Filter, *logical.Project, *logical.Union, *logical.Generate:
 	default:
 		return diag.Errorf(diag.Unsupported, "TAIL supports only queries that read files and process each row independently").

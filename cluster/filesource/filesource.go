@@ -6,7 +6,7 @@
 // which takes one request for a thousand files. Either way each file passes the same tests (see sieve), so that the
 // choice never changes which files come out.
 //
-// Read Source first, then Source.List and Source.ByTime.
+// Read Source first, then origin and Source.ByTime.
 package filesource
 
 import (
@@ -49,6 +49,7 @@ func RequestOf(scan *logical.Scan) Request {
 // Source lists the files of one Request. Its methods may be called from several goroutines.
 type Source struct {
 	Request
+	origin
 	set      *connectors.Set
 	visible  *visibility.Filter // nil: hidden and uncommitted files count too
 	warn     warning.Func
@@ -68,6 +69,7 @@ func New(set *connectors.Set, visible *visibility.Filter, r Request, warn warnin
 			s.shared = &aliases{}
 		}
 	}
+	s.origin = originOf(s)
 	return s
 }
 

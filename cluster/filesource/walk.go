@@ -20,12 +20,8 @@ import (
 // batch is a callback that receives the next files. It may keep the slice.
 type batch = func([]connectors.Object) error
 
-// List passes the data files of the partition at location to the callback, in the order of their paths, while the
-// listing continues. It stops at the first error.
-func (s *Source) List(ctx context.Context, location string, each func([]connectors.Object) error) error {
-	if s.Filter.Files != nil {
-		return each(slices.Clone(s.Filter.Files[location]))
-	}
+// List implements origin.
+func (s folders) List(ctx context.Context, location string, each batch) error {
 	w, err := s.partition(location)
 	if err != nil {
 		return err
@@ -33,9 +29,9 @@ func (s *Source) List(ctx context.Context, location string, each func([]connecto
 	return w.all(ctx, each)
 }
 
-// Expect announces calls of List, so that a store can list many partitions with few requests.
-func (s *Source) Expect(ctx context.Context, locations []string) error {
-	if len(locations) < 2 || s.Filter.Files != nil {
+// Expect implements origin.
+func (s folders) Expect(ctx context.Context, locations []string) error {
+	if len(locations) < 2 {
 		return nil
 	}
 	store, err := s.set.Store(locations[0])

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
@@ -58,6 +59,9 @@ func (b Browser) withFiles(ctx context.Context, database, table string) (*catalo
 		return nil, nil, diag.Errorf(diag.NotFound, "no table %s.%s", database, table)
 	}
 	if r := b.privilegesIn(snap); t.Kind == catalog.View || t.Handler != "" || t.Location == "" || r != nil && !r.SeesAll(t) {
+		return snap, nil, nil
+	}
+	if tableformat.Of(t).Readable() { // its folder does not tell its size
 		return snap, nil, nil
 	}
 	return snap, t, nil
@@ -128,6 +132,9 @@ func (b Browser) Doctor(ctx context.Context, table string) ([]Finding, error) {
 		return nil, diag.Errorf(diag.Syntax, "%q is not a valid table name", table)
 	}
 	t, err := env.Table(list.(*ast.Describe).Name)
+	if err == nil {
+		t, err = env.Bind.WithFiles(t)
+	}
 	if err != nil {
 		return nil, err
 	}

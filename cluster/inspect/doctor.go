@@ -34,6 +34,10 @@ func (t Table) Doctor(ctx context.Context) ([]Finding, error) {
 		return nil, err
 	}
 	d := &doctor{t: t, name: ast.QuoteTable(t.Database, t.Name)}
+	if t.Version != nil {
+		err := d.listed(ctx, files)
+		return d.found, err
+	}
 	if err := d.partitions(ctx, files); err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"errors"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/cluster/commands"
 	"github.com/winnowdb/winnow/cluster/sample"
 	"github.com/winnowdb/winnow/connectors"
@@ -73,6 +74,7 @@ func (r Resolver) define(ctx context.Context, found *sample.Table, name string) 
 	if err != nil {
 		return nil, err
 	}
+	st.Temporary = tableformat.Named(found.Handler).Readable() // an attached catalog would refuse the definition
 	found.Report(name, r.Warn)
 	return env.CreateTable(st, nil)
 }

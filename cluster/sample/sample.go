@@ -109,6 +109,9 @@ func (c Cache) inferOnce(
 		return nil, err
 	}
 	found, err := survey(ctx, set, filesource.Selection{Location: location, Exclude: o.Exclude})
+	if hasMetadata(location, o, err) {
+		return fromMetadata(ctx, set, location)
+	}
 	if err != nil {
 		return nil, err
 	}

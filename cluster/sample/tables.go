@@ -170,7 +170,10 @@ func placesOf(ctx context.Context, set *connectors.Set, paths []string) (places 
 		if p.store, err = set.Store(location); err != nil {
 			return nil, err
 		}
-		if p.tree, err = survey(ctx, set, filesource.Selection{Location: location}); err != nil {
+		sel := filesource.Selection{Location: location}
+		if p.tree, err = survey(ctx, set, sel); hasMetadata(location, infer.Options{}, err) {
+			p.tree = &tree{Selection: sel} // it is one table, whatever files it has
+		} else if err != nil {
 			return nil, err
 		}
 		isNamed := func(o connectors.Object) bool { return o.Path == location }

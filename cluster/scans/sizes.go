@@ -8,6 +8,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/columnar"
@@ -73,7 +74,7 @@ func (l *Lister) Size(ctx context.Context, scan *logical.Scan) (int64, bool) {
 // Its column statistics are taken to represent the other files only if it holds most of the scan's bytes.
 func (l *Lister) Statistics(ctx context.Context, scan *logical.Scan) *optimize.Statistics {
 	format := serde.Columnar(scan.Table.Format.Reader())
-	if format == nil {
+	if format == nil && scan.Table.Version == nil {
 		return nil
 	}
 	size := l.sizeOf(ctx, scan)
@@ -81,12 +82,22 @@ func (l *Lister) Statistics(ctx context.Context, scan *logical.Scan) *optimize.S
 		return nil
 	}
 	o := slices.MaxFunc(size.files, func(a, b connectors.Object) int { return cmp.Compare(a.Size, b.Size) })
+	if o.Listed != nil {
+		format = serde.Columnar(o.Listed.Format)
+	}
 	f := l.footer(ctx, format, o)
+	if f != nil && o.Listed != nil {
+		f = byFieldIDs(scan.Table, o.Path, f)
+	}
 	if f == nil {
 		return nil
 	}
+	rows := int64(float64(f.Rows()) * float64(size.bytes) / float64(o.Size))
+	if scan.Pruned != nil && scan.Pruned.Listed != nil {
+		rows = scan.Pruned.Listed.Rows
+	}
 	return &optimize.Statistics{
-		Rows: int64(float64(f.Rows()) * float64(size.bytes) / float64(o.Size)),
+		Rows: rows,
 		Column: func(index int) (least, largest arrow.Array, distinct int64) {
 			c := scan.Table.Columns[index]
 			if format.ByPosition(scan.Table.Properties()) || f.Nameless() { // the footer has other names
@@ -101,6 +112,22 @@ func (l *Lister) Statistics(ctx context.Context, scan *logical.Scan) *optimize.S
 			return least, largest, distinct
 		},
 	}
+}
+
+// byFieldIDs returns f with the names that its columns have in the version of t. It returns nil if they do not match;
+// that error is reported when the query runs.
+func byFieldIDs(t *catalog.Table, path string, f columnar.File) columnar.File {
+	spec := &winnowpb.Scan{}
+	t.Version.Prepare(spec)
+	schema := columnar.Schema{IDs: spec.FieldIds, Mapping: spec.NameMapping}
+	for _, c := range t.Columns {
+		schema.Columns = append(schema.Columns, columnar.Column{Name: c.Name, Type: c.Type})
+	}
+	view, err := schema.View(path, f, nil)
+	if err != nil {
+		return nil
+	}
+	return view
 }
 
 // footer reads the footer of a columnar file. It returns nil if the file cannot be read; that error is reported when the query runs.

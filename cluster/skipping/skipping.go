@@ -65,7 +65,7 @@ type filter struct {
 // New returns the Scan for the files of src, which the node n of a stage reads.
 func New(ctx context.Context, cfg Config, stage *winnowpb.Stage, src *winnowpb.ScanSource, n *winnowpb.Node) (*Scan, error) {
 	s := &Scan{queryID: cfg.QueryID, analyze: cfg.Analyze, spec: n.GetScan()}
-	if scan.Cached(s.spec) && serde.HasRecords(s.spec.Format) {
+	if scan.Cached(s.spec) && serde.HasRecords(s.spec.Format) && len(s.spec.FieldIds) == 0 {
 		s.cache = cfg.Cache
 	}
 	statistics := cfg.Cache != nil && !cfg.Hidden && src.SampleBytes == 0 && WhyNoStatistics(s.spec) == ""
@@ -106,6 +106,8 @@ func WhyNoStatistics(spec *winnowpb.Scan) string {
 	switch format := serde.Columnar(spec.Format); {
 	case format != nil:
 		return format.Title + " files have their own statistics"
+	case len(spec.FieldIds) > 0:
+		return "the metadata of the table has its own statistics"
 	case spec.Strict:
 		return "a strict table is read completely, so that its errors are found"
 	case !scan.Cached(spec):

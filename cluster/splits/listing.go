@@ -45,6 +45,9 @@ const settledAge = 2 * time.Second
 // IsSettled reports whether a later rewrite of o is certain to change its listed version. The argument at must be no later than the time when o was
 // listed.
 func IsSettled(set *connectors.Set, o connectors.Object, at time.Time) bool {
+	if o.Listed != nil { // such a file is never rewritten
+		return o.Listed.Commit != 0
+	}
 	if o.ETag == "" && o.ModTime.Unix() <= 0 || o.ModTime.Add(settledAge).After(at) {
 		return false
 	}
@@ -61,7 +64,8 @@ func IsSettled(set *connectors.Set, o connectors.Object, at time.Time) bool {
 func (l *Listing) Settled(set *connectors.Set, at time.Time) bool {
 	for _, s := range l.Splits {
 		for _, f := range s.Files {
-			if !IsSettled(set, connectors.Object{Path: f.Path, Size: f.Size, ETag: f.Etag, ModTime: time.Unix(0, f.ModTimeUnixNanos)}, at) {
+			o := connectors.Object{Path: f.Path, Size: f.Size, ETag: f.Etag, ModTime: time.Unix(0, f.ModTimeUnixNanos), Listed: f.Listed}
+			if !IsSettled(set, o, at) {
 				return false
 			}
 		}

@@ -90,7 +90,7 @@ func (p *packer) add(next part) error {
 	}
 	p.familyBytes += bytes
 	for i, o := range objects {
-		if dir.Group == 0 && o.Size > p.mostBytes() && serde.Splittable(p.scan.Format, p.scan.Properties, o.Path) {
+		if dir.Group == 0 && o.Size > p.mostBytes() && p.splittable(o) {
 			if err := p.divide(dir, o); err != nil {
 				return err
 			}
@@ -110,6 +110,10 @@ func (p *packer) add(next part) error {
 		}
 	}
 	return nil
+}
+
+func (p *packer) splittable(o connectors.Object) bool {
+	return o.Listed != nil || serde.Splittable(p.scan.Format, p.scan.Properties, o.Path)
 }
 
 // begin is called at the start of the partition dir. It either ends the current split there or records the position as a possible boundary.
@@ -194,6 +198,9 @@ func (p *packer) put(dir *winnowpb.PartitionDir, o connectors.Object, offset, le
 	f := &winnowpb.FileRange{
 		Path: o.Path, Size: o.Size, Etag: o.ETag, ModTimeUnixNanos: o.ModTime.UnixNano(),
 		Offset: offset, Length: length, Values: dir.Values, Partition: dir.Name, Time: dir.Time,
+	}
+	if o.Listed != nil {
+		f.Listed, f.ModTimeUnixNanos = o.Listed, 0
 	}
 	if time := p.cfg.Requests[p.src.ScanId].Filter.Time; time != nil && time.Layout != nil && p.scan.GetTime() != nil {
 		f.Time = time.RangeProto(nil, o.Path)

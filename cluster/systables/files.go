@@ -61,6 +61,9 @@ func (r Reader) filesTable(ctx context.Context, t *catalog.Table) (*logical.Valu
 		if err != nil {
 			return nil, err
 		}
+		if f.Listed != nil {
+			at = expr.Null(datatype.Timestamp)
+		}
 		v.Rows = append(v.Rows, []expr.Expr{expr.String(f.Path), expr.String(f.Partition), expr.BigInt(f.Size), at})
 	}
 	return v, nil

@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/inspect"
 	"github.com/winnowdb/winnow/cluster/member"
@@ -68,9 +69,13 @@ func (r Reader) Table(ctx context.Context, env *bind.Env, db, table string) (log
 	if err := checkVisible(who, snap, db, table); err != nil {
 		return nil, err
 	}
-	if name, _, ok := strings.Cut(table, "$"); ok && snap.Table(db, name) != nil {
+	if name, what, ok := strings.Cut(table, "$"); ok && snap.Table(db, name) != nil {
 		if err := env.Files(who, snap.Table(db, name)); err != nil {
 			return nil, err
+		}
+		if f := tableformat.Of(snap.Table(db, name)); f.Readable() && what != "files" && snap.Table(db, table) == nil {
+			return nil, diag.Errorf(diag.Unsupported, "the metadata table $%s is not supported for %s", what, f.ATable()).
+				WithHint("$files lists its data files, and EXPLAIN shows its snapshot")
 		}
 	}
 	if name, ok := strings.CutSuffix(table, "$errors"); ok && snap.Table(db, name) != nil {
@@ -90,7 +95,11 @@ func (r Reader) rowsOf(ctx context.Context, env *bind.Env, db, table string) (*l
 		return r.partitionsTable(ctx, snap.Table(db, name))
 	}
 	if name, ok := strings.CutSuffix(table, "$files"); ok && snap.Table(db, name) != nil {
-		return r.filesTable(ctx, snap.Table(db, name))
+		t, err := env.WithFiles(snap.Table(db, name))
+		if err != nil {
+			return nil, err
+		}
+		return r.filesTable(ctx, t)
 	}
 	if db == Sys {
 		if rows, err := r.liveSys(ctx, who, table); rows != nil || err != nil {

@@ -87,6 +87,9 @@ func (r Reader) showStats(ctx context.Context, st *ast.Show) (string, error) {
 	env := ddlEnv.Bind
 	if st.Query == nil {
 		if t := env.Snapshot.Table(cmp.Or(st.Table.Database(), r.Values.Database), st.Table.Name()); t != nil {
+			if t, err = ddlEnv.Current(*st.Table); err != nil {
+				return "", err
+			}
 			return ShowStats(t), nil
 		}
 		return "", diag.At(st.Table.Span(), diag.Unknown, "no table %q", st.Table.Name()).

@@ -71,6 +71,9 @@ type Env struct {
 	Foreign func(*catalog.Table) (*catalog.Table, error)
 	// Warn records a warning of the statement. It may be nil.
 	Warn warning.Func
+	// Pin returns t itself, unless its own metadata lists its files. It then returns a copy with a Version and the
+	// columns of that, or with Refused. t is a whole definition, which a user with the privileges r reads. Pin may be nil.
+	Pin func(r *privileges.Set, t *catalog.Table) (*catalog.Table, error)
 	// Form returns the definition with which the statement reads a table of the catalog. It may be nil.
 	Form func(*catalog.Table) (*catalog.Table, error)
 	// Outer is called, in a statement that reads paths, with each unqualified name in a subquery that resolves to an enclosing query. It may be nil.

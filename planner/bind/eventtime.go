@@ -46,7 +46,7 @@ func (b *binder) timeField(t *catalog.Table, alias string, i int) logical.Field 
 func (b *binder) timeValues(t *catalog.Table, fields []logical.Field) (values []expr.Expr, unsure bool) {
 	e := eventtime.Of(t)
 	row := func(name string) expr.Expr {
-		if name == eventtime.Record && (t.Handler != "" || !serde.HasRecords(t.Format.Reader())) {
+		if name == eventtime.Record && (t.Handler != "" || t.Version != nil || !serde.HasRecords(t.Format.Reader())) {
 			return nil
 		}
 		if i := slices.IndexFunc(fields, func(f logical.Field) bool { return f.Name == name }); i >= 0 {

@@ -107,7 +107,7 @@ func (b *binder) named(t *ast.Table, c fromCtx) (rel relation, isScan bool, err 
 		rel, isScan, err = b.readable(tab, alias, t.Span())
 	} else if tab.Kind == catalog.View {
 		rel, err = b.view(tab, alias, t.Span())
-	} else if tab, err = b.offloaded(tab, t.Span()); err == nil {
+	} else if tab, err = b.pin(tab, t.Span()); err == nil {
 		rel, isScan = b.scan(tab, alias, t.Span()), true
 	}
 	if t.Alias.Name == "" {
@@ -116,18 +116,6 @@ func (b *binder) named(t *ast.Table, c fromCtx) (rel relation, isScan bool, err 
 		}
 	}
 	return rel, isScan, err
-}
-
-// offloaded returns the definition to bind, if only other engines can read t. Otherwise it returns t.
-func (b *binder) offloaded(t *catalog.Table, at diag.Span) (*catalog.Table, error) {
-	if !t.Foreign || b.env.Foreign == nil {
-		return t, nil
-	}
-	described, err := b.env.Foreign(t)
-	if err != nil {
-		return nil, diag.Place(err, at)
-	}
-	return described, nil
 }
 
 // file binds a path in FROM.
@@ -141,6 +129,9 @@ func (b *binder) file(t *ast.Table, alias string) (rel relation, isScan bool, er
 	}
 	if rows != nil {
 		return b.virtual(rows, cmp.Or(alias, t.Name.Name())), false, nil
+	}
+	if tab, err = b.pin(tab, t.Name.Span()); err != nil {
+		return relation{}, false, err
 	}
 	b.paths++
 	return b.scan(tab, cmp.Or(alias, tab.Name), t.Span()), true, nil
@@ -221,7 +212,7 @@ func (b *binder) scan(t *catalog.Table, alias string, at diag.Span) relation {
 	}
 	if t.Handler == "" {
 		for _, h := range hiddenColumns {
-			if !own[h.name] {
+			if !own[h.name] && hasHidden(t, h.source) {
 				add(h.name, h.t, h.source, 0)
 			}
 		}

@@ -275,7 +275,7 @@ func (e *Env) shape(t *catalog.Table, st *ast.CreateTable, as []logical.Field) e
 }
 
 func (e *Env) like(t *catalog.Table, of ast.QName) error {
-	src, err := e.Table(of)
+	src, err := e.Current(of)
 	if err != nil {
 		return err
 	}

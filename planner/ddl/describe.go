@@ -38,7 +38,7 @@ var describeColumns = []string{"col_name", "data_type", "comment"}
 
 // described is like Table, but also finds tables that are in no catalog, such as information_schema.tables.
 func (e *Env) described(n ast.QName) (*catalog.Table, error) {
-	t, err := e.Table(n)
+	t, err := e.Current(n)
 	if err == nil || e.Bind.Virtual == nil {
 		return t, err
 	}

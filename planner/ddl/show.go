@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
@@ -34,7 +35,7 @@ func (e *Env) Show(ctx context.Context, st *ast.Show) (*Rows, error) {
 	case ast.ShowProps:
 		return e.showProps(st)
 	case ast.ShowCreateTable:
-		t, err := e.Table(*st.Table)
+		t, err := e.Current(*st.Table)
 		if err != nil {
 			return nil, err
 		}
@@ -238,6 +239,10 @@ func (e *Env) showPartitions(ctx context.Context, st *ast.Show) (*Rows, error) {
 	t, err := e.DataTable(*st.Table)
 	if err != nil {
 		return nil, err
+	}
+	if f := tableformat.Of(t); f.Readable() {
+		return nil, diag.At(st.Table.Span(), diag.Unsupported, "SHOW PARTITIONS is not supported for %s", f.ATable()).
+			WithHint("the table `%s$files` lists its data files", t.Name)
 	}
 	if !t.IsPartitioned() {
 		return nil, diag.At(st.Table.Span(), diag.Type, "table %s is not partitioned", t.FullName())

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/javaregex"
 	"github.com/winnowdb/winnow/exec/serde"
@@ -40,6 +41,8 @@ func Table(t *catalog.Table, parts []catalog.PartitionSpec, engine string) (stri
 		return "", x.refuse("its rows come from the storage handler %s, not from files", t.Handler)
 	case t.Refused != nil:
 		return "", t.Refused
+	case tableformat.Of(t).Readable():
+		return "", x.refuse("it is %s, which other engines must read through the catalog that commits to it", tableformat.Of(t).ATable())
 	case t.Format.Links():
 		return "", x.refuse("its files are lists of files")
 	}

@@ -31,6 +31,9 @@ func (c *cutter) scan(n *logical.Scan) (*stageBuilder, error) {
 		Filters: filters, Limit: n.Limit, Strict: n.Strict, Guessed: n.Table.Guessed, Named: n.Table.Named,
 	}
 	s.Format = serde.TaskFormat(s.Format, s.Properties, !c.cfg.Upgrading)
+	if n.Table.Version != nil {
+		n.Table.Version.Prepare(s)
+	}
 	if n.Table.ByPath {
 		s.Path = redact.Text(n.Table.Location)
 	}
@@ -62,7 +65,7 @@ func (c *cutter) scan(n *logical.Scan) (*stageBuilder, error) {
 // checkedTime returns the table's declared time column, or else the time column that pruning has proposed. It returns nil if there is neither, or if the
 // scan does not read the column.
 func checkedTime(n *logical.Scan) *timecolumn.Column {
-	if n.Pruned == nil {
+	if n.Pruned == nil || n.Pruned.Listed != nil {
 		return nil
 	}
 	// Pruning has reported the errors of the table. The only remaining cause is a partition whose own definition lacks the column.

@@ -147,6 +147,8 @@ type Pruned struct {
 	Time       string     // the time column of the table, if conditions on it took part
 	Filter     FileFilter // what remains to be decided while the files are listed
 	Unlisted   bool       // the partitions are yet to be found with Filter
+	// Listed holds the files that remain of a table with a Version, whose only partition is its location.
+	Listed *catalog.FileList
 	// Proposed is a column by which the scan filters, and which the table could declare as its time column, or nil if there is none.
 	Proposed *timecolumn.Column
 }

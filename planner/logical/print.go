@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 )
@@ -104,7 +105,9 @@ func describeScan(n *Scan) string {
 	if len(n.Filters) > 0 {
 		b.WriteString(" where " + conjuncts(n.Filters))
 	}
-	if n.Pruned != nil {
+	if n.Pruned != nil && n.Pruned.Listed != nil {
+		b.WriteString(describeListed(n.Table.Version, n.Pruned.Listed))
+	} else if n.Pruned != nil {
 		b.WriteString(" partitions " + strconv.Itoa(len(n.Pruned.Partitions)))
 		if n.Pruned.Total >= 0 {
 			b.WriteString("/" + strconv.Itoa(n.Pruned.Total))
@@ -133,6 +136,14 @@ func describeScan(n *Scan) string {
 		b.WriteString(" for each value")
 	}
 	return b.String()
+}
+
+func describeListed(v catalog.Version, list *catalog.FileList) string {
+	text := fmt.Sprintf(" %s manifests %d/%d files %d", v, list.Manifests, list.TotalManifests, len(list.Files))
+	if list.TotalFiles >= 0 {
+		text += "/" + strconv.Itoa(list.TotalFiles)
+	}
+	return text + number(" delete files ", int64(list.DeleteFiles))
 }
 
 func describeSample(s *Sample) string {

@@ -35,6 +35,9 @@ func computeBounds(ctx context.Context, env *Env, n logical.Node) (logical.Node,
 // mayBePruned reports whether s has partitions, or is likely to have dates in its paths.
 func mayBePruned(s *logical.Scan) bool {
 	t := s.Table
+	if t.Version != nil {
+		return s.Pruned == nil && len(t.Version.PartitionedBy()) > 0
+	}
 	dated := t.ByPath || t.Temporary || property.Layout.Get(t.Props) != "" || slices.ContainsFunc(s.Columns, isComputed)
 	return s.Pruned == nil && (t.IsPartitioned() || (dated && t.Handler == ""))
 }
@@ -195,7 +198,7 @@ func (b *bounder) partitionTests(s *logical.Scan, conds []expr.Expr) (tests []ex
 	var deciding []logical.Field
 	for _, c := range s.Columns {
 		isTime := slices.ContainsFunc(times, func(time *timecolumn.Column) bool { return holds(c, time) })
-		if c.Source == logical.PartitionKey || isComputed(c) || isTime {
+		if c.Source == logical.PartitionKey || isComputed(c) || isTime || isPartitionSource(s, c) {
 			deciding = append(deciding, c.Field)
 		}
 	}

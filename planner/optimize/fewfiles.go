@@ -98,7 +98,7 @@ func scanBelow(input logical.Node, wants []want) (s *logical.Scan, key expr.Expr
 	for input != nil && !volatileIn(input) {
 		switch n := input.(type) {
 		case *logical.Scan:
-			if n.Pruned != nil || n.Sample != nil || n.Table.Handler != "" {
+			if n.Pruned != nil || n.Sample != nil || n.Table.Handler != "" || n.Table.Version != nil {
 				return nil, nil
 			}
 			return n, key

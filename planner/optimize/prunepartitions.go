@@ -43,6 +43,9 @@ func listPartitions(ctx context.Context, env *Env, n logical.Node, prune bool) (
 		if !ok || s.Pruned != nil || s.Table.Handler != "" {
 			return n, nil
 		}
+		if s.Table.Version != nil {
+			return listVersion(ctx, env, s, outer[s.ID], prune)
+		}
 		k, err := newKeyFilter(ctx, env, s, outer[s.ID], prune)
 		if err != nil {
 			return nil, err

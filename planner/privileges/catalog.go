@@ -44,7 +44,7 @@ func (v *visible) Table(name string) *catalog.Table {
 	if t == nil {
 		return nil
 	}
-	return v.r.shown(t)
+	return v.r.Shown(t)
 }
 
 // List implements catalog.Stored.
@@ -60,8 +60,8 @@ func (v *visible) any() bool {
 	return slices.ContainsFunc(v.of.Names(), func(n string) bool { return v.Table(n) != nil })
 }
 
-// shown returns the part of t's definition that r may see, or nil if r has no privilege on t.
-func (r *Set) shown(t *catalog.Table) *catalog.Table {
+// Shown returns the part of t's definition that r may see, or nil if r has no privilege on t.
+func (r *Set) Shown(t *catalog.Table) *catalog.Table {
 	a := r.to(t)
 	writes := a.owner || a.has[Insert].any() || a.has[Delete].any()
 	if !writes && !a.has[Select].any() {

@@ -104,6 +104,7 @@ var (
 	SpacesKept       = advice("SPACES_KEPT", "spaces after delimiters were kept as part of values")
 	StaleCatalog     = advice("STALE_CATALOG", "the catalog may not be the newest")
 	Statistics       = advice("STATISTICS", "statistics were not built or are out of date")
+	TableVersion     = advice("TABLE_VERSION", "the metadata that was read may not be the current one of the table")
 	SuspiciousSQL    = advice("SUSPICIOUS_SQL", "an expression probably does not mean what was intended")
 	TimeColumn       = advice("TIME_COLUMN", "advice about the time column of a table")
 	TwoDigitYear     = advice("TWO_DIGIT_YEAR", "a two-digit year was read with another century than in a table")

@@ -1,0 +1,286 @@
+package iceberg
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+
+	"github.com/twmb/avro"
+	"github.com/twmb/avro/ocf"
+
+	"github.com/winnowdb/winnow/proto/budget"
+)
+
+// The contents of manifests and files. A manifest of deletes has both kinds of them.
+const (
+	dataContent = iota
+	positionDeletes
+	equalityDeletes
+)
+
+// removed is the status of an entry whose file is no longer in the snapshot.
+const removed = 2
+
+// manifest is a record of a manifest list.
+type manifest struct {
+	Path       string             `avro:"manifest_path"`
+	Size       int64              `avro:"manifest_length"`
+	Spec       int32              `avro:"partition_spec_id"`
+	Content    int32              `avro:"content"`
+	Sequence   int64              `avro:"sequence_number"`
+	Snapshot   int64              `avro:"added_snapshot_id"`
+	Partitions []partitionSummary `avro:"partitions"`
+	Key        []byte             `avro:"key_metadata"`
+
+	// Writers have used two names for each count.
+	Added        *int32 `avro:"added_files_count"`
+	AddedData    *int32 `avro:"added_data_files_count"`
+	Existing     *int32 `avro:"existing_files_count"`
+	ExistingData *int32 `avro:"existing_data_files_count"`
+
+	transforms spec // nil: there is no manifest list, and the header of the manifest names the spec
+}
+
+type partitionSummary struct {
+	HasNull bool   `avro:"contains_null"`
+	HasNaN  *bool  `avro:"contains_nan"`
+	Lower   []byte `avro:"lower_bound"`
+	Upper   []byte `avro:"upper_bound"`
+}
+
+// files returns the number of files that m has in the snapshot. Version 1 need not record it.
+func (m *manifest) files() (n int, known bool) {
+	added, existing := cmp.Or(m.Added, m.AddedData), cmp.Or(m.Existing, m.ExistingData)
+	if added == nil || existing == nil {
+		return 0, false
+	}
+	return int(*added) + int(*existing), true
+}
+
+// entry is a record of a manifest.
+type entry struct {
+	Status   int32  `avro:"status"`
+	Snapshot int64  `avro:"snapshot_id"`
+	Sequence *int64 `avro:"sequence_number"`
+	File     struct {
+		Content    int32          `avro:"content"`
+		Path       string         `avro:"file_path"`
+		Format     string         `avro:"file_format"`
+		Partition  map[string]any `avro:"partition"`
+		Rows       int64          `avro:"record_count"`
+		Size       int64          `avro:"file_size_in_bytes"`
+		Nulls      countsByID     `avro:"null_value_counts"`
+		NaNs       countsByID     `avro:"nan_value_counts"`
+		Lower      boundsByID     `avro:"lower_bounds"`
+		Upper      boundsByID     `avro:"upper_bounds"`
+		Key        []byte         `avro:"key_metadata"`
+		Referenced string         `avro:"referenced_data_file"`
+	} `avro:"data_file"`
+
+	manifest *manifest
+	tuple    []value // nil for transforms without a source
+}
+
+// sequence returns the data sequence number. A new entry inherits it, because it is not known before the commit.
+func (e *entry) sequence() int64 { return *cmp.Or(e.Sequence, &e.manifest.Sequence) }
+
+// commit returns the ID of the snapshot that added the file, which is inherited likewise.
+func (e *entry) commit() int64 { return cmp.Or(e.Snapshot, e.manifest.Snapshot) }
+
+type countsByID []struct {
+	ID    int32 `avro:"key"`
+	Count int64 `avro:"value"`
+}
+
+// of returns -1 if the field has no count.
+func (all countsByID) of(id int32) int64 {
+	for _, c := range all {
+		if c.ID == id {
+			return c.Count
+		}
+	}
+	return -1
+}
+
+type boundsByID []struct {
+	ID    int32  `avro:"key"`
+	Bound []byte `avro:"value"`
+}
+
+func (all boundsByID) of(id int32) []byte {
+	for _, b := range all {
+		if b.ID == id {
+			return b.Bound
+		}
+	}
+	return nil
+}
+
+// openAvro returns a reader that skips unknown fields, and gives the stored values of logical types.
+func openAvro(data []byte) (*ocf.Reader, error) {
+	options := []avro.SchemaOpt{avro.WithLaxNames(nil)}
+	for _, name := range []string{"date", "time-micros", "timestamp-micros", "local-timestamp-micros", "decimal", "uuid"} {
+		options = append(options, avro.CustomType{LogicalType: name})
+	}
+	const anyBlock, bestRatio = 4 << 20, 100
+	size := int64(len(data))
+	return ocf.NewReader(bytes.NewReader(data), ocf.WithSchemaOpts(options...), ocf.WithDecodeOpts(avro.SkipUnknown()),
+		ocf.WithMaxBlockBytes(size), ocf.WithMaxDecompressedBlockBytes(min(anyBlock+bestRatio*size, maxFileBytes)))
+}
+
+func (m *Metadata) parseManifestList(data []byte, memory *budget.Budget) (list []*manifest, err error) {
+	r, err := openAvro(data)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	for {
+		next := &manifest{}
+		switch err := r.Decode(next); {
+		case errors.Is(err, io.EOF):
+			return list, m.snapshot.checkComplete(list)
+		case err != nil:
+			return nil, err
+		case next.Path == "" || next.Content != dataContent && next.Content != positionDeletes:
+			return nil, errors.New("a record does not describe a manifest")
+		case len(next.Key) > 0:
+			return nil, unsupported("encryption")
+		}
+		if err := cmp.Or(m.findSpec(next), memory.Take(recordBytes+int64(len(next.Path)))); err != nil {
+			return nil, err
+		}
+		list = append(list, next)
+	}
+}
+
+func (m *Metadata) findSpec(of *manifest) error {
+	if of.transforms = m.specs[of.Spec]; of.transforms == nil {
+		return fmt.Errorf("the table has no partition spec %d", of.Spec)
+	}
+	return nil
+}
+
+// checkComplete detects a manifest list that was cut between two blocks, which is still a valid Avro file.
+func (s *snapshot) checkComplete(list []*manifest) error {
+	listed := countFiles(list)
+	if listed < 0 {
+		return nil
+	}
+	return checkCount(listed, int(s.Summary.DataFiles+s.Summary.DeleteFiles))
+}
+
+func checkCount(listed, expected int) error {
+	if listed < expected {
+		return fmt.Errorf("it lists %d of %d files", listed, expected)
+	}
+	return nil
+}
+
+// batchEntries is how many entries are held with their statistics, and tested together.
+const batchEntries = 128
+
+// parseManifest passes the entries of the files that are in the snapshot to each.
+func (m *Metadata) parseManifest(of *manifest, data []byte, each func([]*entry) error) error {
+	r, err := openAvro(data)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	if of.transforms == nil {
+		id, err := strconv.ParseInt(cmp.Or(string(r.Metadata()["partition-spec-id"]), "0"), 10, 32)
+		of.Spec = int32(id)
+		if err := cmp.Or(err, m.findSpec(of)); err != nil {
+			return err
+		}
+	}
+	names, err := of.tupleNames(r.Schema())
+	if err != nil {
+		return err
+	}
+	var batch []*entry
+	for listed := 0; ; {
+		e := &entry{manifest: of}
+		switch err := r.Decode(e); {
+		case errors.Is(err, io.EOF):
+			return cmp.Or(of.checkComplete(listed, len(data)), each(batch))
+		case err != nil:
+			return err
+		case e.Status == removed:
+			continue
+		}
+		if err := cmp.Or(e.check(), e.setTuple(names)); err != nil {
+			return err
+		}
+		listed++
+		if batch = append(batch, e); len(batch) == batchEntries {
+			if err := each(batch); err != nil {
+				return err
+			}
+			batch = nil
+		}
+	}
+}
+
+func (m *manifest) checkComplete(listed, size int) error {
+	expected, known := m.files()
+	if !known && int64(size) < m.Size {
+		return fmt.Errorf("it has %d of %d bytes", size, m.Size)
+	}
+	return checkCount(listed, expected)
+}
+
+// tupleNames returns the Avro names of the partition values, which writers derive from the spec in different ways.
+func (m *manifest) tupleNames(schema *avro.Schema) (names []string, err error) {
+	if len(m.transforms) == 0 {
+		return nil, nil
+	}
+	for _, f := range fieldsOf(fieldsOf(schema.Root().Fields, "data_file"), "partition") {
+		names = append(names, f.Name)
+	}
+	if len(names) != len(m.transforms) {
+		return nil, fmt.Errorf("it has %d partition fields, but its spec has %d", len(names), len(m.transforms))
+	}
+	return names, nil
+}
+
+func fieldsOf(fields []avro.SchemaField, record string) []avro.SchemaField {
+	for _, f := range fields {
+		if f.Name == record {
+			return f.Type.Fields
+		}
+	}
+	return nil
+}
+
+func (e *entry) check() error {
+	f := &e.File
+	described := f.Path != "" && f.Size > 0 && f.Rows >= 0 && e.Status >= 0 && e.Status < removed
+	switch {
+	case !described:
+		return errors.New("a record does not describe a file")
+	case f.Content == equalityDeletes:
+		return unsupported("equality deletes")
+	case f.Content != e.manifest.Content:
+		return fmt.Errorf("the content of %s differs from that of the manifest", f.Path)
+	case len(f.Key) > 0:
+		return unsupported("encryption")
+	}
+	return nil
+}
+
+func (e *entry) setTuple(names []string) error {
+	e.tuple = make([]value, len(names))
+	for i, t := range e.spec() {
+		stored := e.File.Partition[names[i]]
+		if stored == nil || t.source == nil {
+			continue
+		}
+		if e.tuple[i] = t.result.fromAvro(stored); e.tuple[i] == nil {
+			return fmt.Errorf("the partition value %s of %s has the wrong type", names[i], e.File.Path)
+		}
+	}
+	return nil
+}

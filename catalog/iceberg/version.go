@@ -1,0 +1,212 @@
+package iceberg
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/proto/budget"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+const (
+	// concurrentReads is the number of manifests that are read at a time.
+	concurrentReads = 16
+	// recordBytes is about what is kept of a manifest or file, without its path.
+	recordBytes = 320
+)
+
+// version implements catalog.Version.
+type version struct {
+	*Metadata
+	storage Storage
+}
+
+// Version returns the current snapshot of m, whose manifests are read from s when a scan needs them.
+func (m *Metadata) Version(ctx context.Context, s Storage) (catalog.Version, error) {
+	v := &version{m, s}
+	if m.snapshot == nil || m.snapshot.Summary.EqualityDeletes <= 0 {
+		return v, nil
+	}
+	// The refusal must come before planning, so that another engine can be chosen.
+	all, err := v.manifests(ctx)
+	if err == nil {
+		_, err = v.deletes(ctx, all)
+	}
+	return v, err
+}
+
+// Format implements catalog.Version.
+func (*version) Format() string { return "Iceberg" }
+
+func (v *version) String() string {
+	if v.snapshot == nil {
+		return "no snapshot"
+	}
+	return fmt.Sprint("snapshot ", v.snapshot.ID)
+}
+
+// PartitionedBy implements catalog.Version.
+func (v *version) PartitionedBy() (columns []string) {
+	for _, t := range v.specs[v.defaultSpec] {
+		if t.source != nil {
+			columns = append(columns, t.source.path[0])
+		}
+	}
+	return columns
+}
+
+// Prepare implements catalog.Version.
+func (v *version) Prepare(scan *winnowpb.Scan) {
+	scan.Format = "iceberg" // a worker that would ignore the deletes does not know it
+	scan.FieldIds, scan.NameMapping = fieldIDs(v.fields), v.nameMapping
+	// The other properties do not affect reading, and would change the keys of caches with each commit.
+	maps.DeleteFunc(scan.Properties, func(key, _ string) bool { return !strings.HasPrefix(key, "winnow.") })
+}
+
+// Files implements catalog.Version.
+func (v *version) Files(ctx context.Context, keep catalog.ZoneFilter) (*catalog.FileList, error) {
+	all, err := v.manifests(ctx)
+	if err != nil {
+		return nil, err
+	}
+	p := &pruner{fields: v.fields, keep: keep}
+	needed := wanted(p, all)
+	deletes, err := v.deletes(ctx, needed)
+	if err != nil {
+		return nil, err
+	}
+	files, err := collect(ctx, v, withContent(needed, dataContent), p, func(e *entry, path string) (catalog.Object, error) {
+		o := dataFileOf(e, path)
+		o.Listed.Deletes = deletes.of(e)
+		return o, budget.FromContext(ctx).Take(int64(8*cap(o.Listed.Deletes) + recordBytes*len(o.Listed.Constants)))
+	})
+	if err != nil {
+		return nil, err
+	}
+	slices.SortStableFunc(files, func(a, b catalog.Object) int { return strings.Compare(a.Path, b.Path) })
+	list := &catalog.FileList{Files: files, Manifests: len(needed), TotalManifests: len(all)}
+	applied := map[*winnowpb.DeleteFile]bool{}
+	for _, f := range files {
+		list.Rows += f.Listed.Rows
+		for _, d := range f.Listed.Deletes {
+			applied[d] = true
+		}
+	}
+	list.DeleteFiles, list.TotalFiles = len(applied), countFiles(withContent(all, dataContent))
+	return list, nil
+}
+
+func withContent(list []*manifest, content int32) []*manifest {
+	return slices.DeleteFunc(slices.Clone(list), func(m *manifest) bool { return m.Content != content })
+}
+
+// countFiles returns -1 if the number is not known.
+func countFiles(list []*manifest) (sum int) {
+	for _, m := range list {
+		n, known := m.files()
+		if !known {
+			return -1
+		}
+		sum += n
+	}
+	return sum
+}
+
+func (v *version) manifests(ctx context.Context) (list []*manifest, err error) {
+	if v.snapshot == nil {
+		return nil, nil
+	}
+	if v.snapshot.ManifestList == "" {
+		for _, path := range v.snapshot.Manifests {
+			list = append(list, &manifest{Path: path})
+		}
+		return list, nil
+	}
+	err = v.storage.parse(ctx, "manifest list", v.snapshot.ManifestList, 0, func(data []byte, _ *budget.Budget) (err error) {
+		list, err = v.parseManifestList(data, budget.FromContext(ctx))
+		return err
+	})
+	return list, err
+}
+
+func (v *version) deletes(ctx context.Context, among []*manifest) (deleteIndex, error) {
+	convert := func(e *entry, path string) (deleteFile, error) { return deleteFileOf(e, path), nil }
+	files, err := collect(ctx, v, withContent(among, positionDeletes), &pruner{}, convert)
+	index := deleteIndex{}
+	for _, d := range files {
+		index[d.scope] = append(index[d.scope], d)
+	}
+	return index, err
+}
+
+// collect reads manifests concurrently, and converts the entries that p keeps. The result is in the order of the list.
+func collect[T any](
+	ctx context.Context, v *version, list []*manifest, p *pruner, convert func(e *entry, path string) (T, error),
+) ([]T, error) {
+	found := make([][]T, len(list))
+	g, ctx := errgroup.WithContext(ctx)
+	g.SetLimit(concurrentReads)
+	for i, m := range list {
+		add := func(entries []*entry) error {
+			for _, e := range wanted(p, entries) {
+				path, err := v.admit(ctx, e)
+				if err != nil {
+					return err
+				}
+				file, err := convert(e, path)
+				if err != nil {
+					return err
+				}
+				found[i] = append(found[i], file)
+			}
+			return ctx.Err()
+		}
+		g.Go(func() error {
+			return v.storage.parse(ctx, "manifest", m.Path, m.Size, func(data []byte, _ *budget.Budget) error {
+				found[i] = nil
+				return v.parseManifest(m, data, add)
+			})
+		})
+	}
+	err := g.Wait()
+	return slices.Concat(found...), err
+}
+
+// admit returns the path of the file of e, if the statement can read that file.
+func (v *version) admit(ctx context.Context, e *entry) (string, error) {
+	name := strings.ToLower(e.File.Format)
+	switch {
+	case name == "puffin":
+		return "", unsupported("deletion vectors")
+	case name == "avro":
+		return "", unsupported("data files in Avro")
+	case serde.Columnar(name) == nil:
+		return "", unsupported("data files in the format %q", e.File.Format)
+	}
+	if err := budget.FromContext(ctx).Take(recordBytes + int64(len(e.File.Path))); err != nil {
+		return "", err
+	}
+	return v.storage.resolve(e.File.Path)
+}
+
+func dataFileOf(e *entry, path string) catalog.Object {
+	listed := &winnowpb.ListedFile{Format: e.File.Format, Rows: e.File.Rows, Commit: e.commit()}
+	if path != e.File.Path {
+		listed.Name = e.File.Path
+	}
+	for i, t := range e.spec() {
+		if t.name == identity && e.tuple[i] != nil {
+			constant := &expr.Literal{Value: t.source.array(1, func(int) value { return e.tuple[i] })}
+			listed.Constants = append(listed.Constants, &winnowpb.FieldConstant{Id: t.source.id, Value: expr.ToProto(constant)})
+		}
+	}
+	return catalog.Object{Path: path, Size: e.File.Size, Listed: listed}
+}
