@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/filesource"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner"
@@ -63,6 +64,9 @@ func (s *Statement) admit(ctx context.Context, p *planner.Planned) error {
 		if scan.Table.Catalog != "" && !slices.Contains(s.attached, scan.Table) {
 			s.attached = append(s.attached, scan.Table)
 		}
+		if scan.Table.Version != nil { // the rest is about folders
+			continue
+		}
 		s.warnTwice(scan)
 		s.warnStale(scan.Table)
 		if err := s.warnUnread(ctx, scan); err != nil {
@@ -70,6 +74,11 @@ func (s *Statement) admit(ctx context.Context, p *planner.Planned) error {
 		}
 		if err := s.warnDisplaced(ctx, scan); err != nil {
 			return err
+		}
+		if scan.Table.IsPartitioned() && scan.Pruned != nil && len(scan.Pruned.Partitions) == 0 {
+			if err := filesource.CheckEmpty(ctx, s.stores, scan.Table); err != nil {
+				return err
+			}
 		}
 		if scan.Table.Handler != "" || scan.Table.IsPartitioned() {
 			continue

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/inspect"
 	"github.com/winnowdb/winnow/cluster/member"
@@ -19,6 +20,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/cluster/trash"
+	"github.com/winnowdb/winnow/cluster/versions"
 	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
@@ -64,6 +66,7 @@ type Executor struct {
 
 // CachedCatalog is a catalog that caches the tables of another catalog.
 type CachedCatalog interface {
+	versions.Catalog
 	// Old returns the age of the cached definition of t if it should have been refreshed and the other catalog does not respond; else 0.
 	Old(t *catalog.Table) time.Duration
 	// Refresh drops t from the cache.
@@ -114,6 +117,7 @@ type Statement struct {
 	Warnings warning.List    // for the user
 	Stats    *winnowpb.Stats // metrics of the plans that have run to their end, such as those of an INSERT
 	Guesses  sample.Guesses  // the tables that were inferred for its paths
+	Versions versions.Pins
 	// LocalOnly names an input that no other engine has: a file, or a table such as sys.queries. The binder sets it.
 	LocalOnly string
 
@@ -148,12 +152,16 @@ type Statement struct {
 	analyzing   bool // the plan runs only to build statistics
 	preliminary bool // the rows of the plan are needed to make another one
 	isPart      bool // this is a copy of the statement that runs a part of its plan first, with the same listings
+
+	judge *tableformat.Judge
 }
 
 // NewStatement returns a Statement that plans and runs the queries of the request r.
 func (e *Executor) NewStatement(r Request) *Statement {
 	return &Statement{
 		Request: r, Stats: &winnowpb.Stats{}, executor: e, times: map[string]*timecolumn.Column{}, stepTables: &stepTables{},
+		Versions: versions.Pins{Set: e.Set, Attached: e.metastore},
+		judge:    &tableformat.Judge{},
 	}
 }
 
@@ -174,7 +182,11 @@ func (s *Statement) BindEnv(ctx context.Context) (*bind.Env, error) {
 		Incomparable: s.Guesses.Compared, Expanded: s.Guesses.Starred, Outer: s.Guesses.Passed,
 	}
 	if s.MayOffload() {
-		env.Foreign = func(refused error) { s.remoteOnly = refused }
+		env.Foreign = func(t *catalog.Table) (*catalog.Table, error) {
+			s.remoteOnly = t.Refused
+			to, billed := settings.Engine.Get(s.Session.Settings), settings.AutoBilled.Get(s.Session.Settings)
+			return s.executor.Engines.Described(ctx, to, billed, t)
+		}
 	}
 	return env, nil
 }
@@ -184,6 +196,7 @@ func (s *Statement) BindEnv(ctx context.Context) (*bind.Env, error) {
 func (s *Statement) Context(ctx context.Context) context.Context {
 	ctx = settings.NewContext(ctx, s.Session.Settings)
 	ctx = context.WithValue(ctx, stepTablesKey{}, s.stepTables)
+	ctx = tableformat.NewContext(ctx, s.judge)
 	if s.Policy == nil {
 		return ctx
 	}

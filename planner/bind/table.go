@@ -86,9 +86,7 @@ func (b *binder) named(t *ast.Table, c fromCtx) (rel relation, isScan bool, err 
 		return relation{}, false, err
 	}
 	b.warnShadowed(tab)
-	if tab.Foreign && b.env.Foreign != nil {
-		b.env.Foreign(tab.Refused)
-	} else if tab.Refused != nil {
+	if offloads := tab.Foreign && b.env.Foreign != nil; tab.Refused != nil && !offloads {
 		return relation{}, false, diag.Place(tab.Refused, t.Name.Span())
 	}
 	if b.env.Rights != nil && b.env.Files != nil {
@@ -109,7 +107,7 @@ func (b *binder) named(t *ast.Table, c fromCtx) (rel relation, isScan bool, err 
 		rel, isScan, err = b.readable(tab, alias, t.Span())
 	} else if tab.Kind == catalog.View {
 		rel, err = b.view(tab, alias, t.Span())
-	} else {
+	} else if tab, err = b.pin(tab, t.Span()); err == nil {
 		rel, isScan = b.scan(tab, alias, t.Span()), true
 	}
 	if t.Alias.Name == "" {
@@ -131,6 +129,9 @@ func (b *binder) file(t *ast.Table, alias string) (rel relation, isScan bool, er
 	}
 	if rows != nil {
 		return b.virtual(rows, cmp.Or(alias, t.Name.Name())), false, nil
+	}
+	if tab, err = b.pin(tab, t.Name.Span()); err != nil {
+		return relation{}, false, err
 	}
 	b.paths++
 	return b.scan(tab, cmp.Or(alias, tab.Name), t.Span()), true, nil
@@ -211,7 +212,7 @@ func (b *binder) scan(t *catalog.Table, alias string, at diag.Span) relation {
 	}
 	if t.Handler == "" {
 		for _, h := range hiddenColumns {
-			if !own[h.name] {
+			if !own[h.name] && hasHidden(t, h.source) {
 				add(h.name, h.t, h.source, 0)
 			}
 		}
