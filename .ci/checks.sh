@@ -76,6 +76,7 @@ check site 'venv:site program:chromium' '"$(venv site)/python" .ci/integration/m
 check embedding '' .ci/integration/embedding.sh 'the program of docs/go.md, in a module that gets winnow from a git URL'
 check arm64_kernels program:qemu-aarch64 arm64_kernels "the NEON kernels against the portable code, on emulated arm64"
 check parquet "$bin venv:peers" 'use_venv peers; integration parquet' 'Parquet files to and from DuckDB and Polars'
+check orc "$bin venv:lake" 'use_venv lake; integration orc_files' 'random ORC files, compared with what pyarrow reads'
 
 stage heavy
 check race program:gcc race 'go test with the race detector'

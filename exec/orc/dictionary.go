@@ -40,6 +40,9 @@ func (d *codedTexts) load(stored *texts) error {
 		return errLength
 	}
 	ends, total, err := stored.lengths.ends(n)
+	if err == nil {
+		err = stored.data.confirm(total)
+	}
 	if err != nil {
 		return err
 	}

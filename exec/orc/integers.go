@@ -34,20 +34,23 @@ func (d *integers) fill(n int) error {
 	d.values = d.values[:copy(d.values, d.values[d.pos:])]
 	d.sameFrom = max(0, d.sameFrom-d.pos)
 	d.pos = 0
-	if err := reserve(d.src.in, &d.values, n+longestRun+overshoot); err != nil {
-		return err
-	}
 	for least := 1; len(d.values) < n; {
+		want := min(n, len(d.values)+trustedBytes/8)
+		if err := reserve(d.src.in, &d.values, want+longestRun+overshoot); err != nil {
+			return err
+		}
 		b, err := d.src.need(least)
 		if err != nil {
 			return err
 		}
-		used := d.decode(b, n)
+		used := d.decode(b, want)
 		if used == 0 && len(b) >= largestRun {
 			return damage("a run of numbers is invalid")
 		}
 		d.src.pos += used
-		least = len(b) - used + 1
+		if least = 1; used == 0 { // the run continues in the next chunk
+			least = len(b) + 1
+		}
 	}
 	return nil
 }

@@ -169,12 +169,15 @@ func (r *reader) readBatch(c *column, rows []int32) (err error) {
 	return err
 }
 
+// fits reports whether the batch may take n more bytes. A single row may take any number.
+func (r *reader) fits(n int) bool { return r.spent+n <= 2*r.opts.Bytes || r.to-r.from == 1 }
+
 // spend takes n bytes for the batch, before they are allocated.
 func (r *reader) spend(n int) error {
-	r.spent += n
-	if r.spent > 2*r.opts.Bytes && r.to-r.from > 1 {
+	if !r.fits(n) {
 		return columnar.ErrTooLong
 	}
+	r.spent += n
 	if n > math.MaxInt32 {
 		return columnar.Unsupported(r.file.path, "a value takes more than 2 GB")
 	}

@@ -8,9 +8,10 @@ import (
 )
 
 const (
-	padding     = inflate.Margin // bytes of capacity after the window, so that loops can load whole words
-	headerBytes = 3
-	plainChunk  = 64 << 10 // what a stream without compression reads at once
+	padding      = inflate.Margin // bytes of capacity after the window, so that loops can load whole words
+	trustedBytes = 4 << 20        // may be allocated before the data is seen
+	headerBytes  = 3
+	plainChunk   = 64 << 10 // what a stream without compression reads at once
 )
 
 // stream decompresses a section of the file, chunk by chunk, into a window in which values are contiguous.
@@ -52,7 +53,9 @@ func (s *stream) close() error {
 // arrives, so n need not be trusted.
 func (s *stream) peek(n int) ([]byte, error) {
 	for len(s.window)-s.pos < n && s.next < s.to {
-		s.window = s.window[:copy(s.window, s.window[s.pos:])]
+		if s.pos > 0 {
+			s.window = s.window[:copy(s.window, s.window[s.pos:])]
+		}
 		s.pos, s.last, s.lastAt = 0, s.next, len(s.window)
 		if err := s.addChunk(); err != nil {
 			return nil, err
@@ -69,6 +72,15 @@ func (s *stream) need(n int) ([]byte, error) {
 		return nil, errCut
 	}
 	return b, err
+}
+
+// confirm makes sure that the stream has n more bytes, if that is implausible for its size.
+func (s *stream) confirm(n int) (err error) {
+	const usualRatio = 32
+	if int64(n) > trustedBytes+usualRatio*s.size() {
+		_, err = s.need(n)
+	}
+	return err
 }
 
 // take consumes n bytes. They are valid until the next call.

@@ -26,6 +26,9 @@ func (d *texts) skip(n int) error { return d.lengths.skipLengths(n, d.data.skip)
 
 func (d *texts) read(s selection) (arrow.Array, error) {
 	ends, total, err := d.lengths.ends(s.of)
+	if err == nil && d.f.r.fits(total) {
+		err = d.data.confirm(total)
+	}
 	if err != nil {
 		return nil, err
 	}
