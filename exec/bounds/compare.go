@@ -127,6 +127,22 @@ func (t *tester) lookup(x expr.Expr, values arrow.Array, words []string) func(zo
 	}
 }
 
+// looksUp reports whether x is a column with Column.Has.
+func (t *tester) looksUp(x expr.Expr) bool {
+	col := plainColumn(x)
+	if col == nil {
+		return false
+	}
+	c := t.column(col)
+	return c != nil && c.Has != nil
+}
+
+// covers reports whether the only value of v is within the bounds of zone i.
+func (s *summary) covers(v arrow.Array, i int) bool {
+	value := summary{least: funcs.Vec{Array: v, Const: true}, largest: funcs.Vec{Array: v, Const: true}}
+	return !below(&value, s, i, false) && !below(s, &value, i, false)
+}
+
 // narrowed casts values to a column's type, and returns nil if the cast fails. A value that is out of range becomes a different value, which is harmless
 // because no row can equal the original.
 func (t *tester) narrowed(values arrow.Array, to arrow.DataType) arrow.Array {
@@ -144,7 +160,7 @@ func (t *tester) narrowed(values arrow.Array, to arrow.DataType) arrow.Array {
 // in returns the possible truth values of x IN (list) in each zone.
 func (t *tester) in(x expr.Expr, list []expr.Expr) []outcome {
 	s := t.summarize(x)
-	var found []arrow.Array
+	found := make([]arrow.Array, 0, len(list))
 	otherwise := isFalse
 	for _, e := range list {
 		v, ok := t.evaluate(e)
@@ -159,6 +175,10 @@ func (t *tester) in(x expr.Expr, list []expr.Expr) []outcome {
 	}
 	if len(found) == 0 {
 		return t.each(func(int) outcome { return isNull })
+	}
+	if t.zones == 1 && !t.looksUp(x) { // one value decides, which saves sorting a long list
+		at := max(0, slices.IndexFunc(found, func(v arrow.Array) bool { return s.covers(v, 0) }))
+		found = found[at : at+1]
 	}
 	slices.SortFunc(found, func(a, b arrow.Array) int { return vec.Compare(a, 0, b, 0) })
 	values := t.keep(vec.Concat(t.c.Mem, found))

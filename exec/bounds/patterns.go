@@ -20,7 +20,7 @@ type pattern struct {
 
 // patternOf returns the pattern of a call of LIKE, starts_with or search. It returns false if the pattern argument is not a constant.
 func patternOf(e *expr.Call) (pattern, bool) {
-	if len(e.Args) != 2 {
+	if len(e.Args) != 2 && !hasUnusedEscape(e) {
 		return pattern{}, false
 	}
 	text, ok := textOf(e.Args[1])
@@ -34,6 +34,16 @@ func patternOf(e *expr.Call) (pattern, bool) {
 		return pattern{prefix: text, enough: true, words: wholeWords(text, false, true)}, true
 	}
 	return likePattern(text), true
+}
+
+// hasUnusedEscape reports whether e is a LIKE whose pattern lacks its ESCAPE. In Athena's dialect every LIKE has one.
+func hasUnusedEscape(e *expr.Call) bool {
+	if nameOf(e) != "like" || len(e.Args) != 3 {
+		return false
+	}
+	text, _ := textOf(e.Args[1])
+	escape, ok := textOf(e.Args[2])
+	return ok && utf8.RuneCountInString(escape) <= 1 && !strings.ContainsAny(text, escape)
 }
 
 // likePattern extracts the prefix and the words from a LIKE pattern. It treats a backslash as a wildcard, which is safe whether or not the backslash

@@ -55,6 +55,8 @@ type columnarRange struct {
 	stop   context.CancelFunc
 
 	total, skipped int64 // rows of all its row groups, and of those that were left out
+
+	ruledOut map[int]bool // the row groups in which no row meets the conditions
 }
 
 func newColumnarScan(s *scan, kind *columnar.Format) (op.Operator, error) {
@@ -88,9 +90,6 @@ func newColumnarScan(s *scan, kind *columnar.Format) (op.Operator, error) {
 	p.data = make([]arrow.Array, len(p.want))
 	if p.env.Plain {
 		return p, nil
-	}
-	if err := p.addPredicates(); err != nil {
-		return nil, err
 	}
 	p.addConditions()
 	return p, nil
@@ -357,6 +356,7 @@ func (p *columnarScan) openRange(ctx context.Context, rng *winnowpb.FileRange) e
 		return err
 	}
 	p.open = &columnarRange{rng: rng, file: f, groups: f.Groups(rng.Offset, rng.Offset+rng.Length), rows: rows, stats: stats, stop: stop}
+	p.open.ruledOut = p.ruledOut(f, p.open.groups)
 	for _, g := range p.open.groups {
 		p.open.total += f.GroupRows(g)
 	}

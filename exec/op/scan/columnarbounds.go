@@ -4,14 +4,16 @@ import (
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"github.com/winnowdb/winnow/exec/colbuf"
+	"github.com/winnowdb/winnow/exec/bounds"
 	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// groupFilter rules out row groups by the statistics of a column.
+// groupFilter rules out row groups by the statistics of a column, for a join or a sort above the scan.
 type groupFilter struct {
 	column  int // among the needed data columns
 	mayPass func(columnar.Bounds) bool
@@ -24,68 +26,68 @@ func (p *columnarScan) addGroupFilter(column int, mayPass func(columnar.Bounds) 
 	}
 }
 
-// addPredicates adds a group filter for each condition that compares a column with constants.
-func (p *columnarScan) addPredicates() error {
-	for _, f := range p.filters {
-		c, ok, err := p.predicate(f)
-		if err != nil {
-			return err
-		}
-		if ok {
-			column := slices.Index(p.columns.need.Columns, c.Column)
-			p.groupFilters = append(p.groupFilters, groupFilter{column, func(b columnar.Bounds) bool { return mayHold(b, c) }})
-		}
-	}
-	return nil
-}
-
 // mayHave reports whether a row group may contain rows that pass all filters, judging by the column statistics in the file.
 func (p *columnarScan) mayHave(f columnar.File, group int) bool {
-	return !slices.ContainsFunc(p.groupFilters, func(g groupFilter) bool { return !g.mayPass(f.Bounds(group, p.want[g.column])) })
+	rulesOut := func(g groupFilter) bool { return !g.mayPass(f.Bounds(group, p.want[g.column])) }
+	return !p.open.ruledOut[group] && !slices.ContainsFunc(p.groupFilters, rulesOut)
 }
 
-// mayHold reports whether the condition can be true for a value within bounds.
-func mayHold(b columnar.Bounds, c colbuf.Predicate) bool {
-	switch c.Op {
-	case colbuf.IsNull:
-		return b.Nulls != 0
-	case colbuf.HasSuffix, colbuf.Contains, colbuf.InKeySet, colbuf.NotEqual, colbuf.IsNotNull:
-		return b.Nulls < b.Rows
+// ruledOut returns the row groups whose statistics show that no row meets the conditions of the scan.
+func (p *columnarScan) ruledOut(f columnar.File, groups []int) map[int]bool {
+	if len(p.written) == 0 {
+		return nil
 	}
-	if b.Nulls == b.Rows {
-		return false
+	known := make([]*bounds.Column, len(p.want))
+	statistics := func(c *expr.Column) *bounds.Column {
+		if _, whole := p.columns.wholeColumn(c.Index); !whole {
+			return nil
+		}
+		i := p.columns.from[c.Index].decoded
+		if known[i] == nil {
+			known[i] = zonesOf(f, groups, p.want[i], c.T)
+		}
+		return known[i]
 	}
-	for i := range c.Values.Len() {
-		if within(b, c.Op, c.Values, i) {
-			return true
+	out := map[int]bool{}
+	for i, verdict := range bounds.Test(p.env.Funcs, expr.All(p.written), len(groups), statistics) {
+		if verdict == bounds.None {
+			out[groups[i]] = true
 		}
 	}
-	return false
+	return out
 }
 
-// within reports whether the comparison "x OP values[i]" can be true for some x within the bounds b. The second argument is the operator OP.
-func within(b columnar.Bounds, how colbuf.PredicateOp, values arrow.Array, i int) bool {
-	if b.Min != nil && !datatype.Equal(b.Min.DataType(), values.DataType()) || b.Max != nil && !datatype.Equal(b.Max.DataType(), values.DataType()) {
-		return true
+// zonesOf returns the statistics of a column in the row groups, with bounds of type t.
+func zonesOf(f columnar.File, groups []int, column columnar.Column, t arrow.DataType) *bounds.Column {
+	nulls := make([]bounds.Verdict, len(groups))
+	least, largest := make([]arrow.Array, len(groups)), make([]arrow.Array, len(groups))
+	for i, g := range groups {
+		b := f.Bounds(g, column)
+		least[i], largest[i] = b.Min, b.Max
+		switch b.Nulls {
+		case b.Rows:
+			nulls[i] = bounds.All
+		case 0:
+			nulls[i] = bounds.None
+		}
 	}
-	low, high := -1, 1 // how the least and the largest value compare with it
-	if b.Min != nil {
-		low = vec.Compare(b.Min, 0, values, i)
+	return &bounds.Column{Least: joinBounds(least, t), Largest: joinBounds(largest, t), Nulls: nulls}
+}
+
+// joinBounds returns the values as one array on the heap, with NULL for an unknown one, or nil if all are unknown.
+func joinBounds(values []arrow.Array, t arrow.DataType) arrow.Array {
+	isKnown := func(v arrow.Array) bool { return v != nil && datatype.Equal(v.DataType(), t) }
+	switch {
+	case !slices.ContainsFunc(values, isKnown):
+		return nil
+	case len(values) == 1:
+		return values[0]
 	}
-	if b.Max != nil {
-		high = vec.Compare(b.Max, 0, values, i)
+	null := datatype.Nulls(memory.DefaultAllocator, t, 1)
+	for i, v := range values {
+		if !isKnown(v) {
+			values[i] = null
+		}
 	}
-	switch how {
-	case colbuf.Less:
-		return low < 0
-	case colbuf.LessEqual:
-		return low <= 0
-	case colbuf.Greater:
-		return high > 0
-	case colbuf.GreaterEqual:
-		return high >= 0
-	case colbuf.HasPrefix:
-		return high >= 0
-	}
-	return low <= 0 && high >= 0
+	return vec.Concat(memory.DefaultAllocator, values)
 }

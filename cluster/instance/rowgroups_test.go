@@ -1,0 +1,42 @@
+package instance_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/winnowdb/winnow/cluster/instance/enginetest"
+)
+
+func TestRowGroupsArePruned(t *testing.T) {
+	a := newTimedArchive(t)
+	a.run(a.root, "create table packed (n int, s string, ts timestamp) stored as parquet")
+	for _, rows := range []string{
+		"(1, 'aa', '2024-01-01 01:00:00'), (3, 'ac', '2024-01-01 02:00:00')",
+		"(5, 'ba', '2024-01-02 01:00:00'), (7, 'bc', '2024-01-02 02:00:00')",
+		"(9, null, '2024-01-03 01:00:00'), (9, null, null)",
+	} {
+		a.run(a.root, "insert into packed values "+rows)
+	}
+	for _, dialect := range []string{"hive", "athena"} {
+		a.run(a.root, "set winnow.dialect="+dialect)
+		for _, c := range []struct {
+			condition, count string
+			read             int64
+		}{
+			{"n = 2", "0", 2},
+			{"n <> 9", "4", 4},
+			{"n in (8, 4, 7, 0)", "1", 2},
+			{"n not in (4, 9)", "4", 4},
+			{"n = 1 or s is null", "3", 4},
+			{"s like 'a%'", "2", 2},
+			{"s like '%c'", "2", 4},
+			{"s like 'aa%' escape 'a'", "2", 6},
+			{"cast(ts as date) = date '2024-01-02'", "2", 2},
+		} {
+			count, summary, err := enginetest.Rows(a.root, "select count(*) from packed where "+c.condition)
+			if read := summary.Stats.GetRowsRead(); err != nil || strings.TrimSpace(count) != c.count || read > c.read {
+				t.Errorf("%s: %+v: counted %q in %d rows: %v", dialect, c, count, read, err)
+			}
+		}
+	}
+}
