@@ -97,7 +97,7 @@ func (s *Statement) warnLostName(ctx context.Context, c catalog.ReplaceTable, pa
 	t := c.Old
 	lost := slices.IndexFunc(t.Columns, func(was catalog.Column) bool { return !c.New.Has(was.Name) })
 	added := slices.IndexFunc(c.New.Columns, func(is catalog.Column) bool { return !t.Has(is.Name) })
-	if t.Kind != catalog.Managed || t.Handler != "" || lost < 0 || added < 0 {
+	if t.Kind != catalog.Managed && t.Catalog == "" || t.Handler != "" || lost < 0 || added < 0 {
 		return nil
 	}
 	byName := matchesByName(c.New)

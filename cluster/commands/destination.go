@@ -106,9 +106,12 @@ func (s *Statement) dynamicDestinations(ctx context.Context, tx *transaction, t 
 	return found, nil
 }
 
-// takeFormat resets an overwritten partition to the format of its table, as Hive does. Partitions in a metastore keep their own format.
+// takeFormat resets an overwritten partition to the format of its table, as Hive does.
 func (t target) takeFormat(ctx context.Context, tx *transaction, to *ddl.Destination) error {
-	if to.Own == "" || !t.overwrite || t.seen.Catalog != "" {
+	if to.Own != "" && t.seen.Catalog != "" {
+		return t.takeColumns(tx, to)
+	}
+	if to.Own == "" || !t.overwrite {
 		return nil
 	}
 	own, err := to.Defined(t.seen)
@@ -121,6 +124,23 @@ func (t target) takeFormat(ctx context.Context, tx *transaction, to *ddl.Destina
 	to.Own = ""
 	tx.change(catalog.ReplacePartition{Database: t.seen.Database, Name: t.seen.Name, Old: to.Values, New: to.PartitionSpec})
 	return tx.move(ctx, t.seen, to.Location) // files that others add meanwhile would have the old format
+}
+
+// takeColumns gives a partition in a metastore the columns of its table, so that it can hold all new values. It keeps
+// its format, because the metastore changes before the files do.
+func (t target) takeColumns(tx *transaction, to *ddl.Destination) error {
+	own, err := to.Defined(t.seen)
+	if err != nil {
+		return err
+	}
+	if only, fits := ddl.OnlyColumnsDiffer(t.seen, own); fits || only && t.overwrite {
+		was := to.PartitionSpec
+		to.Own = ""
+		tx.change(catalog.ReplacePartition{
+			Database: t.seen.Database, Name: t.seen.Name, Old: to.Values, New: to.PartitionSpec, Was: &was,
+		})
+	}
+	return nil
 }
 
 // fill adds to tx the catalog changes that make the new files in the destination partitions part of t. If overwrite is set, the new files replace the

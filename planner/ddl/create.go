@@ -57,6 +57,13 @@ func (e *Env) AlterDatabase(st *ast.AlterDatabase) (catalog.Change, error) {
 		err.Span = st.Name.Span()
 		return nil, err
 	}
+	clause := groupOwner(st.OwnerKind)
+	if st.Managed {
+		clause = "SET MANAGEDLOCATION"
+	}
+	if err := notShared(clause, db.Catalog, st.Span()); err != nil {
+		return nil, err
+	}
 	old := db
 	db = db.Clone()
 	if st.Location != "" {
@@ -192,7 +199,7 @@ func (e *Env) check(t *catalog.Table, at diag.Span) error {
 			return err
 		}
 	}
-	if t.Handler != "" || t.Kind == catalog.View || tableformat.Of(t).Readable() {
+	if t.Handler != "" || t.Kind == catalog.View || t.Refused != nil || tableformat.Of(t).Readable() {
 		return checkTime(t, at)
 	}
 	types, err := e.Check(t)

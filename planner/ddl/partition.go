@@ -87,6 +87,7 @@ func (e *Env) AlterPartitions(ctx context.Context, t *catalog.Table, st *ast.Alt
 		if err := privileges.RedefinePartition(e.Bind.Rights, t, old, own); err != nil {
 			return diag.Place(err, st.Action.Span())
 		}
+		keepCSVTypes(own)
 		return e.check(own, st.Span())
 	})
 	return changes, true, err
@@ -95,13 +96,10 @@ func (e *Env) AlterPartitions(ctx context.Context, t *catalog.Table, st *ast.Alt
 // Follow returns the changes to registered partitions that accompany a change to their table. As in Hive, partitions keep their format when the table
 // changes to another kind of files, and CASCADE applies the table's columns to partitions that have their own definition.
 func (e *Env) Follow(ctx context.Context, c catalog.ReplaceTable, action ast.AlterAction) ([]catalog.Change, error) {
-	cascade := false
-	switch a := action.(type) {
-	case *ast.AddColumns:
-		cascade = a.Cascade
-	case *ast.ChangeColumn:
-		cascade = a.Cascade
+	if c.Old.Catalog != "" { // each partition has a definition of its own there
+		return nil, nil
 	}
+	cascade := cascades(action)
 	if !c.Old.IsPartitioned() || c.Old.PathPartitioned() || !cascade && serde.SameFiles(c.Old.Format.SerDe, c.New.Format.SerDe) {
 		return nil, nil
 	}
@@ -117,6 +115,16 @@ func (e *Env) Follow(ctx context.Context, c catalog.ReplaceTable, action ast.Alt
 	})
 }
 
+func cascades(action ast.AlterAction) bool {
+	switch a := action.(type) {
+	case *ast.AddColumns:
+		return a.Cascade
+	case *ast.ChangeColumn:
+		return a.Cascade
+	}
+	return false
+}
+
 // redefineEach returns the changes that give each partition in parts a partition-level definition. The new definition is the partition's current
 // definition, as modified by the function edit.
 func redefineEach(t *catalog.Table, parts []catalog.PartitionSpec, edit func(own *catalog.Table) error) (changes []catalog.Change, err error) {
@@ -128,10 +136,11 @@ func redefineEach(t *catalog.Table, parts []catalog.PartitionSpec, edit func(own
 		if err := edit(own); err != nil {
 			return nil, err
 		}
+		was := p
 		if p.Own, err = own.Own(); err != nil {
 			return nil, err
 		}
-		changes = append(changes, catalog.ReplacePartition{Database: t.Database, Name: t.Name, Old: p.Values, New: p})
+		changes = append(changes, catalog.ReplacePartition{Database: t.Database, Name: t.Name, Old: p.Values, New: p, Was: &was})
 	}
 	return changes, nil
 }
@@ -287,6 +296,13 @@ func (e *Env) One(ctx context.Context, t *catalog.Table, spec *ast.PartSpec) (ca
 	values, err := e.Values(t, spec)
 	if err != nil {
 		return catalog.PartitionSpec{}, err
+	}
+	if t.Catalog != "" && !t.PathPartitioned() { // the whole list of a metastore can take minutes
+		if p, err := e.Source.Partition(ctx, t, values); err != nil {
+			return catalog.PartitionSpec{}, err
+		} else if p != nil {
+			return *p, nil
+		}
 	}
 	all, err := e.matching(ctx, t, nil)
 	if err != nil {
