@@ -35,7 +35,7 @@ func ReadOnly(t *catalog.Table) error {
 
 // Unchanged returns the error for a statement that creates or changes the table called name, which has the format f.
 func (f Format) Unchanged(name string) *diag.Error {
-	return diag.Errorf(diag.Unsupported, "%s is %s, which winnow does not create, write or change", name, f.ATable()).
+	return diag.Errorf(diag.Unsupported, "%s is %s, which winnow does not create, change or drop", name, f.ATable()).
 		WithHint("%s", f.changeHint())
 }
 

@@ -17,6 +17,7 @@ func Athena(e remote.Engine) *Engine {
 		},
 		Define:   func(t *catalog.Table) string { return "SHOW CREATE TABLE " + hive(t) },
 		Describe: hiveTables().Describe,
+		From:     withoutZones,
 		Read:     readCreateTable,
 		Partitions: func(t *catalog.Table) string {
 			if property.Projection.Get(t.Props) {

@@ -111,9 +111,32 @@ func (x *Engine) describe(ctx context.Context, t *catalog.Table) (*catalog.Table
 	return t, nil
 }
 
+// withoutZones returns the FROM item for t in Trino's SQL. Trino gives the timestamps of Delta Lake the zone UTC, whereas
+// they are plain timestamps in catalogs and in Spark.
+func withoutZones(t *catalog.Table, _ []catalog.PartitionSpec) string {
+	name := ast.StandardName(t.DatabaseThere()) + "." + ast.StandardName(t.Name)
+	isTime := func(c catalog.Column) bool { return datatype.Equal(c.Type, datatype.Timestamp) }
+	if tableformat.Of(t) != tableformat.Delta || !slices.ContainsFunc(t.AllColumns(), isTime) {
+		return name
+	}
+	var columns []string
+	for _, c := range t.AllColumns() {
+		column := ast.StandardName(c.Name)
+		if isTime(c) {
+			column = "CAST(" + column + " AS timestamp(6)) AS " + column
+		}
+		columns = append(columns, column)
+	}
+	return "(SELECT " + strings.Join(columns, ", ") + " FROM " + name + ")"
+}
+
 // describedType parses a type as Hive, Spark or Trino writes it. It returns nil if winnow has no such type.
 func describedType(text string) arrow.DataType {
-	e, _ := parse.ParseExprIn(dialect.Athena, "cast(null as "+strings.ReplaceAll(text, "timestamp_ntz", "timestamp")+")")
+	if strings.HasPrefix(text, "timestamp") { // see withoutZones
+		return datatype.Timestamp
+	}
+	text = strings.NewReplacer("timestamp_ntz", "timestamp", "with time zone", "with local time zone").Replace(text)
+	e, _ := parse.ParseExprIn(dialect.Athena, "cast(null as "+text+")")
 	if cast, ok := e.(*ast.Cast); ok {
 		if typ, err := ddl.Type(cast.Type); err == nil {
 			return typ

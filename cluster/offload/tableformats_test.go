@@ -2,6 +2,7 @@ package offload
 
 import (
 	"io"
+	"strings"
 	"testing"
 	"time"
 
@@ -16,7 +17,7 @@ func TestTableFormatIsOffloaded(t *testing.T) {
 	}
 	e := New(time.Now, Trino(&Fake{Answers: map[string]FakeAnswer{
 		"DESCRIBE": answer([]string{"id", "integer"}, []string{"r", `row("a" varchar)`}, []string{"s", "array<string>"},
-			[]string{"# Partitioning", ""}, []string{"Part 0", "id"}),
+			[]string{"ts", "timestamp(3) with time zone"}, []string{"# Partitioning", ""}, []string{"Part 0", "id"}),
 		"SHOW CREATE": answer([]string{"CREATE TABLE delta.d.t (id integer NOT NULL) WITH (location = 's3a://b/t/')"}),
 		"SELECT":      answer([]string{"s3a://b/t/a.parquet"}),
 	}}))
@@ -31,11 +32,11 @@ func TestTableFormatIsOffloaded(t *testing.T) {
 	for _, c := range table.Columns {
 		columns += c.Name + " " + datatype.Name(c.Type) + ";"
 	}
-	if columns != "id int;r struct<a:string>;s array<string>;" {
+	if columns != "id int;r struct<a:string>;s array<string>;ts timestamp;" {
 		t.Errorf("columns: %s", columns)
 	}
-	if _, err := e.table(t.Context(), e.list[0], &Query{}, table); err != nil {
-		t.Errorf("at the same location: %v", err)
+	if u, err := e.table(t.Context(), e.list[0], &Query{}, table); err != nil || !strings.Contains(u.from, `CAST("ts"`) {
+		t.Errorf("at the same location: %s, %v", u.from, err)
 	}
 	table.Location = "s3://b/other"
 	if _, err := e.table(t.Context(), e.list[0], &Query{}, table); diag.KindOf(err) != diag.Conflict {

@@ -24,6 +24,7 @@ func Trino(e remote.Engine) *Engine {
 		Name:     name,
 		Define:   func(t *catalog.Table) string { return "SHOW CREATE TABLE " + name(t) },
 		Describe: func(t *catalog.Table) string { return "DESCRIBE " + name(t) },
+		From:     withoutZones,
 		Read:     readTrino,
 		Shown:    shownByTrino,
 		Texts: func(t *catalog.Table) []catalog.Column {
