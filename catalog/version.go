@@ -15,6 +15,8 @@ type Version interface {
 	String() string
 	// PartitionedBy returns the columns from which the partitions of new files are derived.
 	PartitionedBy() []string
+	// FormerNames returns the other names that a column has had, as far as they are recorded.
+	FormerNames(column int) []string
 	// Files returns the data files that keep does not rule out, in the order of their paths. keep may be nil.
 	Files(ctx context.Context, keep ZoneFilter) (*FileList, error)
 	// Prepare tells a scan how to find the columns of the table in those files.

@@ -3,6 +3,7 @@ package glue
 import (
 	"cmp"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog/metastore"
@@ -90,6 +91,8 @@ func fromStorage(s *storage) *hmspb.StorageDescriptor {
 }
 
 func fromColumns(cols []column) []*hmspb.FieldSchema {
+	isFormer := func(c column) bool { return c.Parameters["iceberg.field.current"] == "false" } // dropped or renamed
+	cols = slices.DeleteFunc(slices.Clone(cols), isFormer)
 	out := make([]*hmspb.FieldSchema, len(cols))
 	for i, c := range cols {
 		out[i] = &hmspb.FieldSchema{Name: c.Name, Type: c.Type, Comment: c.Comment}

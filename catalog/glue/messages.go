@@ -49,8 +49,9 @@ type serde struct {
 
 type column struct {
 	Name, Type string
-	Comment    *string `json:",omitempty"`
-	stored     []byte  // its JSON before an update; nil: it is new
+	Comment    *string           `json:",omitempty"`
+	Parameters map[string]string `json:",omitempty"`
+	stored     []byte            // its JSON before an update; nil: it is new
 }
 
 type order struct {

@@ -74,8 +74,8 @@ func (s Storage) Find(ctx context.Context, location string) (*Metadata, error) {
 	case chosen.number < last.number:
 		m.doubt("%s is read as of %s, which %s names, though there is also %s: %s", s.Table, chosen.name, hintFile, last.name, beExact)
 	case byCatalog && !chosen.isNamedBy(hint):
-		m.doubt("%s is read as of %s, its last metadata file, but only its catalog knows whether that was committed: %s",
-			s.Table, chosen.name, beExact)
+		m.doubt("%s is read as of its last metadata file, number %d; only its catalog knows whether that was committed",
+			s.Table, chosen.number)
 		err = s.checkOneTable(ctx, m, all)
 	}
 	var resolver catalog.Resolver

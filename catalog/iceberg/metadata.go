@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/proto/budget"
@@ -152,7 +153,15 @@ func (f *metadataFile) currentFields(byID fieldsByID) ([]*field, error) {
 	if current == nil {
 		return nil, errors.New("it lacks the current schema")
 	}
-	return byID.addAll(current.Fields, nil)
+	fields, err := byID.addAll(current.Fields, nil)
+	for _, s := range f.Schemas {
+		for _, old := range s.Fields {
+			if now := byID[old.ID]; now != nil && !strings.EqualFold(now.name, old.Name) {
+				now.former = append(now.former, strings.ToLower(old.Name))
+			}
+		}
+	}
+	return fields, err
 }
 
 func (f *metadataFile) currentSnapshot() (*snapshot, error) {

@@ -41,6 +41,7 @@ type field struct {
 	id        int32
 	name, doc string
 	path      []string // the names from the column down to this field
+	former    []string // the names of a column in other schemas
 	kind      kind
 	typ       arrow.DataType
 	parts     []*field

@@ -63,6 +63,9 @@ func (v *version) PartitionedBy() (columns []string) {
 	return columns
 }
 
+// FormerNames implements catalog.Version.
+func (v *version) FormerNames(column int) []string { return v.fields[column].former }
+
 // Prepare implements catalog.Version.
 func (v *version) Prepare(scan *winnowpb.Scan) {
 	scan.Format = "iceberg" // a worker that would ignore the deletes does not know it

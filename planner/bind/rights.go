@@ -28,7 +28,10 @@ func (b *binder) readable(t *catalog.Table, alias string, at diag.Span) (rel rel
 	if g.Table.Damaged != nil {
 		return relation{}, false, g.Table.Damaged
 	}
-	whole, err := b.pin(g.Table, at) // restrictions are about the columns in the catalog, so they get no others
+	whole, err := b.pin(g.Table, at)
+	if err == nil && whole.Version != nil { // restrictions get no columns that only another engine reports
+		err = g.UseVersion(whole)
+	}
 	switch {
 	case err != nil:
 	case g.Table.Kind == catalog.View:

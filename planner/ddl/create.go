@@ -299,7 +299,7 @@ func (e *Env) shape(t *catalog.Table, st *ast.CreateTable, as []logical.Field) e
 }
 
 func (e *Env) like(t *catalog.Table, of ast.QName) error {
-	src, err := e.Current(of)
+	src, err := e.Table(of)
 	if err != nil {
 		return err
 	}

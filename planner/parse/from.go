@@ -385,8 +385,8 @@ func (p *parser) table(start int) ast.TableRef {
 		return t
 	}
 	t.Sample = p.sample()
-	if p.at("for") {
-		p.failAt(p.peek().span(), diag.Unsupported, "FOR SYSTEM_TIME is not supported: text tables have no version history")
+	if p.at("for") || p.at("version", "as", "of") || p.at("timestamp", "as", "of") {
+		p.failAt(p.peek().span(), diag.Unsupported, "time travel (AS OF) is not supported: a statement reads the current version of a table")
 	}
 	t.Alias = p.tableAlias()
 	if t.Alias.Given() && p.namesAhead(0) {

@@ -42,6 +42,21 @@ func (g *Reading) Masks(column string) []string {
 	return out
 }
 
+// UseVersion makes g apply to t, which is its table with a Version. Another engine can rename the columns of such a
+// table, and that must not lift a rule.
+func (g *Reading) UseVersion(t *catalog.Table) error {
+	g.Table = t
+	for _, rule := range g.masks {
+		for i, c := range t.Columns {
+			if !rule.hides(c.Name) && slices.ContainsFunc(t.Version.FormerNames(i), rule.hides) {
+				return diag.Errorf(diag.Denied, "a column that the access rules hide or mask has been renamed").
+					WithHint("an administrator can give the rule its new name")
+			}
+		}
+	}
+	return nil
+}
+
 func (rule *tableRule) closes(column string) bool {
 	return slices.ContainsFunc(rule.columns, func(c columnRule) bool { return c.closed && c.name == column })
 }

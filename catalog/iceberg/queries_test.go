@@ -1,0 +1,229 @@
+package iceberg_test
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/winnowdb/winnow/catalog/glue/gluetest"
+	"github.com/winnowdb/winnow/catalog/iceberg"
+	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cluster/instance/enginetest"
+	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
+	"github.com/winnowdb/winnow/planner/privileges"
+	"github.com/winnowdb/winnow/proto/hmspb"
+)
+
+// lake has the table default.t in Glue, with its files in S3 and the ids 1, 2 and 11.
+type lake struct {
+	*iceberg.Writer
+	t      *testing.T
+	bucket *s3test.Server
+	glue   *gluetest.Server
+	maker  *coord.Conn // writes data files
+	conn   *coord.Conn
+}
+
+func newLake(t *testing.T) *lake {
+	l := &lake{t: t, bucket: enginetest.StartBucket(t), glue: gluetest.Start(t), maker: enginetest.Connect(t, t.TempDir())}
+	l.Writer = &iceberg.Writer{T: t, Root: "s3://b/t", Put: func(path string, data []byte) {
+		l.bucket.Put(strings.TrimPrefix(path, "s3://b/"), data)
+	}}
+	l.Commit(l.row("t/data", 1), l.row("t/data", 2))
+	l.publish(l.Commit(l.row("t/data", 11)))
+	l.conn = enginetest.ConnectTo(t, l.open(instance.Cluster{}, false))
+	return l
+}
+
+func (l *lake) open(cluster instance.Cluster, onlyGlue bool) *instance.Engine {
+	cfg := enginetest.Config(l.t.TempDir())
+	cfg.Metastore, cfg.MetastoreOnly = l.glue.URI(), onlyGlue
+	return enginetest.Open(l.t, cfg, cluster)
+}
+
+// row writes a data file with one row.
+func (l *lake) row(folder string, id int64) iceberg.File {
+	dir, name := l.t.TempDir(), fmt.Sprint("n", id)
+	enginetest.SortedRows(l.t, l.maker,
+		fmt.Sprintf("insert overwrite directory '%s' stored as parquet select %dL id, '%s' name", dir, id, name))
+	written, err := filepath.Glob(dir + "/[^._]*")
+	l.Check(err)
+	data, err := os.ReadFile(written[0])
+	l.Check(err)
+	f := iceberg.File{Path: "s3://b/" + folder + "/" + name, Size: len(data), Rows: 1, Tens: id / 10 * 10, From: name, To: name}
+	l.Put(f.Path, data)
+	return f
+}
+
+func (l *lake) publish(metadata string) {
+	l.glue.AddTable(&hmspb.Table{
+		DbName: "default", TableName: "t", TableType: "EXTERNAL_TABLE",
+		Parameters: map[string]string{"table_type": "ICEBERG", "metadata_location": metadata},
+		Sd: &hmspb.StorageDescriptor{
+			Location: &l.Root, SerdeInfo: &hmspb.SerDeInfo{}, Cols: []*hmspb.FieldSchema{{Name: "stale", Type: "int"}},
+		},
+	})
+}
+
+func (l *lake) returns(sql, want string) coord.Summary {
+	l.t.Helper()
+	rows, summary, err := enginetest.Rows(l.conn, sql)
+	if got := strings.Join(strings.Fields(enginetest.Sort(rows)), " "); got != want || err != nil {
+		l.t.Errorf("%s: %q, %v; want %q", sql, got, err, want)
+	}
+	return summary
+}
+
+// says checks for a text in the rows or in the error.
+func (l *lake) says(sql, want string) {
+	l.t.Helper()
+	if rows, _, err := enginetest.Rows(l.conn, sql); !strings.Contains(fmt.Sprint(rows, err), want) {
+		l.t.Errorf("%s: %q, %v; want %q", sql, rows, err, want)
+	}
+}
+
+func TestEveryStatementSeesTheLastCommit(t *testing.T) {
+	l := newLake(t)
+	l.returns("create table pasted (x int) location 's3://b/t' tblproperties ('table_type' = 'ICEBERG')", "")
+	tables := []string{"hive.default.t", "pasted", "'s3://b/t/'"}
+	for _, table := range tables {
+		l.returns("select sum(id) from "+table, "14")
+		if !l.returns("select sum(id) from "+table, "14").Cached {
+			t.Errorf("the result for %s is not cached", table)
+		}
+	}
+	l.publish(l.Commit(l.row("t/data", 20)))
+	for _, table := range tables {
+		l.returns("select sum(id) from "+table, "34")
+	}
+	l.Change = iceberg.Schema("name", "client")
+	l.publish(l.Commit(l.row("t/data", 30)))
+	for _, table := range tables {
+		l.returns("select client from "+table+" where id = 1", "n1")
+		l.says("describe "+table, "client")
+	}
+	l.returns("select name from 's3://b/t/metadata/v1.metadata.json'", "n1 n2")
+	l.conn = enginetest.ConnectTo(t, l.open(instance.Cluster{}, true))
+	l.returns("select count(*) from t join 's3://b/t' p using (id)", "5")
+}
+
+func TestOneSnapshotForEachStatement(t *testing.T) {
+	l := newLake(t)
+	l.returns("create view v as select * from hive.default.t", "")
+	next := l.Commit(l.row("t/data", 20))
+	commit := sync.OnceFunc(func() { l.publish(next) })
+	l.bucket.Before(func(http.ResponseWriter, *http.Request) bool {
+		commit()
+		return false
+	})
+	const sql = "select count(*) from hive.default.t a, v where a.id <= (select max(id) from hive.default.t)"
+	l.returns(sql, "9")
+	l.returns(sql, "16")
+}
+
+func TestPruning(t *testing.T) {
+	l := newLake(t)
+	for cond, want := range map[string]string{
+		"true":                   "snapshot 2 manifests 2/2 files 3/3",
+		"id >= 10":               "manifests 1/2 files 1/3",
+		"id is null":             "manifests 0/2 files 0/3",
+		"name = 'n2'":            "manifests 2/2 files 1/3",
+		"name = 'n2' or id = 11": "manifests 2/2 files 2/3",
+	} {
+		l.says("explain select * from hive.default.t where "+cond, want)
+	}
+	l.bucket.Before(func(_ http.ResponseWriter, r *http.Request) bool {
+		looksUpData := r.Method == http.MethodHead && strings.Contains(r.URL.Path, "/data/")
+		lists := r.URL.Query().Has("prefix") && !strings.HasPrefix(r.URL.Query().Get("prefix"), "t/metadata/")
+		if looksUpData || lists || strings.HasSuffix(r.URL.Path, "m1.avro") {
+			t.Errorf("needless request: %s %s", r.Method, r.URL)
+		}
+		return false
+	})
+	l.returns("select name from hive.default.t where id > 9", "n11")
+	l.returns("select count(*) from hive.default.t where id > 99", "0")
+	l.returns("set winnow.require.partition.filter=true", "")
+	l.says("select * from hive.default.t where name = 'n1'", "without a filter on its partition columns")
+	l.returns("select name from hive.default.t where id = 11", "n11")
+}
+
+func TestSnapshotExpires(t *testing.T) {
+	l := newLake(t)
+	l.List = l.List[1:]
+	next := l.Commit(l.row("t/data", 3))
+	lose := func(then func()) {
+		l.bucket.Before(func(w http.ResponseWriter, r *http.Request) bool {
+			lost := strings.HasSuffix(r.URL.Path, "/n2")
+			if lost {
+				then()
+				s3test.Fail(w, http.StatusNotFound, "NoSuchKey")
+			}
+			return lost
+		})
+	}
+	lose(func() {})
+	l.says("select sum(id) from hive.default.t", "s3://b/t/data/n2 is missing")
+	found, err := l.conn.Browser().Doctor(t.Context(), "hive.default.t")
+	if err != nil || !strings.Contains(fmt.Sprint(found), "s3://b/t/data/n2") {
+		t.Errorf("doctor: %v, %v", found, err)
+	}
+	lose(sync.OnceFunc(func() { l.publish(next) }))
+	l.returns("select count(*), min(id) from hive.default.t", "2 | 3")
+}
+
+func TestOtherStatements(t *testing.T) {
+	l := newLake(t)
+	l.returns("use hive.default", "")
+	l.returns("select count(*), count(modified) from `t$files`", "3 | 0")
+	for sql, want := range map[string]string{
+		"select * from t for version as of 1":          "time travel",
+		"select * from t timestamp as of '2024-05-01'": "time travel",
+		"select * from `t$snapshots`":                  "$snapshots is not supported",
+		"show partitions t":                            "not supported for an Iceberg table",
+		"tail 1 select * from t":                       "TAIL cannot follow the Iceberg table",
+		"show create table t":                          "`name` string",
+	} {
+		l.says(sql, want)
+	}
+	l.Change = iceberg.Record{"format-version": 3}
+	l.publish(l.Commit(l.row("t/data", 3)))
+	l.says("select * from t", "format version 3")
+	l.says("describe t", "stale")
+}
+
+func TestRulesAndAllowedPaths(t *testing.T) {
+	l := newLake(t)
+	rules, err := privileges.ParseRules([]byte(`{"tables": [{"table": "t", "privileges": ["SELECT"], "filter": "id > 1",
+		"columns": [{"name": "name", "mask": "'x'"}]}]}`))
+	l.Check(err)
+	policy := &privileges.Policy{Rules: rules}
+	var cluster instance.Cluster
+	cluster.Rights, cluster.Paths = func() *privileges.Policy { return policy }, []string{"s3://b/open", "s3://b/t"}
+	l.conn = enginetest.ConnectTo(t, l.open(cluster, true))
+	l.publish(l.Commit(l.row("open", 3)))
+	l.returns("select * from t", "11 | x 2 | x 3 | x")
+	l.returns("select id from t where name = 'n2'", "")
+	l.returns("show columns in t", "id name")
+	for _, table := range []string{"`t$files`", "'s3://b/t'", "'s3://b/t/metadata/v1.metadata.json'"} {
+		l.says("select * from "+table, "DENIED")
+	}
+
+	other := *l.Writer
+	other.Root, other.List = "s3://b/open/other", nil
+	other.Commit(l.row("t/data", 1))
+	l.says("select * from 's3://b/open/other'", "names a file that you may not read")
+	for _, folder := range []string{"closed", "t/../closed", "t2"} {
+		l.List = nil
+		l.publish(l.Commit(l.row(folder, 4)))
+		l.says("select * from t", "names a file that you may not read")
+	}
+
+	l.List, l.Change = nil, iceberg.Schema("name", "client")
+	l.publish(l.Commit(l.row("t/data", 5)))
+	l.says("select * from t", "has been renamed")
+}
