@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ddl"
+	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
@@ -25,6 +26,9 @@ func Adopt(t *catalog.Table) error {
 		maps.DeleteFunc(t.Props, ofText)
 		maps.DeleteFunc(t.Format.Props, ofText)
 	}
+	if err := checkWhole(t); err != nil {
+		return err
+	}
 	types, err := Check(t)
 	if err != nil {
 		return err
@@ -33,6 +37,21 @@ func Adopt(t *catalog.Table) error {
 		t.Columns[i].Type = types[i]
 	}
 	return nil
+}
+
+// checkWhole returns an error if the definition of t shows that scans would fail. Its queries can then be offloaded.
+func checkWhole(t *catalog.Table) error {
+	f := serde.Columnar(t.Format.Reader())
+	if f == nil || f.Unreadable == nil {
+		return nil
+	}
+	spec := Spec(t)
+	part := f.Unreadable(serde.ColumnarColumns(spec.Columns), spec.Props)
+	if part == "" {
+		return nil
+	}
+	return diag.Errorf(diag.Unsupported, "%s is stored as %s with %s, which winnow does not read", t.FullName(), f.Title, part).
+		WithHint("offload the query to Trino or Spark (set winnow.engine)")
 }
 
 // AdoptAthena is like Adopt, but for a Glue table, which must return the same rows as in Athena. CSV columns keep their declared types, and the pattern

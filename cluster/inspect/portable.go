@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/planner/export"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -24,6 +25,8 @@ import (
 type Unportable struct {
 	File    string   // a sentence that describes a problem of a whole file; "": none
 	Columns []string // with dates or timestamps in other forms than 2024-05-06 and 2024-05-06 07:08:09
+	// Misplaced describes a column that the engines of export.PositionalIn would take for another; "": none.
+	Misplaced string
 }
 
 // portableRecords is the number of records that Unportable checks in each file.
@@ -43,12 +46,16 @@ var (
 // Unportable looks for data that other engines would read differently. It checks the start of the first file in each of the folders.
 func (t Table) Unportable(ctx context.Context, folders []string) (found Unportable, err error) {
 	format, err := serde.Lookup(t.Format.Reader())
-	if err != nil || format.Columnar != nil {
+	if err != nil || format.Columnar != nil && export.PositionalIn(t.Table) == nil {
 		return found, err
 	}
 	for _, folder := range folders {
 		o, ok, err := t.firstFile(ctx, strings.TrimSuffix(folder, "/")+"/")
-		if ok {
+		switch {
+		case !ok, found.Misplaced != "":
+		case format.Columnar != nil:
+			found.Misplaced, err = t.Misplaced(ctx, o)
+		default:
 			err = t.open(ctx, o, func(spec serde.Spec, table *serde.Table, r io.Reader) error { return found.add(spec, table, o.Path, r) })
 		}
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/planner/export"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -66,6 +67,9 @@ func (x *Engine) sample(q *Query, t *catalog.Table, parts []catalog.PartitionSpe
 		folders = slices.Compact([]string{parts[0].Location, parts[n/2].Location, parts[n-1].Location})
 	}
 	found, err := q.Sample(t, folders)
+	if found.Misplaced != "" && slices.Contains(export.PositionalIn(t), x.Name()) {
+		found.File = "it matches columns by position, and " + found.Misplaced
+	}
 	switch {
 	case diag.KindOf(err) == diag.Denied: // only the engine may read the files
 		return nil, nil

@@ -2,10 +2,14 @@ package offload
 
 import (
 	"fmt"
+	"io"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/inspect"
+	"github.com/winnowdb/winnow/exec/datatype"
 )
 
 // TestOtherFiles: the same definition is not enough where an engine may find other files by it.
@@ -26,6 +30,32 @@ func TestOtherFiles(t *testing.T) {
 		err := Trino(&Fake{}).otherFiles(table, parts, func() ([]string, error) {
 			return []string{c.replaced[:max(0, strings.LastIndexByte(c.replaced, '/'))]}, nil
 		})
+		if c.want == "" && err != nil || !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
+
+// TestORC: an engine stays the authority on the ORC tables of its metastore. Others must suit its matching by position.
+func TestORC(t *testing.T) {
+	for _, c := range []struct{ catalog, format, misplaced, want string }{
+		{format: "ORC"},
+		{format: "PARQUET", want: "is defined differently"},
+		{format: "ORC", misplaced: "a file has b first", want: "by position, and a file has b first"},
+		{catalog: "hive", format: "ORC", misplaced: "a file has b first"},
+	} {
+		table := &catalog.Table{
+			Catalog: c.catalog, Database: "d", Name: "t", Kind: catalog.External, Location: "/t",
+			Columns: []catalog.Column{{Name: "a", Type: datatype.Int}}, Format: catalog.Format{SerDe: "orc"},
+		}
+		shown := "CREATE TABLE d.t (a integer) WITH (format = '" + c.format + "', external_location = 'file:/t')"
+		x := Trino(&Fake{Answers: map[string]FakeAnswer{
+			"SHOW CREATE TABLE": {Types: []string{"varchar"}, End: io.EOF, Rows: [][]string{{shown}}},
+		}})
+		q := &Query{Sample: func(*catalog.Table, []string) (inspect.Unportable, error) {
+			return inspect.Unportable{Misplaced: c.misplaced}, nil
+		}}
+		_, err := New(time.Now, x).table(t.Context(), x, q, table)
 		if c.want == "" && err != nil || !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%+v: %v", c, err)
 		}

@@ -69,6 +69,9 @@ func (e *Engines) table(ctx context.Context, x *Engine, q *Query, t *catalog.Tab
 	if t.Temporary {
 		return usable{}, diag.Errorf(diag.Unsupported, "cannot offload the query: %s is a temporary table, which %s does not have", t.Name, x.Name())
 	}
+	if x.definesFormat(t) { // also the formats of the partitions
+		ctx = catalog.ForNames(ctx)
+	}
 	var parts []catalog.PartitionSpec
 	if t.IsPartitioned() {
 		rec, _, err := q.Source.Partitions(ctx, t, nil)

@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -63,6 +64,13 @@ func TestEverySetting(t *testing.T) {
 	}
 	dir, probes := t.TempDir(), parseProbes(string(archive.Comment))
 	for _, f := range archive.Files {
+		if name, quoted := strings.CutSuffix(f.Name, ".quoted"); quoted {
+			text, err := strconv.Unquote(strings.TrimSpace(string(f.Data)))
+			if err != nil {
+				t.Fatal(err)
+			}
+			f = txtar.File{Name: name, Data: []byte(text)}
+		}
 		enginetest.Write(t, dir, f)
 	}
 	enginetest.Write(t, dir, txtar.File{Name: "damaged/a.gz", Data: []byte("\x1f\x8b\x08\x00 is no more than the start of gzip")})

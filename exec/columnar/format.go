@@ -25,8 +25,8 @@ type Format struct {
 	// Open reads the footer of a file of size bytes. It and later calls fail with code BadFile for a damaged file, and
 	// with code Unsupported for a valid file that they cannot read. memory may be nil.
 	Open func(path string, src Source, size int64, memory *budget.Buffers) (File, error)
-	// Check returns an error for a table definition that the format cannot serve. The keys of props are in lower case.
-	Check func(columns []Column, props map[string]string) error
+	// Unreadable names the part of a table's definition that readers will refuse, or returns "". It may be nil.
+	Unreadable func(columns []Column, props map[string]string) string
 	// Output is nil if the format is read-only.
 	Output *Output
 }

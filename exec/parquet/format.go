@@ -51,11 +51,6 @@ func NewFormat(columns []columnar.Column, props map[string]string) (*Format, err
 	return f, err
 }
 
-func checkTable(columns []columnar.Column, props map[string]string) error {
-	_, err := NewFormat(columns, props)
-	return err
-}
-
 func prepareOutput(
 	columns []columnar.Column, props map[string]string, slot *slots.Slot,
 ) (func(io.Writer) (columnar.Writer, error), error) {

@@ -32,7 +32,7 @@ func Columnar() *columnar.Format {
 			Mark:        "parquet",
 		},
 		Properties: property.OfParquet, Positional: property.ParquetByPosition,
-		Open: Open, Check: checkTable,
+		Open: Open,
 		Output: &columnar.Output{
 			Prepare:      prepareOutput,
 			Compression:  property.ParquetCompression.Key,

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/exec/columnar"
+	"github.com/winnowdb/winnow/exec/orc"
 	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -14,7 +15,7 @@ import (
 )
 
 // Columnars returns the formats whose files have typed columns instead of text records.
-func Columnars() []*columnar.Format { return []*columnar.Format{parquet.Columnar()} }
+func Columnars() []*columnar.Format { return []*columnar.Format{parquet.Columnar(), orc.Columnar()} }
 
 // DefaultColumnar returns the format that winnow chooses, or recommends, where text would lose values.
 func DefaultColumnar() *columnar.Format { return parquet.Columnar() }
@@ -149,5 +150,9 @@ func checkColumnar(f *columnar.Format, s *spec) error {
 				WithHint("remove the property")
 		}
 	}
-	return f.Check(ColumnarColumns(s.Columns), s.props)
+	if f.Output == nil {
+		return nil
+	}
+	_, err := f.Output.Prepare(ColumnarColumns(s.Columns), s.props, nil)
+	return err
 }

@@ -207,7 +207,7 @@ func FuzzLazy(f *testing.F) {
 
 // TestCheck holds the errors that a CREATE TABLE gives for properties.
 func TestCheck(t *testing.T) {
-	if _, err := Lookup("org.apache.hadoop.hive.ql.io.orc.OrcSerde"); err == nil || !strings.Contains(err.Error(), "UNSUPPORTED") ||
+	if _, err := Lookup("org.apache.hadoop.hive.serde2.avro.AvroSerDe"); err == nil || !strings.Contains(err.Error(), "UNSUPPORTED") ||
 		!strings.Contains(err.Error(), "LazySimpleSerDe") {
 		t.Errorf("%v", err)
 	}

@@ -65,6 +65,7 @@ func Table(t *catalog.Table, parts []catalog.PartitionSpec, engine string) (stri
 			x.elsewhere = append(x.elsewhere, p)
 		}
 	}
+	note := x.matchColumns()
 	text, err := write(x)
 	if err != nil {
 		return "", err
@@ -72,7 +73,7 @@ func Table(t *catalog.Table, parts []catalog.PartitionSpec, engine string) (stri
 	if rest := slices.Sorted(maps.Keys(x.props)); len(rest) > 0 {
 		return "", x.refuse("the property %q has no equivalent there", rest[0])
 	}
-	return text + ";\n", nil
+	return note + text + ";\n", nil
 }
 
 // decisiveProps returns the properties of t that affect the rows read from its files, with keys in lower case.

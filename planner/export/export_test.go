@@ -45,6 +45,9 @@ func TestTable(t *testing.T) {
 		{"hive", logs("json", nil), []string{"'org.apache.hadoop.hive.serde2.JsonSerDe'"}},
 		{"spark", logs("delimited", pipes, year), []string{"CREATE EXTERNAL TABLE `shop`.`logs` (", "'field.delim' = '|'", "LOCATION 'file:///data/logs'", "MSCK REPAIR TABLE `shop`.`logs`;"}},
 		{"spark", logs("csv", map[string]string{"separatorChar": ";"}), []string{"'separatorChar' = ';'", "OpenCSVSerde"}},
+		{"hive", logs("orc", nil), []string{"orc.OrcSerde'", "orc.OrcInputFormat' OUTPUTFORMAT"}},
+		{"trino", logs("orc", nil), []string{"format = 'ORC'", "-- the files must have their columns in this order"}},
+		{"trino", logs("orc", map[string]string{"orc.column.index.access": "true"}), []string{"format = 'ORC'"}},
 		{"spark", logs("parquet", nil, year), []string{"`year` string", "MapredParquetInputFormat", "'datetimeRebaseMode' = 'CORRECTED'"}},
 	} {
 		got, err := Table(c.table, nil, c.engine)

@@ -5,7 +5,7 @@ import "github.com/winnowdb/winnow/planner/ast"
 // This file has the words of the grammar that belong to file formats.
 
 // readers are the functions that read files in one format.
-var readers = []string{ast.ReadCSV, ast.ReadJSON, ast.ReadLog, ast.ReadXLSX, "read_parquet"}
+var readers = []string{ast.ReadCSV, ast.ReadJSON, ast.ReadLog, ast.ReadXLSX, "read_parquet", "read_orc"}
 
 // readerSynonyms are DuckDB's alternative names for the functions that read files.
 var readerSynonyms = map[string]string{

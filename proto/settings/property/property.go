@@ -15,7 +15,7 @@ import (
 
 // Tables lists all table properties, grouped by the kinds of tables on which they have an effect. A new property must be added to one of the groups, and
 // needs a test probe in testdata/settings.
-var Tables = slices.Concat(OfLayout, OfFiles, OfText, OfSerDes, OfParquet, OfSheets)
+var Tables = slices.Concat(OfLayout, OfFiles, OfText, OfSerDes, OfParquet, OfORC, OfSheets)
 
 // The groups of Tables.
 var (
@@ -36,6 +36,8 @@ var (
 		Envelope, Payload, RegexOthers)
 	// OfParquet lists the properties that apply to Parquet files.
 	OfParquet = settings.ListOf(ParquetCompression, ParquetTimestamp, ParquetByPosition)
+	// OfORC lists the properties that apply to ORC files.
+	OfORC = settings.ListOf(ORCByPosition)
 	// OfSheets lists the properties that apply to the tables of the handlers that OfHandler names.
 	OfSheets = settings.ListOf(Headers, Formats, Period, XLSXSheet, XLSXHeaders, XLSXStart, XLSXTotals, Chart, CSVDelimiter, CSVMark,
 		SpreadsheetID, SpreadsheetName, Worksheet, SheetHeaders, Credentials)
@@ -228,6 +230,10 @@ var (
 	ParquetTimestamp  = settings.Enum("parquet.timestamp", "micros", []string{"micros", "nanos", "int96"}, "the Parquet representation in which INSERT writes timestamps")
 	ParquetByPosition = settings.Bool("parquet.column.index.access", "false", "match table columns to Parquet columns by position instead of by name")
 )
+
+// ORCByPosition has the names of both Hive and Athena.
+var ORCByPosition = settings.WithOlderKey(settings.Bool("orc.force.positional.evolution", "false",
+	"match table columns to ORC columns by position instead of by name"), "orc.column.index.access")
 
 // The properties of spreadsheets. Those that begin with gdata are the names in Hive's old handler.
 var (
