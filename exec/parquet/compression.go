@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/anchore/go-lzo"
 	"github.com/andybalholm/brotli"
 	"github.com/klauspost/compress/zstd"
 	"github.com/pierrec/lz4/v4"
@@ -28,7 +29,7 @@ const (
 	lz4Pages
 )
 
-func (c codecKind) known() bool { return c >= uncompressed && c <= lz4Pages && c != lzoPages }
+func (c codecKind) known() bool { return c >= uncompressed && c <= lz4Pages }
 
 // decompressor holds the state that the columns of a reader share to decompress their pages.
 type decompressor struct {
@@ -65,7 +66,9 @@ func (p *decompressor) decompress(codec codecKind, dst, src []byte) error {
 	case lz4Pages:
 		n, err = lz4.UncompressBlock(src, dst)
 	case lz4Hadoop:
-		n, err = unpackHadoop(dst, src)
+		n, err = unpackHadoop(dst, src, lz4.UncompressBlock)
+	case lzoPages:
+		n, err = unpackHadoop(dst, src, lzo.Decompress)
 	}
 	if err == nil && n != len(dst) {
 		err = fmt.Errorf("it decompresses to %d bytes instead of %d", n, len(dst))
@@ -76,24 +79,29 @@ func (p *decompressor) decompress(codec codecKind, dst, src []byte) error {
 	return nil
 }
 
-// unpackHadoop decompresses LZ4 in Hadoop's framing, in which each block is preceded by its compressed and uncompressed lengths. Some writers omit the
-// framing.
-func unpackHadoop(dst, src []byte) (int, error) {
-	n := 0
-	for b := src; len(b) > 0; {
-		if len(b) < 8 {
-			return lz4.UncompressBlock(src, dst)
+// unpackHadoop decompresses a page in Hadoop's framing: each block has its uncompressed length and then chunks, each
+// after its compressed length. Some writers omit the framing.
+func unpackHadoop(dst, src []byte, unpack func(src, dst []byte) (int, error)) (int, error) {
+	n, blockEnd := 0, int64(0)
+	for rest := src; len(rest) >= 4; {
+		length := int64(binary.BigEndian.Uint32(rest))
+		rest = rest[4:]
+		if blockEnd == int64(n) {
+			blockEnd += length
+			continue
 		}
-		size, packed := int64(binary.BigEndian.Uint32(b)), int64(binary.BigEndian.Uint32(b[4:]))
-		if packed > int64(len(b)-8) || size > int64(len(dst)-n) {
-			return lz4.UncompressBlock(src, dst)
+		if length > int64(len(rest)) || blockEnd > int64(len(dst)) {
+			break
 		}
-		m, err := lz4.UncompressBlock(b[8:8+packed], dst[n:])
-		if err != nil || int64(m) != size {
-			return lz4.UncompressBlock(src, dst)
+		m, err := unpack(rest[:length], dst[n:blockEnd])
+		if err != nil {
+			break
 		}
 		n += m
-		b = b[8+packed:]
+		rest = rest[length:]
 	}
-	return n, nil
+	if n == len(dst) {
+		return n, nil
+	}
+	return unpack(src, dst)
 }

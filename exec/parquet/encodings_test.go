@@ -76,7 +76,7 @@ func TestHandmade(t *testing.T) {
 		"a new unit of time": {handmade{physical: types.Int64, annotation: "\x6c\x8c\x11\x1c\x9c\x00\x00\x00\x00", data: none}, "timestamp",
 			string(diag.Unsupported)},
 		"a new encoding": {handmade{physical: types.Int32, encoding: 30, data: second + numbers}, "int", string(diag.Unsupported)},
-		"lzo":            {handmade{physical: types.Int32, codec: lzoPages, data: second + numbers}, "int", string(diag.Unsupported)},
+		"a new codec":    {handmade{physical: types.Int32, codec: lz4Pages + 1, data: second + numbers}, "int", string(diag.Unsupported)},
 	} {
 		if c.levels == 0 {
 			c.levels = e.RLE
