@@ -41,10 +41,13 @@ func (t *transaction) commit(ctx context.Context) (err error) {
 	if err := t.checkOwnership(ctx); err != nil {
 		return err
 	}
+	if err := t.dropStatistics(ctx); err != nil {
+		return err
+	}
 	if err := t.s.Refusal(); err != nil {
 		return err
 	}
-	if run := t.s.Scheduled; run != nil {
+	if run := t.s.Scheduled; run != nil && t.unpublished == nil {
 		if err := t.s.deliver(ctx); err != nil {
 			return err
 		}
@@ -61,6 +64,13 @@ func (t *transaction) commit(ctx context.Context) (err error) {
 	}
 	if t.write != nil {
 		t.keepEmptied(ctx)
+	}
+	if t.unpublished != nil {
+		if err := t.keepUnpublished(ctx); err != nil {
+			return err
+		}
+	}
+	if t.write != nil {
 		if err := t.markReplaced(ctx); err != nil {
 			return err
 		}
@@ -81,7 +91,8 @@ func (t *transaction) commit(ctx context.Context) (err error) {
 
 // finish cleans up after the commit.
 func (t *transaction) finish(ctx context.Context) {
-	if w := t.write; w != nil {
+	w := t.write
+	if w != nil {
 		t.sign(ctx)
 		t.write = nil
 		err := t.s.Trash.RemoveMarkers(ctx, w, t.folders)
@@ -89,9 +100,18 @@ func (t *transaction) finish(ctx context.Context) {
 			err = fmt.Errorf("other warehouses and a take-over can miss this commit until its marker is removed: %w", err)
 		}
 		t.s.warnCleanUp(errors.Join(err, t.s.Source.End(ctx, w, true, err == nil)))
+		if err == nil { // other warehouses now see the tombstones
+			t.s.warnCleanUp(t.clearOvertaken(ctx))
+		}
 	}
 	t.s.Release()
-	t.s.warnCleanUp(t.s.Source.Tidy(ctx, t.s.Trash))
+	if w != nil && len(t.replaced()) > 0 {
+		if err := t.s.Trash.Clear(ctx, w, t.s.Warn); err != nil {
+			t.s.warnCleanUp(fmt.Errorf("other programs may still see the old files: %w", err))
+			return
+		}
+	}
+	t.s.warnCleanUp(errors.Join(t.s.Trash.Background.Failure(), t.s.Trash.Tidy(ctx)))
 }
 
 // declare fills in the write's list of new files and the folders that it has read, added to and replaced. The catalog uses these to detect conflicts.
@@ -122,14 +142,29 @@ func (t *transaction) replaced() (all []catalog.Replace) {
 	return all
 }
 
+func (t *transaction) replacedPaths() map[string]bool {
+	paths := map[string]bool{}
+	for _, r := range t.replaced() {
+		for _, f := range r.Files {
+			paths[r.Path+"/"+f.Name] = true
+		}
+	}
+	return paths
+}
+
 // keepEmptied keeps the folders that the transaction leaves without files, because a query of an external table fails
 // if its folder does not exist.
 func (t *transaction) keepEmptied(ctx context.Context) {
 	needsFolder := func(table *catalog.Table) bool { return table.Kind == catalog.External && !table.IsPartitioned() }
+	seen := map[string]bool{}
 	keep := func(folder string) {
-		if !t.writesTo(folder) {
-			t.s.warnCleanUp(visibility.KeepFolder(ctx, t.s.Set, folder))
+		if !seen[folder] && !t.writesTo(folder) {
+			// Credentials can be limited to partitions.
+			if err := visibility.KeepFolder(ctx, t.s.Set, folder); diag.KindOf(err) != diag.Denied {
+				t.s.warnCleanUp(err)
+			}
 		}
+		seen[folder] = true
 	}
 	for _, change := range t.changes {
 		switch c := change.(type) {
@@ -137,6 +172,8 @@ func (t *transaction) keepEmptied(ctx context.Context) {
 			emptiedExport := c.Of == nil && len(c.Files) > 0
 			if emptiedExport || (c.Of != nil && needsFolder(c.Of)) {
 				keep(c.Path)
+			} else if len(c.Files) > 0 && c.Dropped == nil && !managed(c.Of) { // other engines expect the folder
+				keep(c.RootFolder())
 			}
 		case catalog.CreateTable:
 			if fromQuery := t.targets > 0; fromQuery && needsFolder(c.Table) {
@@ -268,6 +305,7 @@ func (t *transaction) end() {
 		t.s.Changed = t.s.Changed || committed || err != nil
 		if err != nil {
 			t.s.warnCleanUp(errors.Join(err, t.s.Source.End(ctx, w, false, false)))
+			t.write = nil
 			return
 		}
 		if committed {

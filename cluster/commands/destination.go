@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"context"
 	"path"
 	"slices"
@@ -9,12 +10,12 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/layout"
 	"github.com/winnowdb/winnow/catalog/projection"
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
-	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // placedByProjection is the message that explains why a table with projected partitions is read-only.
@@ -23,8 +24,8 @@ const placedByProjection = "storage.location.template or the format of a project
 // readOnly returns the reason why winnow cannot change the files of t, or "" if t is writable. The second result is a hint on how to add rows to the
 // table instead.
 func readOnly(t *catalog.Table) (why, instead string, err error) {
-	if t.Refused != nil {
-		return "", "", t.Refused
+	if err := cmp.Or(tableformat.ReadOnly(t), t.Refused); err != nil {
+		return "", "", err
 	}
 	if t.Catalog != "" && t.Bucketing.Buckets > 0 {
 		return "it is bucketed, and other engines would treat a file without a bucket number as corrupt", "insert with the engine that created the table", nil
@@ -105,9 +106,12 @@ func (s *Statement) dynamicDestinations(ctx context.Context, tx *transaction, t 
 	return found, nil
 }
 
-// takeFormat resets an overwritten partition to the format of its table, as Hive does. Partitions in a metastore keep their own format.
+// takeFormat resets an overwritten partition to the format of its table, as Hive does.
 func (t target) takeFormat(ctx context.Context, tx *transaction, to *ddl.Destination) error {
-	if to.Own == "" || !t.overwrite || t.seen.Catalog != "" {
+	if to.Own != "" && t.seen.Catalog != "" {
+		return t.takeColumns(tx, to)
+	}
+	if to.Own == "" || !t.overwrite {
 		return nil
 	}
 	own, err := to.Defined(t.seen)
@@ -122,6 +126,23 @@ func (t target) takeFormat(ctx context.Context, tx *transaction, to *ddl.Destina
 	return tx.move(ctx, t.seen, to.Location) // files that others add meanwhile would have the old format
 }
 
+// takeColumns gives a partition in a metastore the columns of its table, so that it can hold all new values. It keeps
+// its format, because the metastore changes before the files do.
+func (t target) takeColumns(tx *transaction, to *ddl.Destination) error {
+	own, err := to.Defined(t.seen)
+	if err != nil {
+		return err
+	}
+	if only, fits := ddl.OnlyColumnsDiffer(t.seen, own); fits || only && t.overwrite {
+		was := to.PartitionSpec
+		to.Own = ""
+		tx.change(catalog.ReplacePartition{
+			Database: t.seen.Database, Name: t.seen.Name, Old: to.Values, New: to.PartitionSpec, Was: &was,
+		})
+	}
+	return nil
+}
+
 // fill adds to tx the catalog changes that make the new files in the destination partitions part of t. If overwrite is set, the new files replace the
 // existing ones.
 func (s *Statement) fill(ctx context.Context, tx *transaction, t *catalog.Table, overwrite bool, destinations ...ddl.Destination) error {
@@ -130,19 +151,18 @@ func (s *Statement) fill(ctx context.Context, tx *transaction, t *catalog.Table,
 	}
 	tx.change(catalog.Into{Table: t})
 	tx.register(t, destinations)
-	if t.Catalog != "" && t.Kind == catalog.Managed {
-		s.Warn(warning.Statistics.New("the metastore's statistics of " + t.FullName() +
-			" do not include the new rows: run ANALYZE TABLE in the engines that use them"))
+	var changed []catalog.PartitionSpec
+	for _, to := range destinations {
+		changed = append(append(changed, to.PartitionSpec), to.Existing...)
+		tx.begun[folderOf(to.PartitionSpec)] = len(to.Existing) == 0
 	}
+	tx.outdate(t, changed...)
 	if !overwrite {
 		return nil
 	}
 	var folders []string
-	for _, to := range destinations {
-		folders = append(folders, folderOf(to.PartitionSpec))
-		for _, p := range to.Existing {
-			folders = append(folders, folderOf(p))
-		}
+	for _, p := range changed {
+		folders = append(folders, folderOf(p))
 	}
 	slices.Sort(folders)
 	for _, folder := range slices.Compact(folders) {

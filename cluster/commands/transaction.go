@@ -34,12 +34,18 @@ type transaction struct {
 	changes []catalog.Change
 	runs    []string // the run markers that the commit creates
 
+	unpublished *catalog.Table  // a new table of an attached catalog, of which it commits only the files
+	begun       map[string]bool // folders of partitions that get their first rows
+	outdated    []catalog.DropStatistics
+	overtaken   []overtaken
+
 	roots     map[string]*root // by canonical folder
 	redefined []*catalog.Table
 	me        catalog.Identity // set by checkOwnership if there are roots
 	known     *catalog.Files   // likewise
 
 	overwritten map[string]bool // folders in which new files take the place of replaced ones
+	plain       map[string]bool // folders that checkPlain has accepted
 	exports     map[string]bool // those of them that are written by path
 	succeeded   *catalog.Table  // an external table whose files all give way to those of the table that replaces it
 	tables      bool            // it writes to tables
@@ -55,7 +61,10 @@ type freshFolder struct {
 
 // begin starts a transaction; end must be called.
 func (s *Statement) begin() *transaction {
-	return &transaction{s: s, roots: map[string]*root{}, overwritten: map[string]bool{}, exports: map[string]bool{}}
+	return &transaction{
+		s: s, roots: map[string]*root{}, overwritten: map[string]bool{}, exports: map[string]bool{}, plain: map[string]bool{},
+		begun: map[string]bool{},
+	}
 }
 
 // open starts the transaction's catalog.Write, for a transaction that changes the files or folders of a table.
@@ -67,6 +76,9 @@ func (t *transaction) open(ctx context.Context) error {
 // openExport starts the transaction's catalog.Write, for an export to a folder given by its path. An export works even without permission to change the
 // warehouse.
 func (t *transaction) openExport(ctx context.Context, folder string) error {
+	if err := t.checkPlain(ctx, folder); err != nil {
+		return err
+	}
 	t.exports[folder], t.overwritten[folder] = true, true
 	if t.unrecorded {
 		return nil
@@ -100,25 +112,28 @@ func (t *transaction) beginWrite(ctx context.Context) error {
 // into prepares a folder of the table to receive new files. It returns the same results as stage.
 func (t *transaction) into(ctx context.Context, table *catalog.Table, folder string) (staging, name string, err error) {
 	folder = strings.TrimSuffix(folder, "/")
+	if err := t.checkPlain(ctx, visibility.Root(table, folder), folder); err != nil {
+		return "", "", err
+	}
 	if err := t.open(ctx); err != nil {
 		return "", "", err
 	}
 	if err := t.pend(ctx, table, folder); err != nil {
 		return "", "", err
 	}
-	return t.stage(folder, folder)
+	return t.stage(outputOf(table), folder, folder)
 }
 
 // stage chooses the staging folder to which new files are written before they are moved to folder. It also returns the prefix for the file names. The
-// staging folder is "" if the store cannot move files. For a destination outside the warehouse, it is inside the folder given by the second argument.
-func (t *transaction) stage(folder, beside string) (staging, name string, err error) {
+// staging folder is "" if the store cannot move files. For a destination outside the warehouse, it is inside the folder given by the last argument.
+func (t *transaction) stage(o output, folder, beside string) (staging, name string, err error) {
 	store, err := t.s.Set.Store(folder)
 	if err != nil {
 		return "", "", err
 	}
 	at := strconv.Itoa(t.targets)
 	t.targets++
-	name = catalog.FilePrefix + t.write.Name + "-" + at
+	name = catalog.FilePrefix + t.write.Name + "-" + at + o.stamp()
 	switch {
 	case !moves(store):
 		return "", name, t.enter(folder)
@@ -132,8 +147,8 @@ func (t *transaction) stage(folder, beside string) (staging, name string, err er
 // pend creates a marker to tell other warehouses that the write has not committed yet. It is called before the write changes a folder, and does nothing
 // for a folder inside the warehouse. table may be nil.
 func (t *transaction) pend(ctx context.Context, table *catalog.Table, folder string) error {
-	if t.s.Trash.InWarehouse(folder) {
-		return nil
+	if err := t.checkPlain(ctx, visibility.Root(table, folder)); err != nil || t.s.Trash.InWarehouse(folder) {
+		return err
 	}
 	if err := t.mark(ctx, table, folder); err != nil {
 		return err
@@ -218,7 +233,8 @@ func (t *transaction) copyIn(
 		return nil, err
 	}
 	for i, o := range files {
-		f := written{final: fmt.Sprintf("%s/%s-%d-%s", folder, name, i, catalog.Bare(o.Path))}
+		original := strings.TrimSuffix(catalog.Bare(o.Path), trash.Suffix) // the extension can name the compression
+		f := written{final: fmt.Sprintf("%s/%s-%d-%s", folder, name, i, original)}
 		f.path = f.final
 		if staging != "" {
 			f.path = staging + "/" + path.Base(f.final)

@@ -40,6 +40,7 @@ func (n *Conn) newStatement(tracked *tracker.Statement, params []expr.Expr) *sta
 // run authorizes st and dispatches it according to its statement type. text is the SQL text from which st was parsed.
 func (s *statement) run(ctx context.Context, text string, st ast.Statement) (*Result, error) {
 	s.syntax = st
+	s.reloadTarget(st)
 	if err := s.checker().Check(ctx, st); err != nil {
 		return nil, err
 	}
@@ -105,6 +106,9 @@ func (s *statement) query(ctx context.Context, q *ast.Query) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := s.WillRun(ctx, n); err != nil {
+		return nil, err
+	}
 	n, p, err := s.Offload(ctx, n)
 	if err != nil {
 		return nil, err
@@ -135,7 +139,11 @@ func (s *statement) tail(ctx context.Context, st *ast.Tail) (*Result, error) {
 			return nil, err
 		}
 		env.Shown = true
-		return bind.Query(env, st.Query)
+		n, err := bind.Query(env, st.Query)
+		if err != nil {
+			return nil, err
+		}
+		return n, s.WillRun(ctx, n)
 	}})
 	if err != nil {
 		return nil, err

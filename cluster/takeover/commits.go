@@ -71,12 +71,19 @@ func (t *takeover) scan(ctx context.Context, p *place) error {
 			if err != nil {
 				return err
 			}
-			if !strings.Contains(o.Path[len(p.folder):], "/"+trash.Folder+"/") {
+			if !trash.Contains(o.Path[len(p.folder):]) {
+				o.Path = strings.TrimSuffix(o.Path, "/") // see visibility.IsTombstoneEntry
 				p.found = append(p.found, o)
 			}
 		}
 	}
-	return nil
+	if !slices.ContainsFunc(p.tables, registers) {
+		return nil
+	}
+	bins := trash.Trash{Set: t.set, Warehouse: t.store.Warehouse(), Source: t.store}
+	left, err := bins.Tombstones(ctx, p.folder)
+	p.found = append(p.found, left...)
+	return err
 }
 
 // gather sorts the objects of all places by write, and returns the writes in the order in which they began.

@@ -1,8 +1,6 @@
 package ddl
 
 import (
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -39,7 +37,7 @@ func nestedKey(c catalog.Column) bool { return datatype.IsNested(c.Type) }
 
 // CreateView validates CREATE VIEW and returns the catalog change. The query must be valid at the time the view is created.
 func (e *Env) CreateView(st *ast.CreateView) (catalog.Change, error) {
-	n, def, err := e.viewQuery(st.Query, string(st.Text), st.End)
+	n, def, err := e.viewQuery(st.Name, st.Query, string(st.Text), st.End)
 	if err != nil {
 		return nil, err
 	}
@@ -71,13 +69,16 @@ func (e *Env) CreateView(st *ast.CreateView) (catalog.Change, error) {
 			return nil, diag.Place(err, st.Name.Span())
 		}
 	}
-	return catalog.CreateTable{Table: t, IfNotExists: st.IfNotExists, Replace: st.OrReplace}, nil
+	if t.Catalog = e.snapshot().Database(t.Database).Catalog; t.Catalog != "" && len(st.PartitionedOn) > 0 {
+		return nil, notShared("PARTITIONED ON", t.Catalog, st.Name.Span())
+	}
+	return catalog.CreateTable{Table: t, IfNotExists: st.IfNotExists, Replace: st.OrReplace}, e.share(t, st.Query.Span())
 }
 
 // viewQuery binds the query of a view. end is the offset in the statement at which the query's text ends. Each * in the stored text is replaced by the
 // current columns, so that the view does not change when a table gains a column.
-func (e *Env) viewQuery(q *ast.Query, text string, end int) (logical.Node, catalog.ViewDef, error) {
-	stars := map[diag.Span]string{}
+func (e *Env) viewQuery(view ast.QName, q *ast.Query, text string, end int) (logical.Node, catalog.ViewDef, error) {
+	stars := edits{}
 	env := *e.Bind
 	env.Star = func(at diag.Span, columns string) { stars[at] = columns }
 	if file := env.File; file != nil {
@@ -93,17 +94,14 @@ func (e *Env) viewQuery(q *ast.Query, text string, end int) (logical.Node, catal
 	if err != nil {
 		return nil, catalog.ViewDef{}, err
 	}
-	begin := end - len(text)
-	places := slices.Collect(maps.Keys(stars))
-	slices.SortFunc(places, func(a, b diag.Span) int { return a.Start - b.Start })
-	expanded, done := "", begin
-	for _, at := range places {
-		if insideStar := at.Start < done; !insideStar {
-			expanded += text[done-begin:at.Start-begin] + stars[at]
-			done = at.End
+	if e.snapshot().Attached(e.database(view)) {
+		for at, columns := range stars {
+			if stars[at], err = e.quoteColumns(columns); err != nil {
+				return nil, catalog.ViewDef{}, err
+			}
 		}
 	}
-	expanded += text[done-begin:]
+	expanded := stars.apply(text, end-len(text))
 	if dialect.DoubleLiterals(env.Session.Settings) && ast.HasFraction(q) {
 		if expanded, err = e.withExponents(expanded); err != nil {
 			return nil, catalog.ViewDef{}, err
@@ -120,13 +118,9 @@ func (e *Env) viewQuery(q *ast.Query, text string, end int) (logical.Node, catal
 func (e *Env) withExponents(query string) (string, error) {
 	env, d := *e.Bind, dialect.Athena
 	d.Database = env.Session.Database
-	st, err := env.ParseStored(d, query)
+	q, err := e.parseQuery(d, query)
 	if err != nil {
 		return "", err
-	}
-	q, ok := st.(*ast.Query)
-	if !ok {
-		return "", diag.Errorf(diag.Syntax, "the definition of a view must be a query")
 	}
 	doubles := map[int]bool{}
 	env.Fraction = func(end int, isDouble bool) { doubles[end] = isDouble }
@@ -141,6 +135,18 @@ func (e *Env) withExponents(query string) (string, error) {
 		}
 	}
 	return string(out), nil
+}
+
+func (e *Env) parseQuery(d dialect.Dialect, text string) (*ast.Query, error) {
+	st, err := e.Bind.ParseStored(d, text)
+	if err != nil {
+		return nil, err
+	}
+	q, ok := st.(*ast.Query)
+	if !ok {
+		return nil, diag.Errorf(diag.Syntax, "the definition of a view must be a query")
+	}
+	return q, nil
 }
 
 // written returns the dialect name to store with a view that is created under the given settings. It returns "" for the Hive dialect.
@@ -180,7 +186,7 @@ func (e *Env) AlterViewAs(st *ast.AlterViewAs) (catalog.Change, error) {
 	if t.Kind != catalog.View {
 		return nil, diag.At(st.Name.Span(), diag.Type, "%s is a table, not a view", t.FullName())
 	}
-	n, def, err := e.viewQuery(st.Query, string(st.Text), st.End)
+	n, def, err := e.viewQuery(st.Name, st.Query, string(st.Text), st.End)
 	if err != nil {
 		return nil, err
 	}
@@ -193,7 +199,7 @@ func (e *Env) AlterViewAs(st *ast.AlterViewAs) (catalog.Change, error) {
 	if next.Grants, err = privileges.Redefine(e.Bind.Rights, t, next, nil); err != nil {
 		return nil, diag.Place(err, st.Name.Span())
 	}
-	return catalog.ReplaceTable{Old: t, New: next}, nil
+	return catalog.ReplaceTable{Old: t, New: next}, e.share(next, st.Query.Span())
 }
 
 // CreateMacro checks CREATE TEMPORARY MACRO. The body is bound where the macro is used.

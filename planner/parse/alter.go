@@ -1,6 +1,7 @@
 package parse
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/winnowdb/winnow/planner/ast"
@@ -35,10 +36,12 @@ func (p *parser) alterDatabase(start int) ast.Statement {
 	switch {
 	case p.accept("dbproperties"):
 		d.Props = p.properties()
-	case p.accept("location"), p.accept("managedlocation"):
+	case p.accept("location"):
 		d.Location = p.str("a path in quotes")
+	case p.accept("managedlocation"):
+		d.Location, d.Managed = p.str("a path in quotes"), true
 	case p.accept("owner"), p.accept("authorization"):
-		p.acceptAny("user", "role", "group")
+		d.OwnerKind = cmp.Or(p.acceptAny("user", "role", "group"), "user")
 		d.Owner = p.ident("a name").Name
 	default:
 		p.unexpected("DBPROPERTIES, LOCATION or OWNER")
