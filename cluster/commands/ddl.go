@@ -178,6 +178,10 @@ func (s *Statement) alterTable(ctx context.Context, st *ast.AlterTable) error {
 	if err := s.checkTimeColumn(ctx, replace.Old, replace.New, st.Action); err != nil {
 		return err
 	}
+	table, registers := replace.Old, s.mustRegister(ctx, replace)
+	if registers {
+		replace.New = registered(replace.New)
+	}
 	if err := s.checkFormatChange(ctx, replace); err != nil {
 		return err
 	}
@@ -199,7 +203,10 @@ func (s *Statement) alterTable(ctx context.Context, st *ast.AlterTable) error {
 	if dependsOnFiles || replace.Old.Format.SerDe != replace.New.Format.SerDe || len(partitions) > 0 {
 		folders = append(folders, replace.Old.Location)
 	}
-	return s.applyTo(ctx, replace.Old, folders, append([]catalog.Change{replace}, partitions...)...)
+	if registers && len(partitions) > 0 { // applyTo registers them first
+		replace.Old = registered(table)
+	}
+	return s.applyTo(ctx, table, folders, append([]catalog.Change{replace}, partitions...)...)
 }
 
 // undrop runs UNDROP TABLE, which restores the most recently dropped table with the given name.

@@ -97,3 +97,19 @@ func (t target) checkOwnFormat() error {
 	}
 	return err.WithHint("INSERT OVERWRITE gives the partition the format of the table")
 }
+
+// mustRegister reports whether a table with discovered partitions leaves a read-only format in which it has files. That
+// is the way to make it writable, and only registered partitions can keep a format.
+func (s *Statement) mustRegister(ctx context.Context, c catalog.ReplaceTable) bool {
+	format := serde.Columnar(c.Old.Format.Reader())
+	leavesReadOnly := format != nil && format.Output == nil && !serde.SameFiles(format.Name, c.New.Format.Reader())
+	if !leavesReadOnly || !c.Old.Found {
+		return false
+	}
+	files := s.filesAt(ctx, c.Old, c.Old.Location, true)
+	if len(files) == 0 {
+		return false
+	}
+	_, err := inspect.Table{Table: c.Old, Set: s.Set}.Footer(ctx, files[0])
+	return err == nil // otherwise the statement may correct a wrong definition, and checkFormatChange reports the rest
+}

@@ -48,6 +48,11 @@ func (s *Statement) fitColumns(ctx context.Context, c catalog.ReplaceTable, acti
 		if err != nil {
 			return false, err
 		}
+		if _, drops := action.(*ast.DropColumn); drops || len(dropped(c.Old)) > 0 {
+			if err := s.findNameless(ctx, parts); err != nil {
+				return false, err
+			}
+		}
 		if c.New.Props == nil {
 			c.New.Props = map[string]string{}
 		}
@@ -66,6 +71,8 @@ type filled struct {
 	table *catalog.Table // as it reads them
 	own   bool           // it has a definition of its own
 	files []connectors.Object
+
+	nameless bool // see findNameless
 }
 
 // filled returns the partitions of t that have files or override the table's definition. A table without registered partitions counts as one partition.
@@ -92,9 +99,29 @@ func (s *Statement) filled(ctx context.Context, t *catalog.Table) (out []filled,
 	return out, nil
 }
 
+// findNameless marks the first of parts that has a file without column names, which is read by position.
+func (s *Statement) findNameless(ctx context.Context, parts []filled) error {
+	for i, p := range parts {
+		if format := serde.Columnar(p.table.Format.Reader()); format == nil || !format.MayLackNames {
+			continue
+		}
+		for _, o := range p.files {
+			f, err := inspect.Table{Table: p.table, Set: s.Set}.Footer(ctx, o)
+			if err != nil {
+				return err
+			}
+			if f.Nameless() {
+				parts[i].nameless = true
+				return nil
+			}
+		}
+	}
+	return nil
+}
+
 // byPosition reports whether any of the partitions matches columns to file contents by position instead of by name.
 func byPosition(parts []filled) bool {
-	return slices.ContainsFunc(parts, func(p filled) bool { return p.own || !matchesByName(p.table) })
+	return slices.ContainsFunc(parts, func(p filled) bool { return p.own || p.nameless || !matchesByName(p.table) })
 }
 
 func dropped(t *catalog.Table) []string { return commaList(property.DroppedColumns.Get(t.Props)) }

@@ -3,6 +3,7 @@ package inspect
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
+	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -55,6 +57,9 @@ func (t Table) Doctor(ctx context.Context) ([]Finding, error) {
 		if err := d.faults(ctx); err != nil {
 			return nil, err
 		}
+	}
+	if readable, err := d.footers(ctx, files); !readable {
+		return d.found, err
 	}
 	err = d.times(ctx, files)
 	d.sizes(files) // last, because its statement copies the table as the other statements have defined it
@@ -198,6 +203,31 @@ func (d *doctor) hasOwnFinding(e Fault) bool {
 		return true
 	}
 	return e.Column != "" && e.Line > 0 && e.Line <= d.headerLines
+}
+
+// footers reports the columnar files that cannot be opened, and returns true if there are none.
+func (d *doctor) footers(ctx context.Context, files []File) (readable bool, err error) {
+	failed, first := 0, ""
+	for _, f := range files {
+		own := d.t
+		if own.Table, err = f.spec.Defined(d.t.Table); err != nil {
+			return false, err
+		}
+		if f.Size == 0 || serde.HasRecords(own.Format.Reader()) {
+			continue
+		}
+		_, err := own.Footer(ctx, f.Object)
+		if fault, ok := errors.AsType[*diag.Error](err); ok && (fault.Kind == diag.BadFile || fault.Kind == diag.Unsupported) {
+			failed++
+			first = cmp.Or(first, fault.Msg)
+		} else if err != nil {
+			return false, err
+		}
+	}
+	if failed > 0 {
+		d.find("", "a file cannot be read, %d×, first %s", failed, first)
+	}
+	return failed == 0, nil
 }
 
 // faults reads the files and reports each kind of error once.

@@ -81,13 +81,21 @@ func (t Table) HasBackslash(ctx context.Context, o connectors.Object) (has bool,
 	return has, err
 }
 
+// Footer opens the file o of t, which must be columnar.
+func (t Table) Footer(ctx context.Context, o connectors.Object) (columnar.File, error) {
+	store, err := t.Set.Store(o.Path)
+	if err != nil {
+		return nil, err
+	}
+	return serde.Columnar(t.Format.Reader()).OpenObject(ctx, store, o)
+}
+
 // Misplaced returns a description of a column whose position in the columnar file o differs from its position in t, or "" if there is no such column.
 func (t Table) Misplaced(ctx context.Context, o connectors.Object) (string, error) {
-	store, err := t.Set.Store(o.Path)
-	if err != nil || o.Size == 0 {
-		return "", err
+	if o.Size == 0 {
+		return "", nil
 	}
-	f, err := serde.Columnar(t.Format.Reader()).OpenObject(ctx, store, o)
+	f, err := t.Footer(ctx, o)
 	if err != nil {
 		return "", err
 	}

@@ -142,6 +142,7 @@ func addSparks(s metastoreServer, dir string) {
 		"provider": "CSV", "schema.partCol.0": "Day",
 		"schema.part.0": `{"fields":[{"name":"Id","type":"integer"},{"name":"Pa`, "schema.part.1": `th","type":"string"},{"name":"Day","type":"string"}]}`,
 	})
+	table("stripes", map[string]string{}, map[string]string{"provider": "ORC", "schema": `{"fields":[{"name":"Id","type":"long"}]}`})
 	table("dropping", map[string]string{"mode": "DROPMALFORMED"}, map[string]string{"provider": "csv", "schema": `{"fields":[{"name":"a","type":"long"}]}`})
 	table("buckets", map[string]string{}, map[string]string{
 		"provider": "parquet", "schema.numBuckets": "4", "schema.bucketCol.0": "c",

@@ -22,6 +22,8 @@ type Format struct {
 	Properties settings.List
 	// Positional is the one among them that matches columns by position instead of by name.
 	Positional settings.Setting[bool]
+	// MayLackNames says that File.Nameless can be true.
+	MayLackNames bool
 	// Open reads the footer of a file of size bytes. It and later calls fail with code BadFile for a damaged file, and
 	// with code Unsupported for a valid file that they cannot read. memory may be nil.
 	Open func(path string, src Source, size int64, memory *budget.Buffers) (File, error)

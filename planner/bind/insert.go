@@ -261,7 +261,7 @@ func (b *binder) target(t *ast.InsertTarget, out *Target) error {
 	}
 	if err := serde.RefuseWriting(tab.Format.Reader(), tab.FullName()); err != nil {
 		err.Hint = "copy its rows to a table that is " + serde.StoredLosslessly()
-		if tab.IsPartitioned() && !tab.PathPartitioned() {
+		if tab.Found || tab.IsPartitioned() && !tab.PathPartitioned() {
 			err.Hint = "new partitions can be written, and the old ones stay readable, after: alter table " +
 				tab.FullName() + " set fileformat " + serde.DefaultColumnar().Name
 		}

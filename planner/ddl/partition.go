@@ -100,7 +100,7 @@ func (e *Env) Follow(ctx context.Context, c catalog.ReplaceTable, action ast.Alt
 		return nil, nil
 	}
 	cascade := cascades(action)
-	if !c.Old.IsPartitioned() || c.Old.PathPartitioned() || !cascade && serde.SameFiles(c.Old.Format.SerDe, c.New.Format.SerDe) {
+	if !c.Old.IsPartitioned() || c.New.PathPartitioned() || !cascade && serde.SameFiles(c.Old.Format.SerDe, c.New.Format.SerDe) {
 		return nil, nil
 	}
 	parts, err := e.Partitions(ctx, c.Old)

@@ -1,6 +1,8 @@
 package instance_test
 
 import (
+	"fmt"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -37,6 +39,18 @@ func TestRowGroupsArePruned(t *testing.T) {
 			if read := summary.Stats.GetRowsRead(); err != nil || strings.TrimSpace(count) != c.count || read > c.read {
 				t.Errorf("%s: %+v: counted %q in %d rows: %v", dialect, c, count, read, err)
 			}
+		}
+	}
+}
+
+func TestDoctorOpensFooters(t *testing.T) {
+	a, folder := newTimedArchive(t), filepath.ToSlash(t.TempDir())
+	a.run(a.root, "insert overwrite directory '"+folder+"' stored as parquet select 1 n")
+	for format, want := range map[string]string{"parquet": "[]", "orc": "not an ORC file"} {
+		a.run(a.root, "create external table as_"+format+" (n int) stored as "+format+" location '"+folder+"'")
+		found, err := a.root.Browser().Doctor(t.Context(), "as_"+format)
+		if err != nil || !strings.Contains(fmt.Sprint(found), want) {
+			t.Errorf("%s: %q, %v", format, found, err)
 		}
 	}
 }
