@@ -2,7 +2,6 @@ package instance_test
 
 import (
 	"fmt"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -44,11 +43,11 @@ func TestRowGroupsArePruned(t *testing.T) {
 }
 
 func TestDoctorOpensFooters(t *testing.T) {
-	a, folder := newTimedArchive(t), filepath.ToSlash(t.TempDir())
-	a.run(a.root, "insert overwrite directory '"+folder+"' stored as parquet select 1 n")
+	a := newTimedArchive(t)
+	a.run(a.root, "create external table packed stored as parquet as select 1 n")
 	for format, want := range map[string]string{"parquet": "[]", "orc": "not an ORC file"} {
-		a.run(a.root, "create external table as_"+format+" (n int) stored as "+format+" location '"+folder+"'")
-		found, err := a.root.Browser().Doctor(t.Context(), "as_"+format)
+		a.run(a.root, "alter table packed set fileformat "+format)
+		found, err := a.root.Browser().Doctor(t.Context(), "packed")
 		if err != nil || !strings.Contains(fmt.Sprint(found), want) {
 			t.Errorf("%s: %q, %v", format, found, err)
 		}
