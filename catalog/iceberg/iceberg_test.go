@@ -279,9 +279,9 @@ func FuzzMetadata(f *testing.F) {
 			}
 			return make([]bounds.Verdict, zones)
 		}}
-		manifests, _ := m.parseManifestList(list, nil) // any error will do, here and below
+		manifests, _ := m.parseManifestList(list, nil, nil) // any error will do, here and below
 		for _, of := range wanted(p, manifests) {
-			_ = m.parseManifest(of, entries, func(batch []*entry) error {
+			_ = m.parseManifest(of, entries, nil, func(batch []*entry) error {
 				for _, e := range wanted(p, batch) {
 					if dataFileOf(e, "").Size <= 0 || deleteFileOf(e, "").Rows < 0 {
 						t.Errorf("accepted %+v", e.File)

@@ -120,19 +120,32 @@ func (all boundsByID) of(id int32) []byte {
 }
 
 // openAvro returns a reader that skips unknown fields, and gives the stored values of logical types.
-func openAvro(data []byte) (*ocf.Reader, error) {
+func openAvro(data []byte, memory *budget.Budget) (*ocf.Reader, error) {
 	options := []avro.SchemaOpt{avro.WithLaxNames(nil)}
 	for _, name := range []string{"date", "time-micros", "timestamp-micros", "local-timestamp-micros", "decimal", "uuid"} {
 		options = append(options, avro.CustomType{LogicalType: name})
 	}
-	const anyBlock, bestRatio = 4 << 20, 100
-	size := int64(len(data))
+	limit := blockLimit(data)
+	if err := memory.Take(limit); err != nil {
+		return nil, err
+	}
 	return ocf.NewReader(bytes.NewReader(data), ocf.WithSchemaOpts(options...), ocf.WithDecodeOpts(avro.SkipUnknown()),
-		ocf.WithMaxBlockBytes(size), ocf.WithMaxDecompressedBlockBytes(min(anyBlock+bestRatio*size, maxFileBytes)))
+		ocf.WithMaxBlockBytes(int64(len(data))), ocf.WithMaxDecompressedBlockBytes(limit))
 }
 
-func (m *Metadata) parseManifestList(data []byte, memory *budget.Budget) (list []*manifest, err error) {
-	r, err := openAvro(data)
+// blockLimit returns the size to which a block of an Avro file may expand. Each block ends with the same marker.
+func blockLimit(data []byte) int64 {
+	const markerBytes, anyBlock, bestRatio = 16, 1 << 20, 64
+	largest := 0
+	for block := range bytes.SplitSeq(data, data[max(0, len(data)-markerBytes):]) {
+		largest = max(largest, len(block))
+	}
+	return min(anyBlock+bestRatio*int64(largest), maxFileBytes)
+}
+
+// parseManifestList charges its result to kept.
+func (m *Metadata) parseManifestList(data []byte, memory, kept *budget.Budget) (list []*manifest, err error) {
+	r, err := openAvro(data, memory)
 	if err != nil {
 		return nil, err
 	}
@@ -149,7 +162,7 @@ func (m *Metadata) parseManifestList(data []byte, memory *budget.Budget) (list [
 		case len(next.Key) > 0:
 			return nil, unsupported("encryption")
 		}
-		if err := cmp.Or(m.findSpec(next), memory.Take(recordBytes+int64(len(next.Path)))); err != nil {
+		if err := cmp.Or(m.findSpec(next), kept.Take(recordBytes+int64(len(next.Path)))); err != nil {
 			return nil, err
 		}
 		list = append(list, next)
@@ -183,8 +196,8 @@ func checkCount(listed, expected int) error {
 const batchEntries = 128
 
 // parseManifest passes the entries of the files that are in the snapshot to each.
-func (m *Metadata) parseManifest(of *manifest, data []byte, each func([]*entry) error) error {
-	r, err := openAvro(data)
+func (m *Metadata) parseManifest(of *manifest, data []byte, memory *budget.Budget, each func([]*entry) error) error {
+	r, err := openAvro(data, memory)
 	if err != nil {
 		return err
 	}

@@ -176,6 +176,18 @@ func TestSnapshotExpires(t *testing.T) {
 	l.returns("select count(*), min(id) from hive.default.t", "2 | 3")
 }
 
+func TestMetastoreOutage(t *testing.T) {
+	l := newLake(t)
+	const sql = "select sum(id) from hive.default.t"
+	l.returns(sql, "14")
+	l.publish(l.Commit(l.row("t/data", 20)))
+	l.returns(sql, "34")
+	l.glue.Down()
+	if warned := fmt.Sprint(l.returns(sql, "34").Stats.WarningList()); !strings.Contains(warned, "does not respond") {
+		t.Errorf("warnings: %s", warned)
+	}
+}
+
 func TestOtherStatements(t *testing.T) {
 	l := newLake(t)
 	l.returns("use hive.default", "")

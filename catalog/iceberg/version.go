@@ -133,8 +133,8 @@ func (v *version) manifests(ctx context.Context) (list []*manifest, err error) {
 		}
 		return list, nil
 	}
-	err = v.storage.parse(ctx, "manifest list", v.snapshot.ManifestList, 0, func(data []byte, _ *budget.Budget) (err error) {
-		list, err = v.parseManifestList(data, budget.FromContext(ctx))
+	err = v.storage.parse(ctx, "manifest list", v.snapshot.ManifestList, 0, func(data []byte, memory *budget.Budget) (err error) {
+		list, err = v.parseManifestList(data, memory, budget.FromContext(ctx))
 		return err
 	})
 	return list, err
@@ -173,9 +173,9 @@ func collect[T any](
 			return ctx.Err()
 		}
 		g.Go(func() error {
-			return v.storage.parse(ctx, "manifest", m.Path, m.Size, func(data []byte, _ *budget.Budget) error {
+			return v.storage.parse(ctx, "manifest", m.Path, m.Size, func(data []byte, memory *budget.Budget) error {
 				found[i] = nil
-				return v.parseManifest(m, data, add)
+				return v.parseManifest(m, data, memory, add)
 			})
 		})
 	}

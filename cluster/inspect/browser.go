@@ -15,7 +15,6 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/ddl"
-	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -127,7 +126,7 @@ func (b Browser) Doctor(ctx context.Context, table string) ([]Finding, error) {
 	if err != nil {
 		return nil, err
 	}
-	list, err := parse.One(dialect.Hive, "describe "+table)
+	list, err := env.Bind.Parse(dialect.Hive, "describe "+table)
 	if err != nil {
 		return nil, diag.Errorf(diag.Syntax, "%q is not a valid table name", table)
 	}
