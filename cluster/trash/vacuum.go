@@ -19,7 +19,7 @@ import (
 
 // Entry is an item in the trash that no statement reads any more: either a dropped table or a set of replaced files.
 type Entry struct {
-	Name  string // db.table
+	Name  string // db.table, or its folder
 	When  time.Time
 	Files int
 	Bytes int64
@@ -27,8 +27,10 @@ type Entry struct {
 	// Kept is set if the files are not deleted, because they belong to a table of a table format.
 	Kept *tableformat.Found
 
-	paths []string // files and folders to delete
-	known *catalog.Discarded
+	paths  []string // files and folders to delete
+	known  *catalog.Discarded
+	root   string           // of an entry outside the warehouse that is not known
+	buried []catalog.Folder // its files, if they are still in the folder of a table
 }
 
 // List returns the entries that Vacuum can delete, oldest first.
@@ -38,7 +40,7 @@ func (t *Trash) List(ctx context.Context) ([]Entry, error) {
 	} else if snap.Files != nil && snap.Files.Older { // the trash may have the only copy of rows that it expects in tables
 		return nil, catalog.OlderError("nothing was deleted, because the catalog is older than the files of the warehouse")
 	}
-	if err := t.Source.Tidy(ctx, t); err != nil {
+	if err := t.tidyAll(ctx); err != nil {
 		return nil, err
 	}
 	all, err := t.Source.Discarded(ctx)
@@ -84,8 +86,12 @@ func (t *Trash) List(ctx context.Context) ([]Entry, error) {
 	if err != nil {
 		return nil, err
 	}
+	outside, err := t.unlisted(ctx)
+	if err != nil {
+		return nil, err
+	}
 	var free []Entry
-	for _, e := range append(out, more...) { // a table that UNDROP has restored is read from the trash until no statement runs
+	for _, e := range slices.Concat(out, more, outside) { // a table that UNDROP has restored is read from the trash until no statement runs
 		used, err := t.used(ctx, e.folders())
 		if err != nil {
 			return nil, err
@@ -104,7 +110,7 @@ func (t *Trash) List(ctx context.Context) ([]Entry, error) {
 // used reports whether any of the folders contains files that a table reads, or contains the warehouse.
 func (t *Trash) used(ctx context.Context, folders []string) (bool, error) {
 	for _, folder := range folders {
-		hidden := strings.Contains(folder, "/"+Folder+"/") // tables above do not read it, and no other catalog knows it
+		hidden := Contains(folder) // tables above do not read it, and no other catalog knows it
 		depth := catalog.Exhaustive
 		if hidden {
 			depth = catalog.Indexed
@@ -124,6 +130,8 @@ func (t *Trash) used(ctx context.Context, folders []string) (bool, error) {
 // place need no such check, since no table reads them.
 func (e Entry) folders() []string {
 	switch {
+	case e.buried != nil:
+		return nil
 	case e.known == nil || len(e.paths) == 0:
 		return e.paths
 	case e.known.Stays && e.known.Table != nil:
@@ -255,7 +263,11 @@ func (t *Trash) Vacuum(ctx context.Context, e Entry) error {
 	if e.Left != "" || e.Kept != nil {
 		return nil
 	}
-	if err := t.Fence(ctx, discardedRoots(e.known)...); err != nil {
+	roots := discardedRoots(e.known)
+	if e.root != "" {
+		roots = []string{e.root}
+	}
+	if err := t.Fence(ctx, roots...); err != nil {
 		return err
 	}
 	if used, err := t.used(ctx, e.folders()); used {
@@ -268,6 +280,10 @@ func (t *Trash) Vacuum(ctx context.Context, e Entry) error {
 	}
 	for _, p := range e.paths {
 		if err := t.Set.Remove(ctx, p); err != nil {
+			return err
+		}
+		above, _ := parent(p)
+		if err := t.removeEmptyBin(ctx, above); err != nil {
 			return err
 		}
 		if entry := t.entryOf(p); entry != "" { // with the folders above
