@@ -143,7 +143,9 @@ def compare(binary: str, home: Path, history: History, rows: list[Row], split: i
     }
     for _ in range(CONDITIONS):
         text, test = condition(r, history)
-        expected[f"select id from {table} where {text} order by id"] = [{"id": row["id"]} for row in rows if test(row)]
+        zone = r.choice(["UTC", "Asia/Kolkata", "America/Los_Angeles"])
+        query = f"set time zone '{zone}'; select id from {table} where {text} order by id"
+        expected[query] = [{"id": row["id"]} for row in rows if test(row)]
     columns = [f"base64({f.name}) {f.name}" if kind(f.field_type) in ("binary", "fixed") else f.name for f in of.fields]
     everything = f"select {', '.join(columns)} from {table} order by id"
     setup = f"set time zone 'UTC'; set winnow.strict=true; set winnow.split.bytes={split};\n"

@@ -263,8 +263,9 @@ class History:
         self.table.update_schema().update_column(path, PROMOTED[kind(of)]).commit()
 
     def add_partition(self) -> None:
-        # pyiceberg loses the rows of a partition for NaN.
-        columns = [(path, of) for path, of in scalars(self.table.schema()) if path != ("id",) and kind(of) not in ("float", "double")]
+        schema = self.table.schema()
+        taken = ["id", *(schema.find_column_name(field.source_id) for field in self.table.spec().fields)]
+        columns = [(path, of) for path, of in scalars(schema) if ".".join(path) not in taken]
         choices = [(path, transform) for path, of in columns for transform in TRANSFORMS if transform.can_transform(of)]
         path, transform = self.pick(choices if len(self.table.spec().fields) < 2 else [])
         self.table.update_spec().add_field(".".join(path), transform, f"p{next(self.numbers)}").commit()
