@@ -3,6 +3,7 @@ package glue
 import (
 	"cmp"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog/metastore"
@@ -90,6 +91,8 @@ func fromStorage(s *storage) *hmspb.StorageDescriptor {
 }
 
 func fromColumns(cols []column) []*hmspb.FieldSchema {
+	isFormer := func(c column) bool { return c.Parameters["iceberg.field.current"] == "false" } // dropped or renamed
+	cols = slices.DeleteFunc(slices.Clone(cols), isFormer)
 	out := make([]*hmspb.FieldSchema, len(cols))
 	for i, c := range cols {
 		out[i] = &hmspb.FieldSchema{Name: c.Name, Type: c.Type, Comment: c.Comment}
@@ -102,6 +105,18 @@ func toTable(t *hmspb.Table) *table {
 		Name: t.TableName, Description: t.Parameters["comment"], Owner: t.Owner, StorageDescriptor: toStorage(t.Sd), PartitionKeys: toColumns(t.PartitionKeys),
 		TableType: t.TableType, Parameters: t.Parameters, ViewOriginalText: t.ViewOriginalText, ViewExpandedText: t.ViewExpandedText,
 	}
+}
+
+func fromDatabase(db database) *hmspb.Database {
+	return &hmspb.Database{Name: db.Name, Description: db.Description, LocationUri: db.LocationUri, Parameters: db.Parameters}
+}
+
+func toDatabase(db *hmspb.Database) database {
+	return database{Name: db.Name, Description: db.Description, LocationUri: db.LocationUri, Parameters: db.Parameters}
+}
+
+func toPartition(p *hmspb.Partition) partition {
+	return partition{Values: p.Values, StorageDescriptor: toStorage(p.Sd), Parameters: p.Parameters}
 }
 
 func toStorage(s *hmspb.StorageDescriptor) *storage {
@@ -122,7 +137,7 @@ func toStorage(s *hmspb.StorageDescriptor) *storage {
 func toColumns(cols []*hmspb.FieldSchema) []column {
 	out := make([]column, len(cols))
 	for i, c := range cols {
-		out[i] = column{Name: c.Name, Type: c.Type, Comment: c.Comment}
+		out[i] = column{Name: c.Name, Type: c.Type, Comment: c.Comment, stored: c.Unknown}
 	}
 	return out
 }

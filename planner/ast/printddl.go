@@ -20,7 +20,9 @@ func (p *printer) ddl(s Statement) {
 		p.WriteString(" set ")
 		switch {
 		case s.Owner != "":
-			p.words("owner user ", QuoteName(s.Owner))
+			p.words("owner ", s.OwnerKind, " ", QuoteName(s.Owner))
+		case s.Managed:
+			p.words("managedlocation ", Quote(s.Location))
 		case s.Props != nil:
 			p.WriteString("dbproperties ")
 			p.props(s.Props)

@@ -58,6 +58,8 @@ type Env struct {
 	// Star is called for each * and each pattern of column names in a select list, with its span in the statement and its columns as HiveQL. It is
 	// not called for those in a view. It may be nil.
 	Star func(at diag.Span, columns string)
+	// Reads is called for each table or view that the statement names, with nil for a virtual table. It may be nil.
+	Reads func(name ast.QName, t *catalog.Table)
 	// Fraction is called for literals such as 1.5 that may be doubles, with the offset of their end in the statement.
 	// The last call for a literal holds. It may be nil.
 	Fraction func(end int, isDouble bool)

@@ -71,6 +71,7 @@ func (b *binder) named(t *ast.Table, c fromCtx) (rel relation, isScan bool, err 
 			return relation{}, false, diag.Place(err, t.Name.Span())
 		}
 		if v != nil {
+			b.noteRead(t.Name, nil)
 			return b.virtual(v, alias), false, nil
 		}
 	}
@@ -86,6 +87,7 @@ func (b *binder) named(t *ast.Table, c fromCtx) (rel relation, isScan bool, err 
 		return relation{}, false, err
 	}
 	b.warnShadowed(tab)
+	b.noteRead(t.Name, tab)
 	if offloads := tab.Foreign && b.env.Foreign != nil; tab.Refused != nil && !offloads {
 		return relation{}, false, diag.Place(tab.Refused, t.Name.Span())
 	}
@@ -116,6 +118,12 @@ func (b *binder) named(t *ast.Table, c fromCtx) (rel relation, isScan bool, err 
 		}
 	}
 	return rel, isScan, err
+}
+
+func (b *binder) noteRead(name ast.QName, t *catalog.Table) {
+	if b.env.Reads != nil && len(b.views) == 0 {
+		b.env.Reads(name, t)
+	}
 }
 
 // file binds a path in FROM.

@@ -57,6 +57,14 @@ func (e *Env) AlterDatabase(st *ast.AlterDatabase) (catalog.Change, error) {
 		err.Span = st.Name.Span()
 		return nil, err
 	}
+	clause := groupOwner(st.OwnerKind)
+	if st.Managed {
+		clause = "SET MANAGEDLOCATION"
+	}
+	if err := notShared(clause, db.Catalog, st.Span()); err != nil {
+		return nil, err
+	}
+	old := db
 	db = db.Clone()
 	if st.Location != "" {
 		var err error
@@ -64,11 +72,11 @@ func (e *Env) AlterDatabase(st *ast.AlterDatabase) (catalog.Change, error) {
 			return nil, err
 		}
 	}
-	if st.Owner != "" && e.Bind.Rights != nil {
+	if st.Owner != "" && (e.Bind.Rights != nil || db.Catalog != "") {
 		db.Owner = st.Owner
 	}
 	db.Props = props(db.Props, st.Props, false)
-	return catalog.AlterDatabase{Database: db}, nil
+	return catalog.AlterDatabase{Database: db, Old: old}, nil
 }
 
 // CreateTable validates CREATE TABLE and returns the new table definition. For CREATE TABLE AS, the second argument holds the columns of the query;
@@ -114,8 +122,9 @@ func (e *Env) CreateTable(st *ast.CreateTable, as []logical.Field) (*catalog.Tab
 	if external(t.Props) {
 		t.Kind = catalog.External
 	}
-	if t.Catalog != "" && t.Kind == catalog.Managed {
-		return nil, diag.At(st.Name.Span(), diag.Unsupported, "winnow can create only external tables in %s", t.Catalog).WithHint("write CREATE EXTERNAL TABLE")
+	if t.Catalog != "" && st.Location == "" && e.folderOf(db) == "" {
+		return nil, diag.At(st.Name.Span(), diag.Config, "%s needs a location, because its database has none", t.FullName()).
+			WithHint("add LOCATION, or run ALTER DATABASE %s SET LOCATION '…'", db.Name)
 	}
 	if st.Format == nil && st.Stored == nil && t.Format.SerDe == "" {
 		err = e.defaultFormat(t, st)
@@ -127,6 +136,10 @@ func (e *Env) CreateTable(st *ast.CreateTable, as []logical.Field) (*catalog.Tab
 	}
 	if err := e.checkNewFormat(t, st); err != nil {
 		return nil, err
+	}
+	if t.Catalog != "" && t.Handler != "" {
+		return nil, diag.At(st.Name.Span(), diag.Unsupported, "a table in %s cannot be stored by %s", t.Catalog, t.Handler).
+			WithHint("create it in a winnow database, or as a temporary table")
 	}
 	all := t.Properties()
 	isNew := func(key string) bool {
@@ -186,7 +199,7 @@ func (e *Env) check(t *catalog.Table, at diag.Span) error {
 			return err
 		}
 	}
-	if t.Handler != "" || t.Kind == catalog.View || tableformat.Of(t).Readable() {
+	if t.Handler != "" || t.Kind == catalog.View || t.Refused != nil || tableformat.Of(t).Readable() {
 		return checkTime(t, at)
 	}
 	types, err := e.Check(t)
@@ -231,11 +244,22 @@ func (e *Env) location(t *catalog.Table, written string) string {
 	if written != "" {
 		return strings.TrimPrefix(written, "file://")
 	}
-	base := e.snapshot().Database(t.Database).Location
+	base := e.folderOf(e.snapshot().Database(t.Database))
 	if t.Temporary {
 		base = t.TemporaryFolder(e.Warehouse)
 	}
 	return catalog.NamedFolder(base, t.Name)
+}
+
+// folderOf returns the folder for the tables of db, or "". Glue gives a database none. Hive would have made one in that
+// of the default database, which is of use if it is in S3 and not in the HDFS of some former cluster.
+func (e *Env) folderOf(db *catalog.Database) string {
+	name := strings.TrimPrefix(db.Name, db.Catalog+".")
+	root := e.snapshot().Database(strings.TrimSuffix(db.Name, name) + catalog.DefaultDatabase)
+	if db.Location != "" || root == nil || !strings.HasPrefix(catalog.Canonical(root.Location), "s3://") {
+		return db.Location
+	}
+	return catalog.NamedFolder(root.Location, name) + ".db"
 }
 
 // locateTable checks the location of t and makes it absolute, if it is a path.
@@ -275,7 +299,7 @@ func (e *Env) shape(t *catalog.Table, st *ast.CreateTable, as []logical.Field) e
 }
 
 func (e *Env) like(t *catalog.Table, of ast.QName) error {
-	src, err := e.Current(of)
+	src, err := e.Table(of)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,8 @@
 package parse
 
 import (
+	"strings"
+
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -34,4 +36,22 @@ func Tokens(d dialect.Dialect, sql string) ([]Token, error) {
 		}
 	}
 	return out, nil
+}
+
+// Requote returns sql with each quoted name in the form that quote gives it. The names keep their case.
+func Requote(d dialect.Dialect, sql string, quote func(name string) string) (string, error) {
+	all, err := lex(d, sql, false)
+	if err != nil {
+		return "", err
+	}
+	var out strings.Builder
+	done := 0
+	for _, t := range all {
+		if t.kind == kQuoted {
+			mark := sql[t.start : t.start+1]
+			out.WriteString(sql[done:t.start] + quote(strings.ReplaceAll(sql[t.start+1:t.end-1], mark+mark, mark)))
+			done = t.end
+		}
+	}
+	return out.String() + sql[done:], nil
 }
