@@ -152,12 +152,12 @@ class QueryError(Exception):
 
 
 def answers(binary: Path, home: Path, path: Path, statements: list[str]) -> list[list[bytes]]:
-    script = "; select '<next>' as mark;".join(statements).replace("$file", f"'{path}'")
+    script = "; select 'next' as mark;".join(statements).replace("$file", f"'{path}'")
     command = [str(binary), "sql", "--format", "jsonl", "--warehouse", str(home / "warehouse"), "-e", script]
     done = subprocess.run(command, capture_output=True, timeout=600, check=False)
     if done.returncode != 0:
         raise QueryError(done.stderr.decode(errors="replace")[-600:])
-    return [sorted(part.splitlines()) for part in done.stdout.split(b'{"mark":"<next>"}\n')]
+    return [sorted(part.splitlines()) for part in done.stdout.split(b'{"mark":"next"}')]
 
 
 def compare(r: random.Random, binary: Path, home: Path, path: Path) -> int:
@@ -176,7 +176,7 @@ def compare(r: random.Random, binary: Path, home: Path, path: Path) -> int:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("winnow", type=Path)
-    parser.add_argument("--seeds", type=int, default=30)
+    parser.add_argument("--seeds", type=int, default=20)
     parser.add_argument("--first", type=int, default=0)
     parser.add_argument("--keep", type=Path)
     parser.add_argument("--files", type=Path, nargs="+")

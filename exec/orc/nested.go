@@ -54,7 +54,10 @@ type lists struct {
 	at      []int32
 }
 
-var errNullKey = errors.New("a key is NULL")
+var (
+	errNullKey  = errors.New("a key is NULL")
+	errUnfitKey = errors.New("a key has become NULL")
+)
 
 func (d *lists) skip(n int) error { return d.lengths.skipLengths(n, d.f.skipKids) }
 
@@ -83,7 +86,7 @@ func (d *lists) read(s selection) (arrow.Array, error) {
 	return d.f.readKids(items, func(kids []arrow.ArrayData) (arrow.Array, error) {
 		if d.f.node.kind == mapKind {
 			if kids[0].NullN() > 0 {
-				return nil, errNullKey
+				return nil, d.nullKey()
 			}
 			pairs := array.NewData(item, items.count, []*memory.Buffer{nil}, kids, 0, 0)
 			defer pairs.Release()
@@ -92,6 +95,13 @@ func (d *lists) read(s selection) (arrow.Array, error) {
 		buffer.Retain()
 		return d.f.array(s.count, kids, buffer), nil
 	})
+}
+
+func (d *lists) nullKey() error {
+	if d.f.kids[0].change != nil {
+		return errUnfitKey
+	}
+	return errNullKey
 }
 
 // fixedBytes returns about the memory of a value in a batch, without the contents of strings and lists.

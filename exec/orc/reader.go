@@ -197,6 +197,9 @@ func (r *reader) finish(c *column, err error) error {
 		r.to = r.from
 		return cmp.Or(r.rewind(), err)
 	case errors.Is(err, errNullKey):
+		return columnar.Unsupported(c.Path, "column %s has a map with a NULL key, which is not supported", c.Name).
+			WithHint("select the other columns")
+	case errors.Is(err, errUnfitKey):
 		return c.NullKey()
 	case err != nil:
 		return r.file.explain("column "+c.Name, err)

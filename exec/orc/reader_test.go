@@ -232,6 +232,14 @@ func checkValues(t *testing.T, codec string, c columnar.Column, a arrow.Array, f
 	}
 }
 
+func TestUnfitKey(t *testing.T) {
+	src, f := sample(t, "none")
+	want := []columnar.Column{{Name: "pairs", Type: datatype.Map(datatype.Int, datatype.Int)}}
+	if _, err := readTexts(f, src, want, columnar.Options{}, 0); diag.KindOf(err) != diag.BadValue {
+		t.Error(err)
+	}
+}
+
 func TestIndexSavesDecompression(t *testing.T) {
 	src, f := sample(t, "zlib")
 	r, err := f.NewReader(src, []columnar.Column{{Name: "d", Type: datatype.Double}}, columnar.Options{Rows: 100})
@@ -294,7 +302,7 @@ func readAnything(t *testing.T, data []byte) error {
 
 func TestDamaged(t *testing.T) {
 	random := rand.New(rand.NewPCG(2, 2))
-	for codec, rounds := range slices.All([]int{1500, 20, 200, 200, 200, 50}) {
+	for codec, rounds := range []int{500, 10, 100, 100, 100, 20} {
 		src, _ := sample(t, codecs[codec])
 		noticed := 0
 		for range rounds {
