@@ -91,7 +91,8 @@ func (t *transaction) commit(ctx context.Context) (err error) {
 
 // finish cleans up after the commit.
 func (t *transaction) finish(ctx context.Context) {
-	if w := t.write; w != nil {
+	w := t.write
+	if w != nil {
 		t.sign(ctx)
 		t.write = nil
 		err := t.s.Trash.RemoveMarkers(ctx, w, t.folders)
@@ -104,7 +105,13 @@ func (t *transaction) finish(ctx context.Context) {
 		}
 	}
 	t.s.Release()
-	t.s.warnCleanUp(t.s.Source.Tidy(ctx, t.s.Trash))
+	if w != nil && len(t.replaced()) > 0 {
+		if err := t.s.Trash.Clear(ctx, w, t.s.Warn); err != nil {
+			t.s.warnCleanUp(fmt.Errorf("other programs may still see the old files: %w", err))
+			return
+		}
+	}
+	t.s.warnCleanUp(errors.Join(t.s.Trash.Background.Failure(), t.s.Trash.Tidy(ctx)))
 }
 
 // declare fills in the write's list of new files and the folders that it has read, added to and replaced. The catalog uses these to detect conflicts.
@@ -149,10 +156,15 @@ func (t *transaction) replacedPaths() map[string]bool {
 // if its folder does not exist.
 func (t *transaction) keepEmptied(ctx context.Context) {
 	needsFolder := func(table *catalog.Table) bool { return table.Kind == catalog.External && !table.IsPartitioned() }
+	seen := map[string]bool{}
 	keep := func(folder string) {
-		if !t.writesTo(folder) {
-			t.s.warnCleanUp(visibility.KeepFolder(ctx, t.s.Set, folder))
+		if !seen[folder] && !t.writesTo(folder) {
+			// Credentials can be limited to partitions.
+			if err := visibility.KeepFolder(ctx, t.s.Set, folder); diag.KindOf(err) != diag.Denied {
+				t.s.warnCleanUp(err)
+			}
 		}
+		seen[folder] = true
 	}
 	for _, change := range t.changes {
 		switch c := change.(type) {
@@ -160,6 +172,8 @@ func (t *transaction) keepEmptied(ctx context.Context) {
 			emptiedExport := c.Of == nil && len(c.Files) > 0
 			if emptiedExport || (c.Of != nil && needsFolder(c.Of)) {
 				keep(c.Path)
+			} else if len(c.Files) > 0 && c.Dropped == nil && !managed(c.Of) { // other engines expect the folder
+				keep(c.RootFolder())
 			}
 		case catalog.CreateTable:
 			if fromQuery := t.targets > 0; fromQuery && needsFolder(c.Table) {

@@ -32,7 +32,7 @@ const (
 	// tombstonePrefix begins the name of a tombstone. The rest of the name is a write and the key of files in the same folder, and records that the
 	// write has replaced those files.
 	tombstonePrefix = ".winnow-replaced-"
-	// folderMarker keeps a folder without files in existence in an object store.
+	// folderMarker is an entry that keeps a folder without files in existence in an object store.
 	folderMarker = ".winnow-folder"
 )
 
@@ -103,6 +103,9 @@ func AsTarget(o connectors.Object) string { return path.Dir(o.Path) + "/" + keyO
 
 // Gone returns the path of the tombstone which records that a write has dropped the partition in folder.
 func Gone(folder, write string) string { return folder + "/" + tombstonePrefix + write + "-" + goneKey }
+
+// Emptied is like Gone, for a folder from which a write has only removed files.
+func Emptied(folder, write string) string { return folder + "/" + tombstonePrefix + write + "-files" }
 
 func pendingIn(ctx context.Context, set *connectors.Set, root string) (map[string]bool, error) {
 	store, err := set.Store(root)
@@ -200,11 +203,7 @@ func KeepFolder(ctx context.Context, set *connectors.Set, folder string) error {
 	if _, hasFolders := store.(connectors.DirMaker); hasFolders || err != nil {
 		return err
 	}
-	marker := folder + "/" + folderMarker
-	if there, err := connectors.Find(ctx, store, marker); there != nil || err != nil {
-		return err
-	}
-	return Mark(ctx, set, marker)
+	return PutEntry(ctx, set, folder+"/"+folderMarker)
 }
 
 // Checksum returns the value of catalog.File.Sum for o. It identifies the file in a copy of the warehouse, where its modification time can differ. The
