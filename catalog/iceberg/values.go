@@ -161,7 +161,7 @@ func (f *field) appendTo(b array.Builder, v value) {
 // format returns a value of a kind that is read as a string.
 func (k kind) format(v value) string {
 	if k == timeOfDay {
-		return time.UnixMicro(v.(int64)).UTC().Format("15:04:05.999999")
+		return time.UnixMicro(v.(int64)).UTC().Format("15:04:05.000000")
 	}
 	s := v.(string)
 	if k == uuid {
