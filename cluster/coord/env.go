@@ -13,7 +13,6 @@ import (
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/planner/logical"
-	"github.com/winnowdb/winnow/planner/privileges"
 )
 
 // bindEnv returns the environment in which the names of a query are resolved.
@@ -25,7 +24,7 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 	env.Params, env.Parse = s.params, s.conn.Session.StoredParser(s.Session.Database)
 	env.ServerZone = s.conn.coord.cfg.Zone
 	s.checker().Restrict(ctx, env)
-	env.Pin = func(r *privileges.Set, t *catalog.Table) (*catalog.Table, error) { return s.pin(ctx, r, t) }
+	s.PinVersions(ctx, env, s.checker().FilesOf)
 	user := *env // these two always use the privileges of the user, also inside a view
 	env.Virtual = func(db, table string) (logical.Node, error) {
 		rows, err := s.systemTables().Table(ctx, &user, db, table)

@@ -119,7 +119,6 @@ type Statement struct {
 	Warnings warning.List    // for the user
 	Stats    *winnowpb.Stats // metrics of the plans that have run to their end, such as those of an INSERT
 	Guesses  sample.Guesses  // the tables that were inferred for its paths
-	Versions versions.Pins
 	// LocalOnly names an input that no other engine has: a file, or a table such as sys.queries. The binder sets it.
 	LocalOnly string
 
@@ -128,6 +127,7 @@ type Statement struct {
 	reads    reads             // with snap
 	pinned   catalog.Warehouse // where plans find partitions, if the statement has several plans
 	stores   *connectors.Set   // caches the listings that were made for the last plan
+	versions versions.Pins     // of the tables whose metadata lists their files
 	files    *scans.Lister     // of the last plan
 
 	times    map[string]*timecolumn.Column // those that were inferred, by tableKey
@@ -163,7 +163,7 @@ type Statement struct {
 func (e *Executor) NewStatement(r Request) *Statement {
 	return &Statement{
 		Request: r, Stats: &winnowpb.Stats{}, executor: e, times: map[string]*timecolumn.Column{}, stepTables: &stepTables{},
-		Versions: versions.Pins{Set: e.Set, Attached: e.metastore},
+		versions: versions.Pins{Set: e.Set, Attached: e.metastore},
 		judge:    &tableformat.Judge{},
 	}
 }

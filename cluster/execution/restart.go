@@ -41,7 +41,7 @@ func (s *Statement) ForgetFiles(ctx context.Context) error {
 	}
 	s.restarts++
 	s.Guesses = sample.Guesses{}
-	s.Versions.Forget()
+	s.versions.Forget()
 	clear(s.times)
 	for _, t := range s.attached {
 		s.executor.metastore.Refresh(t)

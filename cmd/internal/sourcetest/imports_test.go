@@ -21,7 +21,8 @@ var banned = []struct {
 	{"cluster/worker", "catalog", nil},
 	{"exec", "connectors", []string{"connectors", "connectors/sheet", "connectors/stores/diskcache", "connectors/sys"}},
 	{"planner", "connectors", nil},
-	{"catalog", "exec", []string{"exec/datatype", "exec/javatime", "exec/serde"}}, // types, dates, the list of formats
+	// Types, dates, the list of formats, and the bounds and constants that manifests have.
+	{"catalog", "exec", []string{"exec/datatype", "exec/javatime", "exec/serde", "exec/bounds", "exec/expr"}},
 	// Operators build on what they have in common; sorting is the one family that others use.
 	{"exec/hashtable", "exec/op", nil},
 	{"exec/op", "exec/op", []string{"exec/op", "exec/op/sorting"}},

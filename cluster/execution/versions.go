@@ -1,4 +1,4 @@
-package coord
+package execution
 
 import (
 	"context"
@@ -6,13 +6,21 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/tableformat"
+	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
-// pin implements bind.Env.Pin.
-func (s *statement) pin(ctx context.Context, r *privileges.Set, t *catalog.Table) (*catalog.Table, error) {
+// FileCheck returns the check for the paths that the metadata of t names, or nil if all are allowed.
+type FileCheck func(ctx context.Context, r *privileges.Set, t *catalog.Table) func(path string) error
+
+// PinVersions sets env.Pin.
+func (s *Statement) PinVersions(ctx context.Context, env *bind.Env, check FileCheck) {
+	env.Pin = func(r *privileges.Set, t *catalog.Table) (*catalog.Table, error) { return s.pin(ctx, check, r, t) }
+}
+
+func (s *Statement) pin(ctx context.Context, check FileCheck, r *privileges.Set, t *catalog.Table) (*catalog.Table, error) {
 	if t.Refused != nil || !tableformat.Of(t).Readable() {
 		return t, nil
 	}
@@ -20,7 +28,7 @@ func (s *statement) pin(ctx context.Context, r *privileges.Set, t *catalog.Table
 	if hidden {
 		warn = warning.Discard // they name its files
 	}
-	pinned, err := s.Versions.Pin(ctx, t, s.checker().FilesOf(ctx, r, t), warn)
+	pinned, err := s.versions.Pin(ctx, t, check(ctx, r, t), warn)
 	if err == nil || errors.Is(err, catalog.ErrStale) || ctx.Err() != nil {
 		return pinned, err
 	}
