@@ -29,7 +29,7 @@ func (s *Source) Apply(ctx context.Context, w *catalog.Write, changes ...catalog
 	}
 	var undo []func(context.Context) error
 	var err error
-	for _, c := range there {
+	for _, c := range batched(there) {
 		var back func(context.Context) error
 		if back, err = s.change(ctx, c); err != nil {
 			break
@@ -41,7 +41,7 @@ func (s *Source) Apply(ctx context.Context, w *catalog.Write, changes ...catalog
 	if err == nil && (w != nil || len(own) > 0) {
 		err = s.Warehouse.Apply(ctx, w, own...)
 	}
-	if err != nil {
+	if err != nil && !s.hasCommitted(ctx, w) {
 		for _, back := range slices.Backward(undo) {
 			if lost := back(context.WithoutCancel(ctx)); lost != nil {
 				err = errors.Join(err, lost)
@@ -80,6 +80,14 @@ func (s *Source) databaseOf(c catalog.Change) string {
 		return c.Database
 	case catalog.Into:
 		return c.Table.Database
+	case catalog.Publish:
+		return c.Table.Database
+	case catalog.CompleteTable:
+		return c.Table.Database
+	case catalog.Unchanged:
+		return c.Table.Database
+	case catalog.DropStatistics:
+		return c.Table.Database
 	case catalog.SetMacro:
 		return c.Database
 	case catalog.DropMacro:
@@ -103,13 +111,34 @@ func (s *Source) change(ctx context.Context, c catalog.Change) (undo func(contex
 	case catalog.DropDatabase:
 		return nil, s.dropDatabase(ctx, c)
 	case catalog.CreateTable:
-		return s.createTable(ctx, c)
+		if c.Table.Kind == catalog.View {
+			return s.createView(ctx, c)
+		}
+		return s.publish(ctx, catalog.Publish{Table: c.Table})
+	case catalog.Publish:
+		return s.publish(ctx, c)
+	case catalog.CompleteTable:
+		return nil, s.completeTable(ctx, c)
+	case catalog.Unchanged:
+		_, err := s.fresh(ctx, c.Table)
+		return nil, err
+	case catalog.DropStatistics:
+		return nil, s.forgetStatistics(ctx, c)
 	case catalog.DropTable:
-		return nil, s.dropTable(ctx, c)
+		return s.reversibly(ctx, c.Database, c.Name, nil, func() error { return s.dropTable(ctx, c) })
 	case catalog.AddPartitions:
 		return s.addPartitions(ctx, c)
 	case catalog.DropPartitions:
-		return nil, s.dropPartitions(ctx, c)
+		if len(c.Values) == 0 {
+			return nil, nil
+		}
+		return s.reversibly(ctx, c.Database, c.Name, c.Values, func() error { return s.dropPartitions(ctx, c) })
+	case catalog.AlterDatabase:
+		return nil, s.alterDatabase(ctx, c)
+	case catalog.ReplaceTable:
+		return s.replaceTable(ctx, c)
+	case *partitionBatch:
+		return s.replacePartitions(ctx, c)
 	case catalog.Into:
 		return nil, s.into(ctx, c)
 	case catalog.ChangeGrants:
@@ -143,6 +172,11 @@ func (s *Source) createDatabase(ctx context.Context, c catalog.CreateDatabase) e
 func (s *Source) dropDatabase(ctx context.Context, c catalog.DropDatabase) error {
 	name, _ := s.within(c.Name)
 	err := s.service.DropDatabase(ctx, name, c.Cascade)
+	db := strings.ToLower(c.Name)
+	names, _, _ := s.namesOf(db).last(s.cfg.Machine.Now)
+	for _, table := range names { // a new database of this name must not show them
+		s.changed(db, table)
+	}
 	s.databases.change()
 	if isNone(err) {
 		if c.IfExists {
@@ -151,24 +185,6 @@ func (s *Source) dropDatabase(ctx context.Context, c catalog.DropDatabase) error
 		return diag.Errorf(diag.Unknown, "no database %q", c.Name).WithReason(diag.NoDatabase)
 	}
 	return err
-}
-
-func (s *Source) createTable(ctx context.Context, c catalog.CreateTable) (func(context.Context) error, error) {
-	if c.Table.Kind != catalog.External || c.Table.Handler != "" {
-		return nil, diag.Errorf(diag.Unsupported, "only external tables can be created in %s", Catalog).WithHint("write CREATE EXTERNAL TABLE … LOCATION '…'")
-	}
-	t, err := toTable(c.Table)
-	if err != nil {
-		return nil, err
-	}
-	err = s.service.CreateTable(ctx, t)
-	s.changed(c.Table.Database, c.Table.Name)
-	if c.IfNotExists && diag.KindOf(err) == diag.Exists {
-		return nil, nil
-	}
-	return func(ctx context.Context) error {
-		return s.dropTable(ctx, catalog.DropTable{Database: c.Table.Database, Name: c.Table.Name, IfExists: true})
-	}, err
 }
 
 // changed invalidates the cached metadata of a table that this process has just changed, so that the next statement fetches it again.
@@ -226,6 +242,9 @@ func (s *Source) addPartitions(ctx context.Context, c catalog.AddPartitions) (fu
 	parts := make([]*hmspb.Partition, len(put))
 	for i, p := range put {
 		parts[i] = toPartition(d.there, p)
+		if err := d.redefinePartition(parts[i], catalog.PartitionSpec{Values: p.Values}, p); err != nil {
+			return nil, err
+		}
 	}
 	added, err := s.service.AddPartitions(ctx, d.there, parts, c.IfNotExists) // without those that somebody else has added meanwhile
 	s.changedPartitions(d, added, nil)
@@ -297,6 +316,7 @@ func textsOf(values []catalog.Value) []string {
 // toPartition returns the metastore definition of p, with the same format as its table.
 func toPartition(t *hmspb.Table, p catalog.PartitionSpec) *hmspb.Partition {
 	sd := *t.Sd
+	sd.Unknown = nil // such as the folders of skewed values
 	location := toLocation(p.Location)
 	sd.Location = &location
 	return &hmspb.Partition{Values: textsOf(p.Values), DbName: t.DbName, TableName: t.TableName, Sd: &sd, Parameters: map[string]string{}}
@@ -308,29 +328,51 @@ const jsonSerDe = "org.apache.hive.hcatalog.data.JsonSerDe"
 // mixedCase are the SerDe properties that Hive recognizes only with exactly this capitalization.
 var mixedCase = []string{"separatorChar", "quoteChar", "escapeChar", "input.grokCustomPatterns"}
 
-// toTable returns the definition of an external table for the metastore.
+// serDeKeys returns the keys under which other engines look for a SerDe property.
+func serDeKeys(key string) []string {
+	items := []string{property.ItemDelimiter.Key, "colelction.delim"} // Hive 2 and Spark know only the second spelling
+	if slices.Contains(items, key) {
+		return items
+	}
+	if i := slices.IndexFunc(mixedCase, func(m string) bool { return strings.EqualFold(m, key) }); i >= 0 {
+		key = mixedCase[i]
+	}
+	return []string{key}
+}
+
+// toClass returns the class by which other engines know a SerDe.
+func toClass(serDe string) (string, error) {
+	if !strings.Contains(serDe, ".") {
+		return "", diag.Errorf(diag.Unsupported, "a table in the metastore cannot have the format %q: other engines do not support it", serDe).
+			WithHint("use a Hive SerDe class, or create the table in a winnow database")
+	}
+	if serDe == "org.apache.hadoop.hive.serde2.JsonSerDe" { // that of STORED AS JSONFILE, which Spark and Athena lack
+		return jsonSerDe, nil
+	}
+	return serDe, nil
+}
+
+func checkFolder(location string) error {
+	if _, pattern := connectors.Glob(location); pattern != nil {
+		return diag.Errorf(diag.Unsupported, "the location of a table in %s must be a folder, not a glob pattern", Catalog).
+			WithHint("create the table in a winnow database")
+	}
+	return nil
+}
+
+// toTable returns the definition of a table for the metastore.
 func toTable(t *catalog.Table) (*hmspb.Table, error) {
-	if !strings.Contains(t.Format.SerDe, ".") {
-		return nil, diag.Errorf(diag.Unsupported, "cannot create the table in the metastore: other engines do not support the format %q", t.Format.SerDe).WithHint("use a Hive SerDe class, or create the table in a winnow database")
-	}
-	if _, pattern := connectors.Glob(t.Location); pattern != nil {
-		return nil, diag.Errorf(diag.Unsupported, "the location of a table in %s must be a folder, not a glob pattern", Catalog).WithHint("create the table in a winnow database")
-	}
-	class := t.Format.SerDe
-	if class == "org.apache.hadoop.hive.serde2.JsonSerDe" { // that of STORED AS JSONFILE, which Spark and Athena lack
-		class = jsonSerDe
+	class, err := toClass(t.Format.SerDe)
+	if err := cmp.Or(err, checkFolder(t.Location)); err != nil {
+		return nil, err
 	}
 	db := t.DatabaseThere()
 	location := toLocation(t.Location)
 	props := map[string]string{}
-	for k, v := range t.Format.Props {
-		if i := slices.IndexFunc(mixedCase, func(m string) bool { return strings.EqualFold(m, k) }); i >= 0 {
-			k = mixedCase[i]
+	for _, key := range slices.Sorted(maps.Keys(t.Format.Props)) {
+		for _, stored := range serDeKeys(key) {
+			props[stored] = t.Format.Props[key]
 		}
-		props[k] = v
-	}
-	if items := cmp.Or(props[property.ItemDelimiter.Key], props["colelction.delim"]); items != "" { // Hive 2 and Spark know only the second spelling
-		props[property.ItemDelimiter.Key], props["colelction.delim"] = items, items
 	}
 	out := &hmspb.Table{
 		TableName: t.Name, DbName: db, Owner: &t.Owner, CreateTime: int32(t.Created.Unix()), TableType: string(catalog.External),
@@ -348,6 +390,13 @@ func toTable(t *catalog.Table) (*hmspb.Table, error) {
 	maps.DeleteFunc(out.Parameters, func(key, _ string) bool {
 		return strings.HasPrefix(key, "spark.sql.") || strings.EqualFold(key, "COLUMN_STATS_ACCURATE")
 	})
+	dropStatistics(out.Parameters)
+	for _, key := range []string{managedFlag, incompleteFlag, ddlTime, "TRANSLATED_TO_EXTERNAL"} {
+		delete(out.Parameters, key)
+	}
+	if t.Kind == catalog.Managed {
+		out.Parameters[managedFlag] = "true"
+	}
 	out.Parameters["EXTERNAL"] = "TRUE"
 	if t.Comment != "" {
 		out.Parameters["comment"] = t.Comment

@@ -26,6 +26,8 @@ type storedDiscarded struct {
 	Deleting bool             `json:",omitempty"`
 	Write    string           `json:",omitempty"`
 	Export   bool             `json:",omitempty"`
+
+	Dropped *catalog.DroppedTable `json:",omitempty"`
 }
 
 // discard stores d in the bucket of replaced files or in the trash bucket.
@@ -49,6 +51,7 @@ func (c *change) discard(bucket []byte, d *catalog.Discarded) error {
 	for _, t := range d.Trash {
 		out.Trash = append(out.Trash, c.s.relative(t))
 	}
+	out.Dropped = d.Dropped
 	b, err := json.Marshal(&out)
 	if err != nil {
 		return diag.Errorf(diag.Internal, "%w", err)
@@ -82,6 +85,7 @@ func (s *Store) decodeDiscarded(k, v []byte) (*catalog.Discarded, error) {
 	if in.Table != nil {
 		d.Table = s.decode("", "", in.Table)
 	}
+	d.Dropped = in.Dropped
 	for i := range d.Folders {
 		d.Folders[i].Path = s.absolute(d.Folders[i].Path)
 	}
@@ -91,16 +95,24 @@ func (s *Store) decodeDiscarded(k, v []byte) (*catalog.Discarded, error) {
 	return d, nil
 }
 
-// stored returns the current record of d and the name of the bucket that contains it.
-func (c *change) stored(d *catalog.Discarded) (_ *catalog.Discarded, bucket []byte, err error) {
+// stored returns the current record of d, or nil, and the name of the bucket that contains it.
+func (s *Store) stored(tx *bbolt.Tx, d *catalog.Discarded) (_ *catalog.Discarded, bucket []byte, err error) {
 	key := numberKey(d.Number)
 	for _, bucket := range [][]byte{replacedBucket, trashBucket} {
-		if v := c.tx.Bucket(bucket).Get(key); v != nil {
-			now, err := c.s.decodeDiscarded(key, v)
+		if v := tx.Bucket(bucket).Get(key); v != nil {
+			now, err := s.decodeDiscarded(key, v)
 			return now, bucket, err
 		}
 	}
-	return nil, nil, diag.Errorf(diag.Conflict, "%s is no longer in the trash", d.Name)
+	return nil, nil, nil
+}
+
+// stored is like Store.stored, but fails if there is no record.
+func (c *change) stored(d *catalog.Discarded) (now *catalog.Discarded, bucket []byte, err error) {
+	if now, bucket, err = c.s.stored(c.tx, d); now == nil && err == nil {
+		err = diag.Errorf(diag.Conflict, "%s is no longer in the trash", d.Name)
+	}
+	return now, bucket, err
 }
 
 // undiscard deletes the record of d from its bucket. If d is a dropped table, its partitions remain in the catalog.

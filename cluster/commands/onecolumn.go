@@ -163,6 +163,9 @@ func fitDropped(c catalog.ReplaceTable, name string, parts []filled) string {
 // The two string arguments are the old and the new column name.
 func (s *Statement) fitRenamed(ctx context.Context, c catalog.ReplaceTable, from, to string, parts []filled) (string, error) {
 	for _, p := range parts {
+		if c.Old.Catalog != "" && matchesByName(p.table) {
+			return "other engines find a column in these files by its name, and would read " + to + " as NULL", nil
+		}
 		if p.own || !matchesByName(p.table) { // a partition with a definition of its own keeps its names
 			continue
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/filesource"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner"
@@ -45,6 +46,9 @@ func (s *Statement) admit(ctx context.Context, p *planner.Planned) error {
 	if s.strict() && s.hasEarlierWorkers() {
 		s.Warn(warning.NotUpgraded.New("some workers have not been upgraded, and check less than strict mode promises"))
 	}
+	if err := s.narrow(ctx, p.Logical); err != nil {
+		return err
+	}
 	limit := settings.MaxPartitions.Get(s.Session.Settings)
 	for _, scan := range optimize.Partitions(p.Logical) {
 		if scan.Pruned != nil && limit > 0 && int64(len(scan.Pruned.Partitions)) > limit {
@@ -63,6 +67,9 @@ func (s *Statement) admit(ctx context.Context, p *planner.Planned) error {
 		if scan.Table.Catalog != "" && !slices.Contains(s.attached, scan.Table) {
 			s.attached = append(s.attached, scan.Table)
 		}
+		if scan.Table.Version != nil { // the rest is about folders
+			continue
+		}
 		s.warnTwice(scan)
 		s.warnStale(scan.Table)
 		if err := s.warnUnread(ctx, scan); err != nil {
@@ -70,6 +77,11 @@ func (s *Statement) admit(ctx context.Context, p *planner.Planned) error {
 		}
 		if err := s.warnDisplaced(ctx, scan); err != nil {
 			return err
+		}
+		if scan.Table.IsPartitioned() && scan.Pruned != nil && len(scan.Pruned.Partitions) == 0 {
+			if err := filesource.CheckEmpty(ctx, s.stores, scan.Table); err != nil {
+				return err
+			}
 		}
 		if scan.Table.Handler != "" || scan.Table.IsPartitioned() {
 			continue
@@ -136,6 +148,10 @@ func (s *Statement) warnTwice(scan *logical.Scan) {
 
 // warnStale warns if the cached definition of t can be out of date.
 func (s *Statement) warnStale(t *catalog.Table) {
+	if t.Catalog != "" && t.Found {
+		s.Warn(warning.Partitions.Newf("the creation of %[1]s has not finished, so other engines may lack partitions: "+
+			"MSCK REPAIR TABLE %[1]s finishes it", t.FullName()).OnTable(t.FullName()))
+	}
 	if s.executor.metastore != nil && t.Catalog != "" {
 		if age := s.executor.metastore.Old(t); age > 0 {
 			s.Warn(warning.StaleCatalog.Newf("the metastore does not respond: %s is read as it was %s ago",

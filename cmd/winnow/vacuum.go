@@ -21,6 +21,7 @@ import (
 	"github.com/winnowdb/winnow/cmd/internal/engineflags"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/diag/redact"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 func vacuumCommand() *cobra.Command {
@@ -48,6 +49,7 @@ func vacuumCommand() *cobra.Command {
 
 func vacuum(cmd *cobra.Command, e *instance.Engine, warehouse string, yes bool, older time.Duration) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
+	e.Coord.Trash().Warn = func(w warning.Warning) { fmt.Fprintln(cmd.ErrOrStderr(), "warning:", redact.Text(w.Text)) }
 	all, err := e.Coord.Trash().List(ctx)
 	if err != nil {
 		return err
@@ -66,6 +68,11 @@ func vacuum(cmd *cobra.Command, e *instance.Engine, warehouse string, yes bool, 
 			continue
 		}
 		when := t.When.Format("2006-01-02 15:04:05")
+		if t.Kept != nil {
+			fmt.Fprintf(out, "%s  %s  is not deleted: %s\n", when, t.Name, redact.Text(t.Kept.Error()))
+			empty = "nothing can be deleted"
+			continue
+		}
 		if t.Left != "" {
 			fmt.Fprintf(out, "%s  %s  stays in %s: it belongs to another warehouse (see winnow restore --take-over)\n", when, t.Name, redact.Text(t.Left))
 			empty = "nothing can be deleted"

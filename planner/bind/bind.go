@@ -58,6 +58,8 @@ type Env struct {
 	// Star is called for each * and each pattern of column names in a select list, with its span in the statement and its columns as HiveQL. It is
 	// not called for those in a view. It may be nil.
 	Star func(at diag.Span, columns string)
+	// Reads is called for each table or view that the statement names, with nil for a virtual table. It may be nil.
+	Reads func(name ast.QName, t *catalog.Table)
 	// Fraction is called for literals such as 1.5 that may be doubles, with the offset of their end in the statement.
 	// The last call for a literal holds. It may be nil.
 	Fraction func(end int, isDouble bool)
@@ -66,10 +68,14 @@ type Env struct {
 	Steps func(distinct bool) (Steps, error)
 	// Shown is set if the rows are shown to the user, not stored in a table or view, so columns get the names that the dialect shows.
 	Shown bool
-	// Foreign is called for a table that only other engines can read, with the reason. If it is nil, the reason is the error.
-	Foreign func(refused error)
+	// Foreign is called for a table that only other engines can read, and returns the definition to bind. If it is nil,
+	// the table's Refused is the error.
+	Foreign func(*catalog.Table) (*catalog.Table, error)
 	// Warn records a warning of the statement. It may be nil.
 	Warn warning.Func
+	// Pin returns t itself, unless its own metadata lists its files. It then returns a copy with a Version and the
+	// columns of that, or with Refused. t is a whole definition, which a user with the privileges r reads. Pin may be nil.
+	Pin func(r *privileges.Set, t *catalog.Table) (*catalog.Table, error)
 	// Form returns the definition with which the statement reads a table of the catalog. It may be nil.
 	Form func(*catalog.Table) (*catalog.Table, error)
 	// Outer is called, in a statement that reads paths, with each unqualified name in a subquery that resolves to an enclosing query. It may be nil.

@@ -71,6 +71,7 @@ func (b *binder) named(t *ast.Table, c fromCtx) (rel relation, isScan bool, err 
 			return relation{}, false, diag.Place(err, t.Name.Span())
 		}
 		if v != nil {
+			b.noteRead(t.Name, nil)
 			return b.virtual(v, alias), false, nil
 		}
 	}
@@ -86,9 +87,8 @@ func (b *binder) named(t *ast.Table, c fromCtx) (rel relation, isScan bool, err 
 		return relation{}, false, err
 	}
 	b.warnShadowed(tab)
-	if tab.Foreign && b.env.Foreign != nil {
-		b.env.Foreign(tab.Refused)
-	} else if tab.Refused != nil {
+	b.noteRead(t.Name, tab)
+	if offloads := tab.Foreign && b.env.Foreign != nil; tab.Refused != nil && !offloads {
 		return relation{}, false, diag.Place(tab.Refused, t.Name.Span())
 	}
 	if b.env.Rights != nil && b.env.Files != nil {
@@ -109,7 +109,7 @@ func (b *binder) named(t *ast.Table, c fromCtx) (rel relation, isScan bool, err 
 		rel, isScan, err = b.readable(tab, alias, t.Span())
 	} else if tab.Kind == catalog.View {
 		rel, err = b.view(tab, alias, t.Span())
-	} else {
+	} else if tab, err = b.pin(tab, t.Span()); err == nil {
 		rel, isScan = b.scan(tab, alias, t.Span()), true
 	}
 	if t.Alias.Name == "" {
@@ -118,6 +118,12 @@ func (b *binder) named(t *ast.Table, c fromCtx) (rel relation, isScan bool, err 
 		}
 	}
 	return rel, isScan, err
+}
+
+func (b *binder) noteRead(name ast.QName, t *catalog.Table) {
+	if b.env.Reads != nil && len(b.views) == 0 {
+		b.env.Reads(name, t)
+	}
 }
 
 // file binds a path in FROM.
@@ -131,6 +137,9 @@ func (b *binder) file(t *ast.Table, alias string) (rel relation, isScan bool, er
 	}
 	if rows != nil {
 		return b.virtual(rows, cmp.Or(alias, t.Name.Name())), false, nil
+	}
+	if tab, err = b.pin(tab, t.Name.Span()); err != nil {
+		return relation{}, false, err
 	}
 	b.paths++
 	return b.scan(tab, cmp.Or(alias, tab.Name), t.Span()), true, nil
@@ -211,7 +220,7 @@ func (b *binder) scan(t *catalog.Table, alias string, at diag.Span) relation {
 	}
 	if t.Handler == "" {
 		for _, h := range hiddenColumns {
-			if !own[h.name] {
+			if !own[h.name] && hasHidden(t, h.source) {
 				add(h.name, h.t, h.source, 0)
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/layout"
 	"github.com/winnowdb/winnow/catalog/projection"
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -56,6 +57,14 @@ func (e *Env) AlterDatabase(st *ast.AlterDatabase) (catalog.Change, error) {
 		err.Span = st.Name.Span()
 		return nil, err
 	}
+	clause := groupOwner(st.OwnerKind)
+	if st.Managed {
+		clause = "SET MANAGEDLOCATION"
+	}
+	if err := notShared(clause, db.Catalog, st.Span()); err != nil {
+		return nil, err
+	}
+	old := db
 	db = db.Clone()
 	if st.Location != "" {
 		var err error
@@ -63,11 +72,11 @@ func (e *Env) AlterDatabase(st *ast.AlterDatabase) (catalog.Change, error) {
 			return nil, err
 		}
 	}
-	if st.Owner != "" && e.Bind.Rights != nil {
+	if st.Owner != "" && (e.Bind.Rights != nil || db.Catalog != "") {
 		db.Owner = st.Owner
 	}
 	db.Props = props(db.Props, st.Props, false)
-	return catalog.AlterDatabase{Database: db}, nil
+	return catalog.AlterDatabase{Database: db, Old: old}, nil
 }
 
 // CreateTable validates CREATE TABLE and returns the new table definition. For CREATE TABLE AS, the second argument holds the columns of the query;
@@ -93,6 +102,9 @@ func (e *Env) CreateTable(st *ast.CreateTable, as []logical.Field) (*catalog.Tab
 	if len(t.Name) > maxName {
 		return nil, diag.At(st.Name.Span(), diag.Limit, "a table name can be at most %d bytes long", maxName)
 	}
+	if f := e.tableFormat(t, st); f != tableformat.Plain {
+		return e.declare(t, st, f)
+	}
 	log, err := logOf(st.Stored)
 	if err != nil {
 		return nil, err
@@ -110,8 +122,9 @@ func (e *Env) CreateTable(st *ast.CreateTable, as []logical.Field) (*catalog.Tab
 	if external(t.Props) {
 		t.Kind = catalog.External
 	}
-	if t.Catalog != "" && t.Kind == catalog.Managed {
-		return nil, diag.At(st.Name.Span(), diag.Unsupported, "winnow can create only external tables in %s", t.Catalog).WithHint("write CREATE EXTERNAL TABLE")
+	if t.Catalog != "" && st.Location == "" && e.folderOf(db) == "" {
+		return nil, diag.At(st.Name.Span(), diag.Config, "%s needs a location, because its database has none", t.FullName()).
+			WithHint("add LOCATION, or run ALTER DATABASE %s SET LOCATION '…'", db.Name)
 	}
 	if st.Format == nil && st.Stored == nil && t.Format.SerDe == "" {
 		err = e.defaultFormat(t, st)
@@ -123,6 +136,10 @@ func (e *Env) CreateTable(st *ast.CreateTable, as []logical.Field) (*catalog.Tab
 	}
 	if err := e.checkNewFormat(t, st); err != nil {
 		return nil, err
+	}
+	if t.Catalog != "" && t.Handler != "" {
+		return nil, diag.At(st.Name.Span(), diag.Unsupported, "a table in %s cannot be stored by %s", t.Catalog, t.Handler).
+			WithHint("create it in a winnow database, or as a temporary table")
 	}
 	all := t.Properties()
 	isNew := func(key string) bool {
@@ -182,12 +199,8 @@ func (e *Env) check(t *catalog.Table, at diag.Span) error {
 			return err
 		}
 	}
-	if t.Handler != "" || t.Kind == catalog.View {
+	if t.Handler != "" || t.Kind == catalog.View || t.Refused != nil || tableformat.Of(t).Readable() {
 		return checkTime(t, at)
-	}
-	if strings.EqualFold(t.Properties()["table_type"], "delta") { // its folder also has the rows that were replaced or deleted
-		return diag.At(at, diag.Unsupported, "%s is a Delta table, which winnow does not read", t.FullName()).
-			WithHint("query it with Trino or Spark, or remove 'table_type' if the files are a plain table")
 	}
 	types, err := e.Check(t)
 	if err == nil {
@@ -231,11 +244,22 @@ func (e *Env) location(t *catalog.Table, written string) string {
 	if written != "" {
 		return strings.TrimPrefix(written, "file://")
 	}
-	base := e.snapshot().Database(t.Database).Location
+	base := e.folderOf(e.snapshot().Database(t.Database))
 	if t.Temporary {
 		base = t.TemporaryFolder(e.Warehouse)
 	}
 	return catalog.NamedFolder(base, t.Name)
+}
+
+// folderOf returns the folder for the tables of db, or "". Glue gives a database none. Hive would have made one in that
+// of the default database, which is of use if it is in S3 and not in the HDFS of some former cluster.
+func (e *Env) folderOf(db *catalog.Database) string {
+	name := strings.TrimPrefix(db.Name, db.Catalog+".")
+	root := e.snapshot().Database(strings.TrimSuffix(db.Name, name) + catalog.DefaultDatabase)
+	if db.Location != "" || root == nil || !strings.HasPrefix(catalog.Canonical(root.Location), "s3://") {
+		return db.Location
+	}
+	return catalog.NamedFolder(root.Location, name) + ".db"
 }
 
 // locateTable checks the location of t and makes it absolute, if it is a path.
@@ -275,7 +299,7 @@ func (e *Env) shape(t *catalog.Table, st *ast.CreateTable, as []logical.Field) e
 }
 
 func (e *Env) like(t *catalog.Table, of ast.QName) error {
-	src, err := e.Table(of)
+	src, err := e.Current(of)
 	if err != nil {
 		return err
 	}
@@ -402,6 +426,9 @@ func (e *Env) format(t *catalog.Table, row *ast.RowFormat, stored *ast.Stored) e
 }
 
 func (e *Env) stored(t *catalog.Table, s *ast.Stored) error {
+	if err := checkConversion(t, namedFormat(nil, s), s.Span()); err != nil {
+		return err
+	}
 	f := &t.Format
 	if !serde.HasRecords(f.SerDe) { // copied by LIKE
 		setClasses(f, nil)
