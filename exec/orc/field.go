@@ -183,6 +183,10 @@ func (f *field) withoutNulls(s selection) (stored selection, places []int32, err
 
 // position returns entry i of the index, or nil if there is none that fits the streams.
 func (f *field) position(i int) (position []int64, err error) {
+	// Arrow can write values for the fields of a NULL struct. Its index counts them, but no reader expects them.
+	if f.node.kind == structKind && f.present != nil && f.r.file.writer == cppWriter {
+		return nil, nil
+	}
 	n := 0
 	for _, c := range f.cursors {
 		n += c.positions()

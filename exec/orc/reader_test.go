@@ -254,6 +254,17 @@ func TestIndexSavesDecompression(t *testing.T) {
 	}
 }
 
+// pyarrow 27 wrote the column [{"b": {"c": i} if i % 2 else None} for i in range(1000)] with row_index_stride=100.
+func TestSkippingAgreesWithReading(t *testing.T) {
+	src, f := sample(t, "surplus")
+	all, err := readTexts(f, src, columnsOf(f), columnar.Options{}, 0)
+	check(t, err)
+	ends, err := readTexts(f, src, columnsOf(f), columnar.Options{}, 900)
+	if check(t, err); !slices.Equal(ends[300:], all[900:]) {
+		t.Errorf("%v, want %v", ends[300:306], all[900:906])
+	}
+}
+
 func TestRequests(t *testing.T) {
 	src, f := sample(t, "zlib")
 	f.(*file).tail = nil
