@@ -38,7 +38,7 @@ func (t *Trash) formatOfReplaced(ctx context.Context, d *catalog.Discarded) (*ta
 	for _, f := range d.Folders {
 		var files []connectors.Object
 		for _, file := range f.Files {
-			if catalog.WriteOf(file.Name) == "" {
+			if !tableformat.IsOwn(file.Name) {
 				files = append(files, connectors.Object{Path: f.Path + "/" + file.Name})
 			}
 		}
@@ -57,6 +57,9 @@ func (t *Trash) formatOfReplaced(ctx context.Context, d *catalog.Discarded) (*ta
 func (t *Trash) formatOf(ctx context.Context, e Entry) (*tableformat.Found, error) {
 	if e.known != nil && len(e.known.Folders) > 0 {
 		return t.formatOfReplaced(ctx, e.known)
+	}
+	if e.buried != nil {
+		return t.formatOfReplaced(ctx, &catalog.Discarded{Folders: e.buried})
 	}
 	return t.formatAt(ctx, e.folders()...)
 }
