@@ -76,6 +76,7 @@ check site 'venv:site program:chromium' '"$(venv site)/python" .ci/integration/m
 check embedding '' .ci/integration/embedding.sh 'the program of docs/go.md, in a module that gets winnow from a git URL'
 check arm64_kernels program:qemu-aarch64 arm64_kernels "the NEON kernels against the portable code, on emulated arm64"
 check parquet "$bin venv:peers" 'use_venv peers; integration parquet' 'Parquet files to and from DuckDB and Polars'
+check orc "$bin venv:lake" 'use_venv lake; integration orc_files' 'random ORC files, compared with what pyarrow reads'
 
 stage heavy
 check race program:gcc race 'go test with the race detector'
@@ -103,6 +104,7 @@ check dbt "$bin venv:dbt" 'integration dbt_project "$(venv dbt)/dbt"' 'a dbt pro
 check adbc_validation "$bin" 'integration adbc_validation' "Arrow's ADBC validation suite"
 check shared_folders "$bin venv:lake" 'use_venv lake; integration shared_folders' "pyarrow, DuckDB and Polars find winnow's rows after random writes"
 check sqlfuzz "$bin venv:peers" 'use_venv peers; integration sqlfuzz --seconds 60' 'random queries, compared with DuckDB and with their variants'
+check iceberg_histories "$bin venv:lake" 'use_venv lake; integration iceberg_histories' 'Iceberg tables with random histories, compared with pyiceberg'
 check trino_clients "$java jars:trino-clients clients:trino" 'integration trino_clients' 'the clients of Trino and Presto'
 check workbooks "$bin clients:base program:soffice program:pdftoppm" 'use_clients; integration workbooks' 'workbooks stay intact in openpyxl and LibreOffice'
 check flight_jdbc "$java jars:flight-jdbc" 'integration flight_jdbc' 'the Flight SQL JDBC driver'

@@ -21,6 +21,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
+	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // ErrChanged means that an object is no longer the version that was listed.
@@ -56,6 +57,11 @@ type Object struct {
 	ETag    string // names the version; "" if the store has none
 	ModTime time.Time
 	Archive Archive
+	// Edition stands in for the ETag in caches, for an object that is known from a table's metadata and never changes.
+	// It tells the object from an earlier one with the same path. 0: there is none.
+	Edition uint32
+	// Listed is what that metadata says about the object. It is nil for objects from a Store.
+	Listed *winnowpb.ListedFile `json:"-"`
 }
 
 // Archive says whether an object is in archive storage, from which it must be restored before it can be read, and how the session treats it.
@@ -378,9 +384,11 @@ func SplitBucket(path string) (host, rest string, err error) {
 	return host, rest, nil
 }
 
-// Hidden reports whether a file or folder name is not data: it begins with "_" or ".", or is a copy in progress (x._COPYING_) or an empty marker
-// (x_$folder$).
+// hiddenSuffixes mark a copy in progress, an empty folder, and the index that Hadoop keeps beside an LZO file.
+var hiddenSuffixes = []string{"._COPYING_", "_$folder$", ".lzo.index", ".lzo.index.tmp"}
+
+// Hidden reports whether a file or folder name is not data.
 func Hidden(name string) bool {
 	return strings.HasPrefix(name, "_") || strings.HasPrefix(name, ".") ||
-		strings.HasSuffix(name, "._COPYING_") || strings.HasSuffix(name, "_$folder$")
+		slices.ContainsFunc(hiddenSuffixes, func(suffix string) bool { return strings.HasSuffix(name, suffix) })
 }
