@@ -49,7 +49,8 @@ func (s *Statement) createAttached(
 			return err
 		}
 	}
-	return s.publish(ctx, files, name, catalog.Publish{Table: t, Old: old, Partitions: files.addedPartitions()})
+	name.change(catalog.Publish{Table: t, Old: old, Partitions: files.addedPartitions()})
+	return s.publish(ctx, t, files, name)
 }
 
 func (t *transaction) addedPartitions() (all []catalog.PartitionSpec) {
@@ -61,9 +62,20 @@ func (t *transaction) addedPartitions() (all []catalog.PartitionSpec) {
 	return all
 }
 
-// publish commits files, and then c as a part of name. It removes the files again if there is certainly no table.
-func (s *Statement) publish(ctx context.Context, files, name *transaction, c catalog.Publish) error {
-	files.unpublished = c.Table
+// filesFor returns the transaction for files in new folders of table, which t is going to name. The caller ends it.
+func (t *transaction) filesFor(table *catalog.Table) *transaction {
+	if table.Catalog == "" {
+		return t
+	}
+	return t.s.begin()
+}
+
+// publish commits files for new folders of t, and then name. It removes the files again if name has certainly failed.
+func (s *Statement) publish(ctx context.Context, t *catalog.Table, files, name *transaction) error {
+	if files == name {
+		return name.commit(ctx)
+	}
+	files.unpublished = t
 	err := files.commit(ctx)
 	files.end()
 	if !s.Changed {
@@ -71,7 +83,6 @@ func (s *Statement) publish(ctx context.Context, files, name *transaction, c cat
 	}
 	s.Changed = false
 	if err == nil {
-		name.change(c)
 		err = name.commit(ctx)
 		name.end()
 	}
@@ -102,11 +113,12 @@ func tableFolder(t *catalog.Table) string {
 // keepUnpublished leaves the changes to the definition out of the commit. It returns an error if another warehouse is
 // creating the same table. Each looks after it has placed its own files, so at least one of them notices.
 func (t *transaction) keepUnpublished(ctx context.Context) error {
+	all := len(t.changes)
 	t.changes = slices.DeleteFunc(t.changes, func(c catalog.Change) bool {
 		_, replaces := c.(catalog.Replace)
 		return !replaces
 	})
-	if len(t.placed) == 0 {
+	if creates := len(t.changes) < all; !creates || len(t.placed) == 0 {
 		return nil
 	}
 	folder, o := tableFolder(t.unpublished), outputOf(t.unpublished)

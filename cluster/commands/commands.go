@@ -72,6 +72,7 @@ type Statement struct {
 	read  []string // folders that its queries read; see NoteRead
 	saved []saved  // rows of a scheduled run that the commit delivers
 
+	tag   string         // of the catalog, once a write has begun; the snapshot of an empty warehouse has none
 	later []logical.Node // the queries of a multi-table INSERT after the present one
 
 	enriched *ast.CreateTable // set by likeFile, for catalog.Table.Enriched

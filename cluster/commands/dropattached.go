@@ -147,8 +147,8 @@ func (s *Statement) undropAttached(ctx context.Context, d *catalog.Discarded) er
 	if err := name.open(ctx); err != nil { // after an error, only a write shows whether it has committed
 		return err
 	}
-	name.change(catalog.Restored{Of: d})
-	return s.publish(ctx, files, name, catalog.Publish{Table: t, Partitions: partitions})
+	name.change(catalog.Restored{Of: d}, catalog.Publish{Table: t, Partitions: partitions})
+	return s.publish(ctx, t, files, name)
 }
 
 // reused reports whether a later table has taken the folder of the dropped table t. emptied is set if the files of t

@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/trash"
 	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // A job that begins with an empty warehouse has no record of its earlier output. So the name of a file has a stamp,
@@ -59,7 +60,8 @@ func (o output) has(file string) bool {
 
 // ofEarlierRun reports whether an unrelated warehouse wrote the file at p for o.
 func (s *Statement) ofEarlierRun(o output, p string) (bool, error) {
-	if !o.has(p) {
+	write, _ := catalog.ParseWrite(catalog.WriteOf(p))
+	if !o.has(p) || write.Tag == s.tag || write.Tag == unrecordedTag {
 		return false, nil
 	}
 	commit, err := s.env.Bind.Snapshot.Files.Commit(catalog.WriteOf(p), p)
@@ -116,8 +118,13 @@ func (s *Statement) contentsOf(ctx context.Context, o output, folder string, dee
 			}
 		}
 	}
+	warn := func(w warning.Warning) {
+		if w.Code != warning.UncommittedFiles || o.stamps == nil { // strict mode would never get past a killed run
+			s.Warn(w)
+		}
+	}
 	visible, filter := map[string]bool{}, &visibility.Filter{Snapshot: s.env.Bind.Snapshot}
-	err = filter.Among(ctx, s.Set, o.table, folder+"/", nil, listing, s.Warn, func(files []connectors.Object) error {
+	err = filter.Among(ctx, s.Set, o.table, folder+"/", nil, listing, warn, func(files []connectors.Object) error {
 		for _, f := range files {
 			visible[f.Path] = true
 		}

@@ -243,14 +243,16 @@ func (s *Statement) renamePartition(ctx context.Context, t *catalog.Table, st *a
 	if err := tx.movePartition(ctx, t, old, t, values); err != nil {
 		return err
 	}
-	if t.Kind == catalog.Managed && old.Location == t.PartitionLocation(old.Values) {
+	copies := tx.filesFor(t)
+	defer copies.end()
+	if t.OwnsFolder() && old.Location == t.PartitionLocation(old.Values) {
 		next.Location = t.PartitionLocation(values)
-		if err := s.copyPartition(ctx, tx, t, old, t, next.Location); err != nil {
+		if err := s.copyPartition(ctx, tx, copies, t, old, t, next.Location); err != nil {
 			return err
 		}
 	}
 	tx.change(catalog.ReplacePartition{Database: t.Database, Name: t.Name, Old: old.Values, New: next, Was: &old})
-	return tx.commit(ctx)
+	return s.publish(ctx, t, copies, tx)
 }
 
 // movePartition declares the conflict checks for moving partition p from one table to another, where it gets the given values. The commit fails if
@@ -264,12 +266,20 @@ func (t *transaction) movePartition(ctx context.Context, from *catalog.Table, p 
 }
 
 // copyPartition copies the files of partition p of t to the given destination table and folder, and discards the old files.
-func (s *Statement) copyPartition(ctx context.Context, tx *transaction, t *catalog.Table, p catalog.PartitionSpec, into *catalog.Table, to string) error {
+func (s *Statement) copyPartition(ctx context.Context, tx, copies *transaction, t *catalog.Table, p catalog.PartitionSpec, into *catalog.Table, to string) error {
+	if copies != tx { // they are committed first, so a killed statement may have left some
+		if there, err := s.objectsIn(ctx, into, to, true); err != nil {
+			return err
+		} else if len(there) > 0 {
+			return diag.Errorf(diag.Exists, "the folder for the partition already contains files: %s", to).
+				WithHint("to remove them, add the partition if it does not exist, and drop it")
+		}
+	}
 	files, err := s.objectsIn(ctx, t, folderOf(p), bind.Recursive(s.env.Bind, t))
 	if err != nil {
 		return err
 	}
-	if _, err := tx.copyIn(ctx, into, files, to); err != nil {
+	if _, err := copies.copyIn(ctx, into, files, to); err != nil {
 		return err
 	}
 	return s.discard(ctx, tx, t, p)
@@ -304,6 +314,8 @@ func (s *Statement) exchangePartition(ctx context.Context, t *catalog.Table, a *
 	if err := tx.registerFound(ctx, t); err != nil {
 		return err
 	}
+	copies := tx.filesFor(t)
+	defer copies.end()
 	add := catalog.AddPartitions{Database: t.Database, Name: t.Name}
 	drop := catalog.DropPartitions{Database: from.Database, Name: from.Name, FilesStay: from.ExpectsNewFolders()}
 	for _, p := range parts {
@@ -321,7 +333,7 @@ func (s *Statement) exchangePartition(ctx context.Context, t *catalog.Table, a *
 			tx.redefine(from)
 		} else { // its files would be dropped with the other table
 			to.Location = t.PartitionLocation(p.Values)
-			if err := s.copyPartition(ctx, tx, from, p, t, to.Location); err != nil {
+			if err := s.copyPartition(ctx, tx, copies, from, p, t, to.Location); err != nil {
 				return err
 			}
 		}
@@ -329,5 +341,5 @@ func (s *Statement) exchangePartition(ctx context.Context, t *catalog.Table, a *
 		drop.Values = append(drop.Values, p.Values)
 	}
 	tx.change(add, drop)
-	return tx.commit(ctx)
+	return s.publish(ctx, t, copies, tx)
 }

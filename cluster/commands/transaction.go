@@ -34,7 +34,7 @@ type transaction struct {
 	changes []catalog.Change
 	runs    []string // the run markers that the commit creates
 
-	unpublished *catalog.Table  // a new table of an attached catalog, of which it commits only the files
+	unpublished *catalog.Table  // a table of an attached catalog that does not read the new files yet
 	begun       map[string]bool // folders of partitions that get their first rows
 	outdated    []catalog.DropStatistics
 	overtaken   []overtaken
@@ -73,6 +73,9 @@ func (t *transaction) open(ctx context.Context) error {
 	return t.beginWrite(ctx)
 }
 
+// unrecordedTag stands for the tag of the catalog in the exports of a process that may not change it.
+const unrecordedTag = "export"
+
 // openExport starts the transaction's catalog.Write, for an export to a folder given by its path. An export works even without permission to change the
 // warehouse.
 func (t *transaction) openExport(ctx context.Context, folder string) error {
@@ -87,7 +90,7 @@ func (t *transaction) openExport(ctx context.Context, folder string) error {
 	if kind := diag.KindOf(err); kind != diag.Denied && kind != diag.Config {
 		return err
 	}
-	t.write, t.unrecorded = catalog.NewWrite("export", 0, rand.Uint64()), true
+	t.write, t.unrecorded = catalog.NewWrite(unrecordedTag, 0, rand.Uint64()), true
 	return nil
 }
 
@@ -104,7 +107,8 @@ func (t *transaction) beginWrite(ctx context.Context) error {
 		return errors.Join(diag.Errorf(diag.Conflict, "the warehouse was read-only when the statement began"), t.s.Source.End(ctx, w, false, true))
 	}
 	if err == nil {
-		t.write = w
+		name, _ := catalog.ParseWrite(w.Name)
+		t.write, t.s.tag = w, name.Tag
 	}
 	return err
 }

@@ -62,7 +62,7 @@ func TestNightlyJob(t *testing.T) {
 				server.AddDatabase(db, folder)
 				begin := func(n string) (process, string) {
 					p, r := jobOn(t, server), strings.NewReplacer("GLUE", "use hive."+db, "$", folder, "N", n)
-					p.do("create temporary table first as select 1;" + r.Replace(c.declare))
+					p.do("set winnow.strict = true;" + r.Replace(c.declare))
 					return p, r.Replace(c.write)
 				}
 				night := func(n string) {
@@ -75,6 +75,7 @@ func TestNightlyJob(t *testing.T) {
 				night("1")
 				night("2")
 				killed, write := begin("3")
+				killed.do("create table winnow.default.u (a int)") // so that the next change of the catalog is the commit
 				var reached atomic.Bool
 				killed.Machine.Fault = func(point string) error {
 					if point != "catalog.change" || reached.Swap(true) {
