@@ -19,12 +19,13 @@ from support.servers import SERVERS, client_python, script
 
 # Answers each line of standard input, an engine and a statement, with an error and the rows. The arguments are the addresses of Presto, Spark and maybe Hive.
 CLIENT = """
-import json, sys
-from pyhive import exc, hive, presto
+import json, os, sys
+from pyhive import exc, hive, presto, trino
 
-trino, *others = (a.split(":") for a in sys.argv[1:])
+protocol = trino if os.environ.get("WINNOW_TRINO_VERSION") == "476" else presto
+first, *others = (a.split(":") for a in sys.argv[1:])
 cursors = {name: hive.connect(host, int(port), username="tester").cursor() for name, (host, port) in zip(("spark", "hive"), others)}
-cursors["presto"] = presto.connect(trino[0], trino[1], username="tester", schema="shop").cursor()
+cursors["presto"] = protocol.connect(first[0], first[1], username="tester", schema="shop").cursor()
 for line in sys.stdin:
     who, sql = json.loads(line)
     try:

@@ -88,6 +88,9 @@ func (s *Source) replaceTable(ctx context.Context, c catalog.ReplaceTable) (func
 			return err
 		}
 		written = definition{there: t, Table: fromTable(s.prefix(), t, s.cfg.Check)}
+		if c.Old.Refused == nil && written.Refused != nil {
+			return written.Refused
+		}
 		return written.Damaged
 	})
 	s.changed(c.New.Database, c.New.Name)

@@ -131,6 +131,8 @@ func setProperties(t *hmspb.Table, old, next *catalog.Table) error {
 		switch {
 		case strings.HasPrefix(key, "spark.sql.sources."), key == prestoFlag:
 			return cannotAlter(old, "the property "+key+" is part of the definition that other engines read")
+		case key == managedFlag, key == incompleteFlag, key == invokerFlag:
+			return cannotAlter(old, "only winnow itself sets the property "+key)
 		case strings.EqualFold(key, "EXTERNAL") && old.Kind != catalog.View:
 			if !strings.EqualFold(next.Properties()["external"], "true") || next.Kind != catalog.External {
 				return cannotAlter(old, "without 'EXTERNAL'='TRUE', other engines would take over its files").
@@ -165,7 +167,11 @@ func setStorage(t *hmspb.Table, old, next *catalog.Table) error {
 			return cannotAlter(old, "the format of a Spark data source table is set by its provider and options").
 				WithHint("alter it in Spark")
 		}
-		if err := setFormat(t.Sd, old.Format, next.Format); err != nil {
+		format := next.Format
+		if old.IsPartitioned() && format.SerDe != old.Format.SerDe { // Hive reads older partitions with these delimiters
+			format.Props = withChanges(old.Format.Props, nil, format.Props)
+		}
+		if err := setFormat(t.Sd, old.Format, format); err != nil {
 			return err
 		}
 		doubtStatistics(t.Parameters)

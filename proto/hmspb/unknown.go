@@ -1,3 +1,4 @@
+// Package hmspb is the Thrift API of the Hive metastore. All of it is generated, except NewProtocol.
 package hmspb
 
 import (
