@@ -272,7 +272,7 @@ func (s *Statement) copyPartition(ctx context.Context, tx, copies *transaction, 
 			return err
 		} else if len(there) > 0 {
 			return diag.Errorf(diag.Exists, "the folder for the partition already contains files: %s", to).
-				WithHint("to remove them, add the partition if it does not exist, and drop it")
+				WithHint("choose other values, or remove the files if no partition has them")
 		}
 	}
 	files, err := s.objectsIn(ctx, t, folderOf(p), bind.Recursive(s.env.Bind, t))
