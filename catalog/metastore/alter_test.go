@@ -136,3 +136,15 @@ func TestSparkSchemaFollows(t *testing.T) {
 		t.Errorf("the properties are %v", table.Parameters)
 	}
 }
+
+// TestOverwritten: where the metastore has no versions, a lost update is told from one that others have built on.
+func TestOverwritten(t *testing.T) {
+	facts := func(columns string) map[string]bool {
+		return factsOf(metastoretest.Text("d", "t", "/t", strings.Fields(columns), nil))
+	}
+	for now, want := range map[string]bool{"a mine": false, "a mine theirs": false, "mine": false, "a theirs": true} {
+		if got := overwritten(facts("a"), facts("a mine"), facts(now)); got != want {
+			t.Errorf("%s: got %t", now, got)
+		}
+	}
+}

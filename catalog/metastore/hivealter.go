@@ -2,9 +2,11 @@ package metastore
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/hmspb"
@@ -14,13 +16,14 @@ import (
 const ddlTime = "transient_lastDdlTime"
 
 // AlterTable uses ddlTime as the version of the table. Hive 4 compares it in its transaction; older versions ignore
-// the request to do so.
+// the request to do so, and are left to confirm.
 func (h hive) AlterTable(ctx context.Context, db, name string, edit func(*hmspb.Table) error) error {
+	begun := time.Now()
 	t, err := h.Table(ctx, db, name)
 	if err != nil {
 		return err
 	}
-	version := t.Parameters[ddlTime]
+	version, before := t.Parameters[ddlTime], factsOf(t)
 	if err := edit(t); err != nil {
 		return err
 	}
@@ -36,7 +39,61 @@ func (h hive) AlterTable(ctx context.Context, db, name string, edit func(*hmspb.
 	if err != nil && strings.Contains(err.Error(), "The table has been modified") { // it has no exception of its own
 		return diag.Errorf(diag.Conflict, "%s", messageOf(err))
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	time.Sleep(min(2*time.Since(begun), mostSettling))
+	return h.confirm(ctx, t, before)
+}
+
+// mostSettling limits the wait for the updates of other clients that have read a table before it was altered.
+const mostSettling = 2 * time.Second
+
+// confirm returns an error if another client has overwritten t, which was just stored, from its earlier definition.
+func (h hive) confirm(ctx context.Context, t *hmspb.Table, before map[string]bool) error {
+	now, err := h.Table(ctx, t.DbName, t.TableName)
+	if err == nil && overwritten(before, factsOf(t), factsOf(now)) { // a failed read does not undo the update
+		return diag.Errorf(diag.Conflict, "a concurrent update of %s.%s has replaced this one", t.DbName, t.TableName)
+	}
+	return nil
+}
+
+// overwritten reports whether now has changes since before, but none of those in written.
+func overwritten(before, written, now map[string]bool) bool {
+	for _, facts := range []map[string]bool{before, written} {
+		for fact := range facts {
+			if before[fact] != written[fact] && now[fact] == written[fact] {
+				return false
+			}
+		}
+	}
+	return !maps.Equal(before, written) && !maps.Equal(before, now)
+}
+
+// factsOf returns the parts of a definition that statements change, as a set.
+func factsOf(t *hmspb.Table) map[string]bool {
+	facts := map[string]bool{}
+	add := func(words ...string) { facts[strings.Join(words, "\x00")] = true }
+	add("owner", t.GetOwner())
+	add("query", t.GetViewOriginalText())
+	params := maps.Clone(t.Parameters)
+	delete(params, ddlTime)
+	dropStatistics(params)
+	for key, value := range params {
+		add("property", key, value)
+	}
+	if t.Sd == nil || t.Sd.SerdeInfo == nil {
+		return facts
+	}
+	add("location", t.Sd.GetLocation())
+	add("format", t.Sd.GetInputFormat(), t.Sd.SerdeInfo.SerializationLib)
+	for key, value := range t.Sd.SerdeInfo.Parameters {
+		add("serde", key, value)
+	}
+	for _, c := range slices.Concat(t.Sd.Cols, t.PartitionKeys) {
+		add("column", c.Name, c.Type, c.GetComment())
+	}
+	return facts
 }
 
 func (h hive) AlterPartitions(
