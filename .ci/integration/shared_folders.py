@@ -169,7 +169,7 @@ def main() -> None:
         AWS_EC2_METADATA_DISABLED="true",
         AWS_ALLOW_HTTP="true",
     )
-    s3 = pafs.S3FileSystem(endpoint_override=endpoint, region="us-east-1", allow_bucket_creation=True)
+    s3 = pafs.S3FileSystem(endpoint_override=endpoint, region="us-east-1", allow_bucket_creation=True, request_timeout=120)
     s3.create_dir("lake")
     for store in args.stores:
         with tempfile.TemporaryDirectory(prefix="shared-folders-") as home:

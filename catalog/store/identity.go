@@ -122,7 +122,8 @@ func (s *Store) ancestry(tx *bbolt.Tx) (from ancestry, copied bool, err error) {
 	}
 	folders, err := s.managedOutside(tx)
 	from.Folders = slices.Compact(slices.Sorted(slices.Values(append(from.Folders, folders...))))
-	if len(folders) > 0 && last.Path != "" { // format 2 stored no path
+	shares := len(folders) > 0 || tx.Bucket(writtenBucket) != nil
+	if shares && last.Path != "" { // format 2 stored no path
 		from.Originals = append(from.Originals, last)
 	}
 	return from, true, err
