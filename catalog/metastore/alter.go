@@ -12,20 +12,31 @@ import (
 	"github.com/winnowdb/winnow/proto/hmspb"
 )
 
-// Reload makes the next statement fetch the definition of a table, or of a database if name is "". It does nothing for
-// the databases of the warehouse.
-func (s *Source) Reload(db, name string) {
-	if _, ok := s.within(db); !ok {
+// Reload renews the cached definition of a table, or of a database if name is "". It does nothing for the databases of
+// the warehouse.
+func (s *Source) Reload(ctx context.Context, db, name string) {
+	there, ok := s.within(db)
+	if !ok {
 		return
 	}
-	db = strings.ToLower(db)
+	defer s.forgetView()
+	db, name = strings.ToLower(db), strings.ToLower(name)
 	if known, _, ok := s.databases.last(s.cfg.Machine.Now); ok && (name == "" || known[db] == nil) {
 		s.databases.change()
 	}
-	if name != "" {
-		s.changed(db, strings.ToLower(name))
+	if name == "" {
+		return
 	}
-	s.forgetView()
+	begun := s.cfg.Machine.Now()
+	found, err := s.service.Table(ctx, there, name)
+	switch { // after a failure, queries still need the cache, and the statement's own calls report the error
+	case isNone(err):
+		s.changed(db, name)
+	case err == nil:
+		t := s.table(db, name)
+		t.definition.replace(s.define(t, found), begun)
+		t.partitions.change()
+	}
 }
 
 func (s *Source) alterDatabase(ctx context.Context, c catalog.AlterDatabase) error {

@@ -152,6 +152,16 @@ func (k *kept[T]) ask(ctx context.Context, a *asking[T], now func() time.Time, a
 	}
 }
 
+// replace is like set, but also discards a call in progress, which may have read an older state.
+func (k *kept[T]) replace(v T, at time.Time) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if at.Before(k.at) {
+		return
+	}
+	k.value, k.at, k.asking = v, at, nil
+}
+
 // change invalidates the cached response after this process has changed the object. The next statement waits for a fresh response even if the metastore
 // failed recently, because the change shows that the metastore is available again.
 func (k *kept[T]) change() {

@@ -2,25 +2,26 @@ package coord
 
 import (
 	"cmp"
+	"context"
 
 	"github.com/winnowdb/winnow/planner/ast"
 )
 
 // reloadTarget keeps a DDL statement from deciding by a cached definition, which other tools may have changed since.
-func (s *statement) reloadTarget(st ast.Statement) {
+func (s *statement) reloadTarget(ctx context.Context, st ast.Statement) {
 	metastore := s.conn.coord.metastore
 	if metastore == nil {
 		return
 	}
-	reload := func(name ast.QName) { metastore.Reload(cmp.Or(name.Database(), s.Session.Database), name.Name()) }
+	reload := func(name ast.QName) { metastore.Reload(ctx, cmp.Or(name.Database(), s.Session.Database), name.Name()) }
 	switch st := st.(type) {
 	case *ast.AlterDatabase:
-		metastore.Reload(st.Name.Name, "")
+		metastore.Reload(ctx, st.Name.Name, "")
 	case *ast.AlterTable:
 		reload(st.Name)
 		switch a := st.Action.(type) {
 		case *ast.RenameTable:
-			metastore.Reload(cmp.Or(a.To.Database(), st.Name.Database(), s.Session.Database), a.To.Name())
+			metastore.Reload(ctx, cmp.Or(a.To.Database(), st.Name.Database(), s.Session.Database), a.To.Name())
 		case *ast.ExchangePartition:
 			reload(a.With)
 		}

@@ -40,7 +40,7 @@ func (n *Conn) newStatement(tracked *tracker.Statement, params []expr.Expr) *sta
 // run authorizes st and dispatches it according to its statement type. text is the SQL text from which st was parsed.
 func (s *statement) run(ctx context.Context, text string, st ast.Statement) (*Result, error) {
 	s.syntax = st
-	s.reloadTarget(st)
+	s.reloadTarget(ctx, st)
 	if err := s.checker().Check(ctx, st); err != nil {
 		return nil, err
 	}

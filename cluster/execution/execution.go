@@ -71,8 +71,8 @@ type CachedCatalog interface {
 	Old(t *catalog.Table) time.Duration
 	// Refresh drops t from the cache.
 	Refresh(t *catalog.Table)
-	// Reload drops the definition of a table from the cache, or that of the database if name is "".
-	Reload(database, name string)
+	// Reload renews the cached definition of a table, or that of the database if name is "".
+	Reload(ctx context.Context, database, name string)
 }
 
 // broadcastPart is a divisor: a table is broadcast if its estimated size is at most 1/broadcastPart of a query's memory.

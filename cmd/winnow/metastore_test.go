@@ -51,6 +51,10 @@ func withMetastores(all map[string]suite) map[string]suite {
 				s.actions = map[string]func(){
 					"-- the metastore ends":    server.Down,
 					"-- the metastore is back": func() { server.Up(t) },
+					"-- another engine redefines orders": func() {
+						columns := []string{"id int", "theirs string"}
+						server.AddTable(metastoretest.Text("sales", "orders", "file:"+s.dir+"/orders", columns, nil))
+					},
 				}
 			}
 			all[name+"-"+cmp.Or(folder, "common")] = suite{
