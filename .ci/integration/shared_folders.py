@@ -50,6 +50,10 @@ class Bucket(ArrowFSWrapper):  # type: ignore[misc]
     protocol = "bucket"
     root_marker = ""
 
+    @classmethod
+    def _strip_protocol(cls, path: str) -> str:
+        return path.removeprefix("bucket://")
+
 
 class Lake:
     """Tables below one folder, and a warehouse that writes them."""
