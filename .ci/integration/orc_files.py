@@ -85,7 +85,7 @@ def values(r: random.Random, kind: Any) -> Iterator[Any]:
         source = zip(*(values(r, field.type) for field in kind), strict=True)
     else:
         source = primitives(r, kind)
-    shares = r.choice([[0], [0], [0.02], [0.5], [0, 0.9, 1]])
+    shares = r.choice([[0.0], [0.0], [0.02], [0.5], [0.0, 0.9, 1.0]])
     while True:
         nulls = r.choice(shares)
         for _ in range(3000):
