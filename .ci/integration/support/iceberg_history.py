@@ -138,6 +138,8 @@ class History:
         """Returns a source of values from a narrow range, so that bounds rule out files."""
         r = self.random
         nulls = r.choice([0, 0, 0, 0.2, 0.2, 0.2, 1])
+        if any(path in (("element",), ("value",)) and kind(part) == "struct" for path, part in parts(of)):
+            nulls = 0  # pyiceberg reads them as empty
         if kind(of) == "struct":
             fields = {field.name: self.source(field.field_type) for field in of.fields}
             return lambda: None if r.random() < nulls else {name: value() for name, value in fields.items()}
@@ -236,6 +238,8 @@ class History:
         """Returns the path of a struct or of the row, its fields that may change, and a name that is free."""
         path, of = self.pick([part for part in parts(self.table.schema().as_struct()) if kind(part[1]) == "struct"])
         names = [field.name for field in of.fields if field.name != "id"]
+        if self.table.name_mapping():  # a name that came back would change the meaning of imported files
+            return path, names, f"n{next(self.numbers)}"
         return path, names, self.pick([name for name in NAMES if name not in names])
 
     def add_column(self) -> None:
