@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
 
@@ -24,7 +25,7 @@ type Judge struct {
 
 type verdict struct {
 	mu    sync.Mutex // held during the search
-	known bool
+	known atomic.Bool
 	found *Found
 }
 
@@ -58,9 +59,9 @@ func (j *Judge) At(ctx context.Context, set *connectors.Set, folder string) (_ *
 	j.mu.Unlock()
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if !v.known {
+	if !v.known.Load() {
 		v.found, err = probe(ctx, set, folder)
-		v.known = err == nil // the error may be that of one caller's context
+		v.known.Store(err == nil) // the error may be that of one caller's context
 	}
 	return v.found, err
 }
@@ -136,6 +137,9 @@ func (j *Judge) search(
 
 // among returns the table of the first candidate that is a root.
 func (j *Judge) among(ctx context.Context, set *connectors.Set, roots []candidate) (*Found, error) {
+	if !slices.ContainsFunc(roots, j.mayBeRoot) { // as for all partitions of a plain table but the first
+		return nil, nil
+	}
 	found := make([]*Found, len(roots))
 	err := together(len(roots), func(i int) (err error) {
 		found[i], err = j.At(ctx, set, roots[i].root)
@@ -147,6 +151,14 @@ func (j *Judge) among(ctx context.Context, set *connectors.Set, roots []candidat
 		}
 	}
 	return nil, err
+}
+
+// mayBeRoot reports whether c is not yet known to be plain. It does not wait for a search.
+func (j *Judge) mayBeRoot(c candidate) bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	v := j.verdicts[c.root]
+	return v == nil || !v.known.Load() || v.found != nil
 }
 
 // together calls f concurrently with each number below n.
