@@ -84,6 +84,10 @@ func (s *Store) Discard(
 }
 
 func (s *Store) discardNow(ctx context.Context, k catalog.Keeper, d *catalog.Discarded) error {
+	if err := s.locks.await(ctx, entryByte(d)); err != nil {
+		return unlessReadOnly(err)
+	}
+	defer s.locks.drop(entryByte(d))
 	if othersRead := s.outside(d) && !d.Export; othersRead {
 		for left := planningTime; left > 0 && s.readersBefore(d.Version).whole; left -= claimPause {
 			time.Sleep(claimPause)
@@ -92,36 +96,38 @@ func (s *Store) discardNow(ctx context.Context, k catalog.Keeper, d *catalog.Dis
 	if due, err := s.due(d); !due {
 		return err
 	}
-	if err := s.locks.await(ctx, firstEntry+int64(d.Number)); err != nil {
-		return unlessReadOnly(err)
-	}
 	return s.discardLocked(ctx, k, d)
 }
+
+func entryByte(d *catalog.Discarded) int64 { return firstEntry + int64(d.Number) }
 
 // tidyReplaced moves the replaced files that are due and that no other process is moving.
 func (s *Store) tidyReplaced(ctx context.Context, k catalog.Keeper) error {
 	all, err := s.waiting()
-	errs := []error{err}
 	for _, d := range all {
-		if d.Table != nil {
-			continue
-		}
-		due, err := s.due(d)
-		if !due || k.Postpone(d) {
-			errs = append(errs, err)
-			continue
-		}
-		alone, err := s.locks.take(firstEntry + int64(d.Number))
-		if errs = append(errs, unlessReadOnly(err)); alone {
-			errs = append(errs, s.discardLocked(ctx, k, d))
+		if d.Table == nil {
+			err = errors.Join(err, s.discardIfFree(ctx, k, d))
 		}
 	}
-	return errors.Join(errs...)
+	return err
 }
 
-// discardLocked moves the replaced files of d, unless the last holder of its lock has done so. It releases that lock.
+func (s *Store) discardIfFree(ctx context.Context, k catalog.Keeper, d *catalog.Discarded) error {
+	if due, err := s.due(d); !due {
+		return err
+	}
+	if alone, err := s.locks.take(entryByte(d)); !alone {
+		return unlessReadOnly(err)
+	}
+	defer s.locks.drop(entryByte(d))
+	if k.Postpone(d) {
+		return nil
+	}
+	return s.discardLocked(ctx, k, d)
+}
+
+// discardLocked moves the replaced files of d, unless the last holder of its lock has done so.
 func (s *Store) discardLocked(ctx context.Context, k catalog.Keeper, d *catalog.Discarded) error {
-	defer s.locks.drop(firstEntry + int64(d.Number))
 	if err := s.reread(d); err != nil || !d.Waits() {
 		return err
 	}

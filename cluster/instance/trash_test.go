@@ -113,9 +113,7 @@ func TestNobodyWaitsForTheCopiesOfOthers(t *testing.T) {
 	<-copying
 	reader.has("t", "2")
 	writer.tells("insert overwrite table u values (2)", "")
-	if n := writer.visibleFiles("s3://b/u"); n != 1 {
-		t.Errorf("the other table has %d files", n)
-	}
+	writer.leaves("s3://b/u", 1)
 	close(resume)
 	reader.leaves("s3://b/t", 1)
 }

@@ -2,7 +2,6 @@ package trash
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 
@@ -94,30 +93,14 @@ func (t *Trash) Postpone(d *catalog.Discarded) bool {
 // Tidy cleans up what no statement needs any more, without waiting for copies.
 func (t *Trash) Tidy(ctx context.Context) error { return t.Source.Tidy(ctx, t) }
 
-// tidyAll is like Tidy, but waits.
+// tidyAll is like Tidy, but waits for the copies of this process.
 func (t *Trash) tidyAll(ctx context.Context) error {
-	var remote []uint64
-	err := t.Source.Tidy(ctx, collector{t, &remote})
-	if len(remote) == 0 {
-		return err
+	if t.Background != nil {
+		t.Background.Wait()
 	}
-	_, failed := t.Source.Discard(ctx, t, func(d *catalog.Discarded) bool { return slices.Contains(remote, d.Number) })
-	return errors.Join(err, failed)
-}
-
-// collector is a Keeper that notes what a Trash would leave to the background.
-type collector struct {
-	*Trash
-	numbers *[]uint64
-}
-
-// Postpone implements catalog.Keeper.
-func (c collector) Postpone(d *catalog.Discarded) bool {
-	remote := slices.ContainsFunc(d.Folders, isRemote)
-	if remote {
-		*c.numbers = append(*c.numbers, d.Number)
-	}
-	return remote
+	direct := *t
+	direct.Background = nil
+	return direct.Tidy(ctx)
 }
 
 // Clear moves the files that a committed write has replaced, and warns of those that other engines can still find.

@@ -73,6 +73,7 @@ func (s *server) session(user string) *world {
 
 // query returns all rows of a table.
 func (s *server) query(q model.Query) ([]string, error) {
+	defer s.coord.Trash().Background.Wait() // its fault points must not count for the next step
 	w := s.session(q.User)
 	rows, err := w.ask(context.Background(), "select * from "+q.Table)
 	return rows, errors.Join(err, w.conn.Close(context.Background()))
@@ -82,6 +83,7 @@ func (s *server) query(q model.Query) ([]string, error) {
 func (s *server) run(j *job) (err error) {
 	ctx, cancel := context.WithTimeoutCause(context.Background(), deadline, errHung)
 	defer cancel()
+	defer s.coord.Trash().Background.Wait()
 	s.day.Store(int64(j.Day))
 	switch j.Command {
 	case model.SQL:
