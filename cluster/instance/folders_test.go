@@ -104,7 +104,7 @@ func TestWarningsInFoldersOfDroppedTables(t *testing.T) {
 	const reader = "create external table e (a int) location 's3://b/d/m'"
 	for _, c := range []struct{ before, sql, warning string }{
 		{"drop table d.m", "undrop table d.m", ""},
-		{"drop table d.m", "create table d.m as select 2 a", ""},
+		{"drop table d.m", "create table d.m as select 2 a", "programs that read s3://b/d/m still find"},
 		{"drop table d.m; insert overwrite directory 's3://b/d/m' select 2", "undrop table d.m", "after the DROP"},
 		{reader + "; drop table d.m; insert into e values (2)", "undrop table d.m", "after the DROP"},
 		{reader + "; drop table d.m; insert overwrite table e select 2 where false", "undrop table d.m", "after the DROP"},

@@ -248,6 +248,4 @@ func TestTableIsCreatedAgainInBucket(t *testing.T) {
 	p := processIn(t, t.TempDir())
 	p.do("create table t location 's3://b/t' as select 1 a; drop table t; create table t location 's3://b/t' as select 2 a")
 	p.leaves("s3://b/t", 1)
-	p.do("create database d location 's3://b/d'; create table d.t as select 1 a; drop table d.t")
-	p.tells("create table d.t as select 2 a", "programs that read s3://b/d/t still find")
 }
