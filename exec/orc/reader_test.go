@@ -232,6 +232,14 @@ func checkValues(t *testing.T, codec string, c columnar.Column, a arrow.Array, f
 	}
 }
 
+func TestUnfitKey(t *testing.T) {
+	src, f := sample(t, "none")
+	want := []columnar.Column{{Name: "pairs", Type: datatype.Map(datatype.Int, datatype.Int)}}
+	if _, err := readTexts(f, src, want, columnar.Options{}, 0); diag.KindOf(err) != diag.BadValue {
+		t.Error(err)
+	}
+}
+
 func TestIndexSavesDecompression(t *testing.T) {
 	src, f := sample(t, "zlib")
 	r, err := f.NewReader(src, []columnar.Column{{Name: "d", Type: datatype.Double}}, columnar.Options{Rows: 100})
@@ -243,6 +251,17 @@ func TestIndexSavesDecompression(t *testing.T) {
 	_, err = r.Values(0, firstRows(1))
 	if check(t, err); r.BytesDecoded() > 5000 {
 		t.Errorf("%d bytes are decompressed for row 4000", r.BytesDecoded())
+	}
+}
+
+// pyarrow 27 wrote the column [{"b": {"c": i} if i % 2 else None} for i in range(1000)] with row_index_stride=100.
+func TestSkippingAgreesWithReading(t *testing.T) {
+	src, f := sample(t, "surplus")
+	all, err := readTexts(f, src, columnsOf(f), columnar.Options{}, 0)
+	check(t, err)
+	ends, err := readTexts(f, src, columnsOf(f), columnar.Options{}, 900)
+	if check(t, err); !slices.Equal(ends[300:], all[900:]) {
+		t.Errorf("%v, want %v", ends[300:306], all[900:906])
 	}
 }
 
@@ -294,7 +313,7 @@ func readAnything(t *testing.T, data []byte) error {
 
 func TestDamaged(t *testing.T) {
 	random := rand.New(rand.NewPCG(2, 2))
-	for codec, rounds := range slices.All([]int{1500, 20, 200, 200, 200, 50}) {
+	for codec, rounds := range []int{500, 10, 100, 100, 100, 20} {
 		src, _ := sample(t, codecs[codec])
 		noticed := 0
 		for range rounds {

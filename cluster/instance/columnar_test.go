@@ -1,6 +1,7 @@
 package instance_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -37,6 +38,18 @@ func TestRowGroupsArePruned(t *testing.T) {
 			if read := summary.Stats.GetRowsRead(); err != nil || strings.TrimSpace(count) != c.count || read > c.read {
 				t.Errorf("%s: %+v: counted %q in %d rows: %v", dialect, c, count, read, err)
 			}
+		}
+	}
+}
+
+func TestDoctorOpensFooters(t *testing.T) {
+	a := newTimedArchive(t)
+	a.run(a.root, "create external table packed stored as parquet as select 1 n")
+	for format, want := range map[string]string{"parquet": "[]", "orc": "not an ORC file"} {
+		a.run(a.root, "alter table packed set fileformat "+format)
+		found, err := a.root.Browser().Doctor(t.Context(), "packed")
+		if err != nil || !strings.Contains(fmt.Sprint(found), want) {
+			t.Errorf("%s: %q, %v", format, found, err)
 		}
 	}
 }
