@@ -183,8 +183,7 @@ type Gatherer interface {
 	Gather(folders []string)
 }
 
-// Mover is a Store that can rename files and folders. In stores that cannot, such as S3, the data stays in place and the catalog records new locations
-// instead.
+// Mover is a Store that can rename files and folders. In stores that cannot, such as S3, folders stay in place and files move by copying.
 type Mover interface {
 	// Move renames from to to, creating the parent folders. Its error is fs.ErrExist if to exists, fs.ErrNotExist if from does not.
 	Move(ctx context.Context, from, to string) error
@@ -196,13 +195,6 @@ type Mover interface {
 type Flusher interface {
 	// Flush makes all files in a folder durable before they are moved, because they are visible as soon as they have their names.
 	Flush(ctx context.Context, folder string) error
-}
-
-// Encrypter is a Store that encrypts new objects according to the session's settings.
-type Encrypter interface {
-	// EncryptLike returns a context in which new objects in the bucket of path are encrypted like the object at path, unless the session of ctx has its
-	// own encryption settings.
-	EncryptLike(ctx context.Context, path string) (context.Context, error)
 }
 
 // Rename is one file or folder that moves.
