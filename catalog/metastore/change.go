@@ -395,7 +395,7 @@ func toTable(t *catalog.Table) (*hmspb.Table, error) {
 		delete(out.Parameters, key)
 	}
 	if t.Kind == catalog.Managed {
-		out.Parameters[managedFlag] = "true"
+		out.Parameters[managedFlag] = managedName(out)
 	}
 	out.Parameters["EXTERNAL"] = "TRUE"
 	if t.Comment != "" {

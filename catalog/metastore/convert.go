@@ -127,7 +127,7 @@ func define(prefix string, out *catalog.Table, t *hmspb.Table, check func(*catal
 	if out.Kind != catalog.Managed {
 		out.Kind = catalog.External
 	}
-	readFlags(out)
+	readFlags(out, t)
 	out.Format = fromFormat(t.Sd)
 	out.Bucketing = catalog.Bucketing{Columns: t.Sd.BucketCols, Buckets: int(max(0, t.Sd.NumBuckets))}
 	for _, o := range t.Sd.SortCols {

@@ -13,16 +13,19 @@ import (
 // Table parameters that winnow keeps for itself.
 const (
 	// managedFlag marks a table that was created without EXTERNAL. It is stored as an external one, because Athena has
-	// no others, and Hive 3 and 4 expect managed tables to be transactional.
+	// no others, and Hive 3 and 4 expect managed tables to be transactional. Its value is the table's name, so that a
+	// copy of the definition does not own the files too.
 	managedFlag = "winnow.managed"
 	// incompleteFlag is set until a new table has all its partitions. Meanwhile winnow finds them by their folders.
 	incompleteFlag = "winnow.incomplete"
 )
 
+func managedName(t *hmspb.Table) string { return strings.ToLower(t.DbName + "." + t.TableName) }
+
 // readFlags moves those parameters from the properties of t to its fields.
-func readFlags(t *catalog.Table) {
+func readFlags(t *catalog.Table, stored *hmspb.Table) {
 	t.OthersManage = t.Kind == catalog.Managed
-	if t.Kind == catalog.External && t.Props[managedFlag] == "true" {
+	if t.Kind == catalog.External && t.Props[managedFlag] == managedName(stored) {
 		t.Kind = catalog.Managed
 		delete(t.Props, "EXTERNAL")
 	}

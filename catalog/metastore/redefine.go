@@ -29,6 +29,9 @@ func (s *Source) redefine(t *hmspb.Table, old, next *catalog.Table) error {
 		}
 		t.DbName, _ = s.within(next.Database)
 		t.TableName = next.Name
+		if old.OwnsFolder() {
+			t.Parameters[managedFlag] = managedName(t)
+		}
 	}
 	if next.Owner != old.Owner {
 		t.Owner, t.OwnerType = &next.Owner, new(hmspb.PrincipalType_USER)

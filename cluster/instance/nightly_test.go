@@ -253,7 +253,7 @@ func TestWritesDropStatistics(t *testing.T) {
 		parts, err := service.Partitions(ctx, table, names)
 		must(err)
 		got := fmt.Sprint(now.Parameters, parts[0].Parameters, parts[1].Parameters)
-		if got != "map[EXTERNAL:TRUE winnow.managed:true] map[team:web] map[COLUMN_STATS_ACCURATE:true numRows:1 team:web]" {
+		if got != "map[EXTERNAL:TRUE winnow.managed:d.t] map[team:web] map[COLUMN_STATS_ACCURATE:true numRows:1 team:web]" {
 			t.Errorf("%s leaves %s", sql, got)
 		}
 	}
@@ -266,4 +266,26 @@ func TestWritesDropStatistics(t *testing.T) {
 	if warned := p.has("u", "2 4"); warned != "" {
 		t.Error(warned)
 	}
+}
+
+func TestCopyOfADefinitionOwnsNoFiles(t *testing.T) {
+	server := gluetest.Start(t)
+	server.AddDatabase("d", filepath.ToSlash(t.TempDir()))
+	server.AddDatabase("copies", filepath.ToSlash(t.TempDir()))
+	service, err := glue.New(server.URI(), sys.Host(""))
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := jobOn(t, server)
+	p.do("use hive.d; create table t as select 1 a")
+	table, err := service.Table(t.Context(), "d", "t")
+	if err != nil {
+		t.Fatal(err)
+	}
+	table.DbName = "copies"
+	if err := service.CreateTable(t.Context(), table); err != nil {
+		t.Fatal(err)
+	}
+	p.do("drop table hive.copies.t")
+	p.has("t", "1")
 }
