@@ -34,6 +34,8 @@ type Host interface {
 	Offload(ctx context.Context, query logical.Node) (logical.Node, error)
 	// WillRun declares the remaining plans of the statement, which then keeps only their files from being removed.
 	WillRun(ctx context.Context, next logical.Node, later ...logical.Node) error
+	// WillRead is like WillRun, for a statement that reads only at or below the given locations.
+	WillRead(ctx context.Context, locations ...string) error
 	// Execute runs a plan and calls each with its batches.
 	Execute(ctx context.Context, plan logical.Node, each func(arrow.Record)) error
 	// BuildStatistics builds statistics from the result of query for the files of t that lack them, and returns a description of the work done.

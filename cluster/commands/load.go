@@ -49,6 +49,13 @@ func (s *Statement) load(ctx context.Context, st *ast.Load) error {
 	if err != nil {
 		return err
 	}
+	locations := []string{t.Location, to.Location}
+	for _, f := range files {
+		locations = append(locations, f.Path)
+	}
+	if err := s.WillRead(ctx, locations...); err != nil {
+		return err
+	}
 	text, err := s.textFor(ctx, t, files)
 	if err != nil {
 		return err

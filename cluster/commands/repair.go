@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/cluster/splits"
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -31,6 +32,15 @@ func (s *Statement) repair(ctx context.Context, st *ast.Msck) (Outcome, error) {
 		if have, err = s.env.Partitions(catalog.ForNames(ctx), t, specs...); err != nil {
 			return Outcome{}, err
 		}
+	}
+	locations := []string{t.Location}
+	for _, p := range have {
+		if p.Location != "" && !connectors.Below(p.Location, t.Location) {
+			locations = append(locations, p.Location)
+		}
+	}
+	if err := s.WillRead(ctx, locations...); err != nil {
+		return Outcome{}, err
 	}
 	found, err := discover.Walk(ctx, s.Set, t, nil)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/inspect"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -24,9 +25,10 @@ const (
 // reads is what a statement knows about the folders that it uses with its snapshot.
 type reads struct {
 	folders  map[string]bool
-	later    []logical.Node // its plans after the present one
-	declared bool           // it has no other plans
-	held     bool           // it holds exactly these folders
+	unknown  []*catalog.Table // whose folders its plans did not show
+	later    []logical.Node   // its plans after the present one
+	declared bool             // it has no other plans
+	held     bool             // it holds exactly these folders
 }
 
 // WillRun declares that the statement runs next and then later, and reads no other files. The replaced files of other
@@ -36,16 +38,66 @@ func (s *Statement) WillRun(ctx context.Context, next logical.Node, later ...log
 	return s.narrow(ctx, next)
 }
 
+// WillRead is like WillRun, for a statement that reads only at or below the given locations, and has no plan yet.
+func (s *Statement) WillRead(ctx context.Context, locations ...string) error {
+	if s.snap == nil {
+		return nil
+	}
+	for _, location := range locations {
+		location, err := connectors.Absolute(location)
+		if err != nil {
+			return err
+		}
+		s.reads.add(location)
+	}
+	return s.holdFolders(ctx)
+}
+
+func (s *Statement) mayNarrow() bool {
+	return s.reads.declared && !s.isPart && !s.preliminary && s.snap != nil
+}
+
+// narrowUnpruned is narrow for a statement that runs a subquery to choose its partitions, so it holds them all. An
+// attached catalog would take too long to tell where they are.
+func (s *Statement) narrowUnpruned(ctx context.Context) error {
+	if !s.mayNarrow() || s.reads.held {
+		return nil
+	}
+	for _, t := range s.reads.unknown {
+		if indexed := t.Catalog == "" && !t.Temporary; !indexed || isAnywhere(t) {
+			return nil
+		}
+		owners, err := s.Source.Owners(ctx, catalog.Question{Of: t})
+		if err != nil {
+			return err
+		}
+		for _, o := range owners {
+			if o.Is(t) && !connectors.Below(o.Location, t.Location) {
+				s.reads.add(o.Location)
+			}
+		}
+	}
+	return s.holdFolders(ctx)
+}
+
 // narrow holds only the folders of the statement's plans, if they are all known. n is the present plan.
 func (s *Statement) narrow(ctx context.Context, n logical.Node) error {
-	if !s.reads.declared || s.isPart || s.preliminary || s.snap == nil {
+	if !s.mayNarrow() {
 		return nil
 	}
 	known := s.reads.note(n)
 	for _, plan := range s.reads.later {
 		known = s.reads.note(plan) && known
 	}
-	if !known || s.reads.held {
+	if !known {
+		return nil
+	}
+	return s.holdFolders(ctx)
+}
+
+// holdFolders gives up all files outside the folders that have been noted.
+func (s *Statement) holdFolders(ctx context.Context) error {
+	if s.reads.held {
 		return nil
 	}
 	release, err := s.Source.HoldFolders(s.snap, fewFolders(slices.Collect(maps.Keys(s.reads.folders))))
@@ -68,7 +120,10 @@ func (r *reads) note(plan logical.Node) (known bool) {
 		case *logical.Write:
 			r.add(n.Location)
 		case *logical.Scan:
-			known = r.noteScan(n) && known
+			if !r.noteScan(n) {
+				known = false
+				r.unknown = append(r.unknown, n.Table)
+			}
 		}
 		return true
 	})
@@ -80,7 +135,7 @@ func (r *reads) noteScan(scan *logical.Scan) (known bool) {
 	for _, o := range t.Owners() {
 		r.add(o.Location)
 	}
-	if t.Format.Links() || t.Handler == inspect.ErrorsHandler { // its files can be anywhere
+	if isAnywhere(t) {
 		return false
 	}
 	if registers := t.IsPartitioned() && !t.PathPartitioned(); !registers {
@@ -96,6 +151,9 @@ func (r *reads) noteScan(scan *logical.Scan) (known bool) {
 	}
 	return true
 }
+
+// isAnywhere reports whether the files of t can be in any folder.
+func isAnywhere(t *catalog.Table) bool { return t.Format.Links() || t.Handler == inspect.ErrorsHandler }
 
 func (r *reads) add(location string) {
 	if location == "" || r.folders[location] {

@@ -30,6 +30,9 @@ type firstParts struct {
 // row implements optimize.Env.Row. If the subquery is not replaced by its value, it runs again as part of the main plan, so the metrics and warnings of
 // this run are dropped.
 func (f *firstParts) row(ctx context.Context, n logical.Node) (row []expr.Expr, ok bool, err error) {
+	if err := f.s.narrowUnpruned(ctx); err != nil {
+		return nil, false, err
+	}
 	part := *f.s
 	part.isPart, part.continues, part.Warnings, part.Stats = true, true, nil, &winnowpb.Stats{}
 	defer f.s.Tracked.Rows.Store(f.s.Tracked.Rows.Load()) // the client does not get these rows

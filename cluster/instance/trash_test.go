@@ -70,6 +70,9 @@ func TestOnlyReadersOfAFolderKeepItsFiles(t *testing.T) {
 		"select a from parts where p = 2":                      true,
 		"select a from other where a = (select max(a) from t)": true,
 
+		"select a from days where p = (select max(a) from other)":      false,
+		"select a from parts where p = (select max(a) + 1 from other)": true,
+
 		"from other insert into sink select a insert into other select a where a in (select a from t)": true,
 	} {
 		t.Run("", func(t *testing.T) {
@@ -80,6 +83,7 @@ func TestOnlyReadersOfAFolderKeepItsFiles(t *testing.T) {
 					create table other location '@/other' as select 1 a; create table sink (a int);
 					create external table alias (a int) location '@/t';
 					create table parts (a int) partitioned by (p int) stored as textfile; insert into parts values (1, 1);
+					create table days like parts; insert into days values (1, 1), (2, 2);
 					alter table parts add partition (p = 2) location '@/t'; set winnow.force.overwrite=true`, "@", shared))
 				finish := reader.stall(sql)
 				writer.do("insert overwrite table t values (2)")
@@ -92,6 +96,38 @@ func TestOnlyReadersOfAFolderKeepItsFiles(t *testing.T) {
 				reader.leaves(shared+"/t", 1)
 			})
 		})
+	}
+}
+
+func TestReadersWithoutAPlanKeepOnlyTheirFiles(t *testing.T) {
+	for sql, keeps := range map[string]bool{
+		"select * from 's3://b/slow/*.csv'":                       false,
+		"select * from 's3://b/slow/a.csv' x, t":                  true,
+		"select * from 's3://b/slow/a.csv' x, 's3://b/t/part*' y": true,
+		"load data inpath 's3://b/slow/a.csv' into table sink":    false,
+		"msck repair table parts":                                 false,
+	} {
+		bucket, dir := enginetest.StartBucket(t), t.TempDir()
+		writer, reader := processIn(t, dir), processIn(t, dir)
+		writer.do(`create table t location 's3://b/t' as select 1 a; create table sink (a string);
+			copy (select 1 a) to 's3://b/slow/a.csv';
+			create external table parts (a int) partitioned by (p int) location 's3://b/parts'; insert into parts values (1, 1)`)
+		var files atomic.Int64
+		overwrite := sync.OnceFunc(func() {
+			writer.do("insert overwrite table t values (2)")
+			files.Store(int64(writer.visibleFiles("s3://b/t")))
+		})
+		bucket.Before(func(_ http.ResponseWriter, r *http.Request) bool {
+			if r.Method == http.MethodGet && (r.URL.Path == "/b/slow/a.csv" || r.URL.Query().Get("prefix") == "parts/") {
+				overwrite()
+			}
+			return false
+		})
+		reader.do(sql)
+		if n := files.Load(); n == 0 || n > 1 != keeps {
+			t.Errorf("%s: the table had %d files meanwhile", sql, n)
+		}
+		reader.leaves("s3://b/t", 1)
 	}
 }
 
