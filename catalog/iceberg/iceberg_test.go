@@ -3,6 +3,7 @@ package iceberg
 import (
 	"bytes"
 	"compress/gzip"
+	"encoding/binary"
 	"fmt"
 	"math"
 	"math/big"
@@ -291,4 +292,21 @@ func FuzzMetadata(f *testing.F) {
 			})
 		}
 	})
+}
+
+// pyiceberg defines a type again for each partition field that has it.
+func TestTypeDefinedTwice(t *testing.T) {
+	const fixed = `{"type": "fixed", "size": 1, "name": "fixed_1"}`
+	schema := `{"type": "record", "name": "r", "fields": [{"name": "a", "type": ` + fixed + `}, {"name": "b", "type": ` + fixed + `}]}`
+	marker := strings.Repeat("m", markerBytes)
+	data := binary.AppendVarint([]byte("Obj\x01\x02\x16avro.schema"), int64(len(schema)))
+	r, err := openAvro(append(data, schema+"\x00"+marker+"\x02\x04xy"+marker...), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	var record map[string]any
+	if err := r.Decode(&record); err != nil || fmt.Sprintf("%s", record) != "map[a:x b:y]" {
+		t.Errorf("got %s: %v", record, err)
+	}
 }

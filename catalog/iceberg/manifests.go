@@ -129,13 +129,33 @@ func openAvro(data []byte, memory *budget.Budget) (*ocf.Reader, error) {
 	if err := memory.Take(limit); err != nil {
 		return nil, err
 	}
-	return ocf.NewReader(bytes.NewReader(data), ocf.WithSchemaOpts(options...), ocf.WithDecodeOpts(avro.SkipUnknown()),
+	return ocf.NewReader(withDistinctNames(data), ocf.WithSchemaOpts(options...), ocf.WithDecodeOpts(avro.SkipUnknown()),
 		ocf.WithMaxBlockBytes(int64(len(data))), ocf.WithMaxDecompressedBlockBytes(limit))
 }
 
-// blockLimit returns the size to which a block of an Avro file may expand. Each block ends with the same marker.
+// markerBytes is the length of the marker that ends the header and each block of an Avro file.
+const markerBytes = 16
+
+// withDistinctNames returns an Avro file in whose schema no fixed type is defined twice. pyiceberg does that for two
+// partition fields of one type, although Avro forbids it. The new names are as long as the old ones.
+func withDistinctNames(data []byte) io.Reader {
+	const longestHeader = 1 << 20
+	end := min(bytes.Index(data, data[max(0, len(data)-markerBytes):]), longestHeader)
+	header, seen := bytes.Clone(data[:end]), map[string]bool{}
+	for i, definition := range bytes.Split(header, []byte(`{"type": "fixed",`))[1:] {
+		_, name, _ := bytes.Cut(definition, []byte(`"name": "`))
+		name, _, _ = bytes.Cut(name, []byte(`"`))
+		if seen[string(name)] {
+			copy(name, fmt.Sprintf("_%d_", i))
+		}
+		seen[string(name)] = true
+	}
+	return io.MultiReader(bytes.NewReader(header), bytes.NewReader(data[end:]))
+}
+
+// blockLimit returns the size to which a block of an Avro file may expand.
 func blockLimit(data []byte) int64 {
-	const markerBytes, anyBlock, bestRatio = 16, 1 << 20, 64
+	const anyBlock, bestRatio = 1 << 20, 64
 	largest := 0
 	for block := range bytes.SplitSeq(data, data[max(0, len(data)-markerBytes):]) {
 		largest = max(largest, len(block))
