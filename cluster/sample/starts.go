@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/filesource"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/envelope"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
@@ -28,6 +29,30 @@ func Envelope(ctx context.Context, set *connectors.Set, location string) (found 
 		found = own
 	}
 	return found
+}
+
+// IsColumnar reports whether the first files at location are all columnar, whatever their names. Files that cannot be
+// read are not; the query that reads them reports the cause.
+func IsColumnar(ctx context.Context, set *connectors.Set, location string) (all bool) {
+	location, err := connectors.Absolute(location)
+	if isPipe := strings.HasPrefix(location, "/dev/"); isPipe || err != nil {
+		return false
+	}
+	store, err := set.Store(location)
+	if err != nil {
+		return false
+	}
+	opened := 0
+	err = filesource.Each(ctx, set, filesource.Selection{Location: location}, func(o connectors.Object) error {
+		head, err := headOf(ctx, store, []connectors.Object{o})
+		all = err == nil && serde.Recognize(head) != nil
+		opened++
+		if !all || opened == maxOpened {
+			return filesource.ErrStop
+		}
+		return nil
+	})
+	return all && (err == nil || errors.Is(err, filesource.ErrStop))
 }
 
 // openLine matches JSON whose first line ends within a value.

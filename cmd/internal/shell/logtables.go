@@ -239,6 +239,10 @@ func (src *logTables) create(ctx context.Context, kind sample.Named) error {
 	if mayLoseBreaks := !asLines && src.needsBreaks; mayLoseBreaks && stores != nil {
 		asLines = kind.IsIndentedJSON(ctx, stores)
 	}
+	peeks := src.lines && !src.searches && stores != nil
+	if peeks && sample.IsColumnar(ctx, stores, kind.Location) {
+		asLines = false
+	}
 	if !asLines || serde.ColumnarOfPath(kind.Location) != nil {
 		if made, err := src.infer(ctx, kind); made || err != nil {
 			return err
@@ -262,7 +266,7 @@ func (src *logTables) create(ctx context.Context, kind sample.Named) error {
 		folder, name := path.Split(kind.Location)
 		kind.Location = folder + "{" + name + "," + name + "}"
 	}
-	if src.lines && !src.searches && stores != nil {
+	if peeks {
 		if e := sample.Envelope(ctx, stores, kind.Location); e != nil {
 			format = "(message string) row format serde 'envelope'"
 			records = ast.Quote(property.Envelope.Key) + "=" + ast.Quote(e.Name)
