@@ -387,6 +387,14 @@ func SplitBucket(path string) (host, rest string, err error) {
 // hiddenSuffixes mark a copy in progress, an empty folder, and the index that Hadoop keeps beside an LZO file.
 var hiddenSuffixes = []string{"._COPYING_", "_$folder$", ".lzo.index", ".lzo.index.tmp"}
 
+// IndexedBy returns the path of the LZO file whose index is at p, or "" if p is no such index.
+func IndexedBy(p string) string {
+	if !strings.HasSuffix(p, ".lzo.index") {
+		return ""
+	}
+	return strings.TrimSuffix(p, ".index")
+}
+
 // Hidden reports whether a file or folder name is not data.
 func Hidden(name string) bool {
 	return strings.HasPrefix(name, "_") || strings.HasPrefix(name, ".") ||

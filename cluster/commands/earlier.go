@@ -89,6 +89,7 @@ type contents struct {
 	deep   bool // with its subfolders
 
 	visible []connectors.Object
+	indexes map[string]connectors.Object // by the path of the indexed file
 	// debris are the files that earlier runs have left uncommitted, or have replaced but not removed. Only winnow skips
 	// them, and the warehouse that would clean up may be gone.
 	debris     []connectors.Object
@@ -98,7 +99,7 @@ type contents struct {
 
 // contentsOf lists a folder. It refuses the files of a table format.
 func (s *Statement) contentsOf(ctx context.Context, o output, folder string, deep bool) (contents, error) {
-	c := contents{of: o, folder: folder, deep: deep}
+	c := contents{of: o, folder: folder, deep: deep, indexes: map[string]connectors.Object{}}
 	store, err := s.Set.Store(folder)
 	if err != nil {
 		return c, err
@@ -108,7 +109,9 @@ func (s *Statement) contentsOf(ctx context.Context, o output, folder string, dee
 	watch := s.watch(folder, (*tableformat.Found).Unchanged)
 	listing := func(yield func(connectors.Object, error) bool) {
 		for f, err := range watch.Listing(ctx, folder, store.List(ctx, folder+"/")) {
-			if catalog.WriteOf(f.Path) != "" {
+			if indexed := connectors.IndexedBy(f.Path); indexed != "" {
+				c.indexes[indexed] = f
+			} else if catalog.WriteOf(f.Path) != "" {
 				written = append(written, f)
 			} else if visibility.Replaces(f.Path) {
 				hasTombstones[visibility.WriterOf(f.Path)] = true
@@ -158,11 +161,22 @@ func (s *Statement) contentsOf(ctx context.Context, o output, folder string, dee
 	return c, watch.Check(ctx, c.visible)
 }
 
+// visibleIndexes returns the indexes of the visible files. They leave with them, because Hadoop would use a stale index
+// for the next file of that name.
+func (c contents) visibleIndexes() (indexes []connectors.Object) {
+	for _, f := range c.visible {
+		if index, ok := c.indexes[f.Path]; ok {
+			indexes = append(indexes, index)
+		}
+	}
+	return indexes
+}
+
 // overtaken is an unfinished write of an earlier run, with the folder that has its markers.
 type overtaken struct{ root, write string }
 
-// sweep returns the debris of c, for the transaction to replace. A write that looks killed may be alive, so it is first
-// barred from committing. If that comes too late, it counts as a write before this one.
+// sweep returns the debris and indexes of c, for the transaction to replace. A write that looks killed may be alive, so
+// it is first barred from committing. If that comes too late, it counts as a write before this one.
 func (t *transaction) sweep(ctx context.Context, c contents) ([]catalog.File, error) {
 	o, folder := c.of, c.folder
 	writes := slices.Clone(c.unfinished)
@@ -170,7 +184,7 @@ func (t *transaction) sweep(ctx context.Context, c contents) ([]catalog.File, er
 		writes = append(writes, catalog.WriteOf(f.Path))
 	}
 	if len(writes) == 0 {
-		return nil, nil
+		return t.s.records(ctx, folder, c.visibleIndexes())
 	}
 	root := visibility.Root(o.table, folder)
 	if err := t.s.Trash.Fence(ctx, root); err != nil { // the writes may be those of an heir
@@ -193,9 +207,10 @@ func (t *transaction) sweep(ctx context.Context, c contents) ([]catalog.File, er
 	for _, f := range c.visible {
 		seen[f.Path] = true
 	}
-	return t.s.records(ctx, folder, slices.DeleteFunc(append(now.debris, now.visible...), func(f connectors.Object) bool {
+	debris := slices.DeleteFunc(append(now.debris, now.visible...), func(f connectors.Object) bool {
 		return seen[f.Path] || !slices.Contains(t.overtaken, overtaken{root, catalog.WriteOf(f.Path)})
-	}))
+	})
+	return t.s.records(ctx, folder, append(debris, c.visibleIndexes()...))
 }
 
 // startAfresh replaces the contents of the folder of a new table.

@@ -133,13 +133,14 @@ func (s *Statement) allOwn(o output, folder string, files []catalog.File) (bool,
 	return s.env.Bind.Snapshot.Files.Writes.Added(paths)
 }
 
-// filesIn returns catalog records for the files that contentsOf finds visible, with names relative to folder.
+// filesIn returns catalog records for the files that contentsOf finds visible and for their indexes, with names
+// relative to folder.
 func (s *Statement) filesIn(ctx context.Context, t *catalog.Table, folder string, deep bool) ([]catalog.File, error) {
 	c, err := s.contentsOf(ctx, output{table: t}, folder, deep)
 	if err != nil {
 		return nil, err
 	}
-	return s.records(ctx, folder, c.visible)
+	return s.records(ctx, folder, append(c.visible, c.visibleIndexes()...))
 }
 
 // records converts objects in or below folder to catalog.File records, with names relative to folder.

@@ -239,6 +239,10 @@ func (s *Statement) writeNode(plan logical.Node, t target) *logical.Write {
 			s.Warn(warning.NoEffect.New(text))
 		}
 	}
+	if strings.HasSuffix(t.table.Format.InputFormat, "LzoTextInputFormat") {
+		s.Warn(warning.Definition.Newf("Hive ignores the new files of %s, because its input format reads only .lzo files, "+
+			"which winnow does not write: in Hive, set lzo.text.input.format.ignore.nonlzo=false", t.table.FullName()))
+	}
 	most, _ := settings.DynamicPartitions.Lookup(s.Session.Settings)
 	id := uint32(writeIDs)
 	out := func(name string, typ arrow.DataType) logical.Field {

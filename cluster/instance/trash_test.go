@@ -249,3 +249,30 @@ func TestTableIsCreatedAgainInBucket(t *testing.T) {
 	p.do("create table t location 's3://b/t' as select 1 a; drop table t; create table t location 's3://b/t' as select 2 a")
 	p.leaves("s3://b/t", 1)
 }
+
+func TestIndexesLeaveWithTheirFiles(t *testing.T) {
+	for sql, left := range map[string]int{
+		"insert into t partition (p = 1) values (2)":            2,
+		"insert overwrite table t partition (p = 1) values (2)": 0,
+		"alter table t drop partition (p = 1)":                  0,
+		"truncate table t":                                      0,
+	} {
+		t.Run("", func(t *testing.T) {
+			onEachStore(t, func(t *testing.T, shared string) {
+				p := processIn(t, t.TempDir())
+				p.do("create table t (a int) partitioned by (p int) stored as textfile location '" + shared + "/t'")
+				p.do("insert into t values (1, 1)")
+				for _, name := range []string{"a.lzo", "a.lzo.index"} {
+					if err := p.Set.Put(t.Context(), shared+"/t/p=1/"+name, strings.NewReader("unread")); err != nil {
+						t.Fatal(err)
+					}
+				}
+				p.do(sql)
+				p.Coord.Trash().Background.Wait()
+				if paths := p.paths(shared + "/t"); strings.Count(fmt.Sprint(paths), "a.lzo") != left {
+					t.Errorf("%s leaves %q", sql, paths)
+				}
+			})
+		})
+	}
+}

@@ -35,6 +35,10 @@ func Extension(compression string) (string, error) {
 	case "deflate", "default":
 		return ".deflate", nil
 	}
+	if strings.Contains(name, "lzo") {
+		return "", diag.Errorf(diag.Unsupported, "files cannot be written with the compression codec %q: winnow only reads LZO", compression).
+			WithHint("use gzip, zstd, deflate or none; the table property 'compression' overrides the session, and old files stay readable")
+	}
 	return "", diag.Errorf(diag.Unsupported, "files cannot be written with the compression codec %q", compression).
 		WithHint("supported: gzip, zstd, deflate, none")
 }

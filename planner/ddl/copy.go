@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Copy is the destination of COPY … TO.
@@ -52,6 +53,9 @@ func (e *Env) CopyTo(st *ast.Unload, fields []logical.Field) (Copy, error) {
 		if err := c.set(&o, p); err != nil {
 			return c, err
 		}
+	}
+	if strings.EqualFold(path.Ext(st.Path), ".lzo") {
+		e.Bind.Warn(warning.FileName.Newf("%s is not an LZO file, because winnow only reads LZO: use .gz or .zst", st.Path))
 	}
 	t := c.Table
 	if o.compression != "" {
