@@ -323,7 +323,7 @@ func TestGlueInBucket(t *testing.T) {
 		{"select sum(n) from links", "1\n[2 archived objects were skipped"},
 		{"select sum(n) from restored", "3\n[1 archived objects were skipped"},
 		{"select sum(n) from tiers", "listings do not show the archive tiers"},
-		{"select sum(n) from delta", "is a Delta table"},
+		{"select sum(n) from delta", "is a Delta Lake table"},
 		{"select sum(n) from governed", "1\n[default.governed is registered with Lake Formation"},
 		{"select sum(n) from nowhere", "has no location"},
 		{"select sum(n) from days where day >= '1' and day <> '2'", "1\n[]"},
@@ -331,7 +331,7 @@ func TestGlueInBucket(t *testing.T) {
 		{"show partitions days", "day=1\nday=2\n"},
 		{"alter table days drop partition (day='2')", "<nil>"},
 		{"select sum(n) from days", "1\n[]"},
-		{"create temporary external table d (n int) location 's3://b/t' tblproperties ('table_type'='delta')", "is a Delta table"},
+		{"create temporary external table d (n int) location 's3://b/t' tblproperties ('table_type'='delta')", "is a Delta Lake table"},
 		{"set fs.s3a.bucket.b.glacier.read.restored.objects=read_all", "[]"},
 		{"select sum(n) from aged", "s3://b/t/cold is archived"},
 	} {
