@@ -1,6 +1,7 @@
 package trash
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -25,7 +26,7 @@ type Background struct {
 	mu      sync.Mutex
 	ended   sync.Cond
 	running map[uint64]bool // by Discarded.Number
-	failed  error           // of the last move, until it is reported
+	failed  error           // of the last failed move, until it is reported
 }
 
 // NewBackground returns a Background. It has no goroutine while nothing moves.
@@ -49,13 +50,13 @@ func (b *Background) start(number uint64, move func(context.Context) error) {
 		<-b.slots
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		b.failed = err
+		b.failed = cmp.Or(err, b.failed)
 		delete(b.running, number)
 		b.ended.Broadcast()
 	}()
 }
 
-// Failure returns the error of the last move, once.
+// Failure returns the error of the last failed move, once.
 func (b *Background) Failure() (err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
