@@ -3,6 +3,7 @@ package execution
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/tableformat"
@@ -22,7 +23,7 @@ func (s *Statement) PinVersions(ctx context.Context, env *bind.Env, check FileCh
 
 func (s *Statement) pin(ctx context.Context, check FileCheck, r *privileges.Set, t *catalog.Table) (*catalog.Table, error) {
 	if t.Refused != nil || !tableformat.Of(t).Readable() {
-		return t, nil
+		return t, s.checkRebuilt(ctx, t)
 	}
 	warn, hidden := warning.Func(s.Warn), s.Hidden() || r != nil && !r.SeesAll(t)
 	if hidden {
@@ -40,4 +41,33 @@ func (s *Statement) pin(ctx context.Context, check FileCheck, r *privileges.Set,
 			WithHint("a user who may see the whole table gets the reason")
 	}
 	return &refused, nil
+}
+
+// rebuiltTimeout is how long checkRebuilt waits before it relies on the cache.
+const rebuiltTimeout = time.Second
+
+// checkRebuilt returns ErrStale if another process has dropped or replaced t, a managed table of an attached catalog.
+// That empties its folder, so the cached definition would yield no rows.
+func (s *Statement) checkRebuilt(ctx context.Context, t *catalog.Table) error {
+	shared := t.Catalog != "" && t.OwnsFolder() && !t.Temporary
+	if !shared || s.snap == nil || s.delivered {
+		return nil
+	}
+	if t = s.snap.Table(t.Database, t.Name); t == nil || t.Temporary { // the statement is creating it
+		return nil
+	}
+	brief, cancel := context.WithTimeout(ctx, rebuiltTimeout)
+	defer cancel()
+	now, err := s.executor.metastore.Current(brief, t)
+	switch {
+	case errors.Is(err, catalog.ErrStale):
+		return err
+	case err != nil:
+		s.Warn(warning.StaleCatalog.Newf("the metastore does not respond: %s is read as it was cached", t.FullName()).
+			OnTable(t.FullName()))
+	case now.Changed != t.Changed:
+		s.executor.metastore.Refresh(t)
+		return catalog.ErrStale
+	}
+	return context.Cause(ctx)
 }

@@ -289,3 +289,16 @@ func TestCopyOfADefinitionOwnsNoFiles(t *testing.T) {
 	p.do("drop table hive.copies.t")
 	p.has("t", "1")
 }
+
+func TestServerSeesRebuiltTables(t *testing.T) {
+	server := gluetest.Start(t)
+	server.AddDatabase("d", filepath.ToSlash(t.TempDir()))
+	job, reader := jobOn(t, server), jobOn(t, server)
+	job.do("use hive.d; create table t as select 1 a; create table p partitioned by (k) as select 1 a, 1 k")
+	reader.do("use hive.d; select * from t, p")
+	job.do("create or replace table t as select 2 a; create or replace table p partitioned by (k) as select 2 a, 2 k")
+	reader.has("t", "2")
+	reader.has("p", "2")
+	job.do("drop table t; create table t as select 'x' b, 3 a")
+	reader.has("t", "3")
+}
