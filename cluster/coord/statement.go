@@ -6,10 +6,10 @@ import (
 	"github.com/winnowdb/winnow/cluster/access"
 	"github.com/winnowdb/winnow/cluster/commands"
 	"github.com/winnowdb/winnow/cluster/execution"
+	"github.com/winnowdb/winnow/cluster/pathtables"
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/cluster/systables"
 	"github.com/winnowdb/winnow/cluster/tracker"
-	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
@@ -103,7 +103,7 @@ func (s *statement) query(ctx context.Context, q *ast.Query) (*Result, error) {
 		return nil, err
 	}
 	env.Shown = s.scheduled == nil
-	if paths := onlyPaths(q); paths != nil { // binding already lists and samples their files
+	if paths := pathtables.OnlyPaths(q); paths != nil { // binding already lists and samples their files
 		if err := s.WillRead(ctx, paths...); err != nil {
 			return nil, err
 		}
@@ -132,20 +132,6 @@ func (s *statement) query(ctx context.Context, q *ast.Query) (*Result, error) {
 	res := s.result(out)
 	res.restart = restart
 	return res, nil
-}
-
-// onlyPaths returns the paths that q reads, or nil if it also names a table.
-func onlyPaths(q *ast.Query) (paths []string) {
-	if len(ast.TableNames(q)) > 0 {
-		return nil
-	}
-	ast.Walk(q, func(n ast.Node) bool {
-		if t, ok := n.(*ast.Table); ok {
-			paths = append(paths, connectors.ReadPath(t.Path))
-		}
-		return true
-	})
-	return paths
 }
 
 // tail runs TAIL.
