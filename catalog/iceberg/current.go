@@ -19,11 +19,11 @@ import (
 
 const (
 	hintFile = "version-hint.text"
-	beExact  = "read the table through its catalog, or name a metadata file instead of the folder"
+	beExact  = "read the table through its catalog, or declare it with a metadata file as its LOCATION"
 )
 
-// IsMetadataFile reports whether a location has the name of a metadata file in the folder of a table.
-func IsMetadataFile(location string) bool {
+// isMetadataFile reports whether a location has the name of a metadata file in the folder of a table.
+func isMetadataFile(location string) bool {
 	_, pattern := connectors.Glob(location)
 	_, numbered := numberOf(path.Base(location))
 	return numbered && pattern == nil && path.Base(path.Dir(location)) == "metadata"
@@ -52,7 +52,7 @@ func (c candidate) committed() bool { return strings.HasPrefix(c.name, "v") }
 
 // Find reads the metadata at a location, which is a metadata file or the folder of a table.
 func (s Storage) Find(ctx context.Context, location string) (*Metadata, error) {
-	if IsMetadataFile(location) {
+	if isMetadataFile(location) {
 		return s.Read(ctx, location)
 	}
 	root := strings.TrimSuffix(plain(location), "/")

@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/local"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/bounds"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -291,4 +292,11 @@ func FuzzMetadata(f *testing.F) {
 			})
 		}
 	})
+}
+
+func TestOneBytePastTheLimit(t *testing.T) {
+	_, err := readAll(bytes.NewReader(make([]byte, maxFileBytes+1)), budget.FromContext(t.Context()))
+	if diag.KindOf(err) != diag.Limit || !strings.Contains(err.Error(), "256 MiB") {
+		t.Errorf("got %v", err)
+	}
 }

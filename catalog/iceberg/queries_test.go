@@ -107,9 +107,21 @@ func TestEveryStatementSeesTheLastCommit(t *testing.T) {
 		l.returns("select client from "+table+" where id = 1", "n1")
 		l.says("describe "+table, "client")
 	}
-	l.returns("select name from 's3://b/t/metadata/v1.metadata.json'", "n1 n2")
+	l.returns("select location from 's3://b/t/metadata/v1.metadata.json'", "s3://b/t")
+	l.returns("select distinct location from 's3://b/*/metadata/*.json'", "s3://b/t")
 	l.conn = enginetest.ConnectTo(t, l.open(instance.Cluster{}, true))
 	l.returns("select count(*) from t join 's3://b/t' p using (id)", "5")
+	l.returns("create temporary table v1 using iceberg location 's3://b/t/metadata/v1.metadata.json'", "")
+	l.returns("select name from v1", "n1 n2")
+}
+
+func TestDropRemovesOnlyTheEntry(t *testing.T) {
+	l := newLake(t)
+	if warned := fmt.Sprint(l.returns("drop table hive.default.t", "").Warnings); !strings.Contains(warned, "v2.metadata.json") {
+		t.Errorf("DROP warns: %s", warned)
+	}
+	l.returns("show tables in hive.default", "")
+	l.returns("select sum(id) from 's3://b/t'", "14")
 }
 
 func TestOneSnapshotForEachStatement(t *testing.T) {

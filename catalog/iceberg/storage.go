@@ -114,13 +114,15 @@ func (s Storage) explain(err error, what, path string) error {
 // readAll charges the bytes of r as they come, since no recorded length is trusted.
 func readAll(r io.Reader, memory *budget.Budget) ([]byte, error) {
 	const step = 64 << 10
-	var data bytes.Buffer
-	for data.Len() <= maxFileBytes {
+	var parts [][]byte // one growing buffer would be copied again and again
+	for size := 0; size <= maxFileBytes; {
 		if err := memory.Take(parsedFactor * step); err != nil {
 			return nil, err
 		}
-		if n, err := data.ReadFrom(io.LimitReader(r, step)); n < step || err != nil {
-			return data.Bytes(), err
+		part, err := io.ReadAll(io.LimitReader(r, step))
+		parts, size = append(parts, part), size+len(part)
+		if ended := len(part) < step && size <= maxFileBytes; ended || err != nil {
+			return bytes.Join(parts, nil), err
 		}
 	}
 	return nil, diag.Errorf(diag.Limit, "a file of Iceberg metadata has more than %d MiB", maxFileBytes>>20).

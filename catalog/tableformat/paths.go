@@ -96,6 +96,9 @@ func ofMetadata(folder string) (roots []candidate) {
 	return roots
 }
 
+// isMetadata reports whether a file describes a table in text. It has none of the table's rows, so it may be queried.
+func isMetadata(file string) bool { return strings.HasSuffix(file, ".metadata.json") }
+
 func isColumnar(name string) bool { return serde.ColumnarOfPath(name) != nil }
 
 // isSuspect reports whether a table format may have written a file. Only Spark's streams and ACID tables hold text.

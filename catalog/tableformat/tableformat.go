@@ -30,6 +30,9 @@ const (
 // Readable reports whether f is a table format whose metadata winnow reads.
 func (f Format) Readable() bool { return f == Iceberg }
 
+// MayBeText reports whether the data files of f can be text.
+func (f Format) MayBeText() bool { return f == SparkStream || f == ACID }
+
 // ATable returns a phrase such as "a Hudi table".
 func (f Format) ATable() string {
 	switch f {
@@ -89,6 +92,9 @@ func OfOption(key, value string) Format {
 
 // TypeProperty is the table property with which Athena and Hive name a table format.
 const TypeProperty = "table_type"
+
+// MetadataProperty is the table property in which an attached catalog names the current metadata file.
+const MetadataProperty = "metadata_location"
 
 // Declared returns the format that the classes or properties of t name.
 func Declared(t *catalog.Table) Format {

@@ -75,3 +75,16 @@ func TestMarkers(t *testing.T) {
 		}
 	}
 }
+
+func TestPlainPartitionsNeedNoLookUp(t *testing.T) {
+	g := &Guard{Folder: "/t"} // without stores, so that a look-up panics
+	g.plain.Store(true)
+	if err := g.Watch("/t/k=1").Check(t.Context(), []connectors.Object{{Path: "/t/k=1/a"}}); err != nil {
+		t.Error(err)
+	}
+	for _, folder := range []string{"/t/k=1/other", "/t/other/k=1", "/t2/k=1", "/u/k=1"} {
+		if g.isPlainPartition(folder) {
+			t.Errorf("%s can be in another table", folder)
+		}
+	}
+}

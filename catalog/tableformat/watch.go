@@ -26,6 +26,7 @@ type Guard struct {
 	judge    *Judge
 	roots    []candidate // for Folder, which is the first
 	expected atomic.Bool
+	plain    atomic.Bool // none of roots has a marker
 
 	mu    sync.Mutex
 	asked map[string]bool // the roots that only the paths of files have suggested
@@ -68,6 +69,21 @@ func (g *Guard) affords(c candidate) bool {
 	return g.asked[c.root]
 }
 
+// isPlainPartition reports whether folder is a partition of a table whose roots are known to have no marker. A table
+// can have many thousands, so this takes no lock and allocates nothing.
+func (g *Guard) isPlainPartition(folder string) bool {
+	rest, inside := strings.CutPrefix(folder, g.Folder)
+	if !inside || !strings.HasPrefix(rest, "/") || !g.plain.Load() {
+		return false
+	}
+	for name := range strings.SplitSeq(rest[1:], "/") {
+		if !isPartition(name) {
+			return false
+		}
+	}
+	return true
+}
+
 // Watch returns the Watch for the listings at and below top, such as a partition. g may be nil.
 func (g *Guard) Watch(top string) *Watch {
 	if g == nil {
@@ -99,7 +115,7 @@ func (w *Watch) Listing(
 		plain := "" // the last folder that cannot have markers
 		for o, err := range listed {
 			if in := parent(o.Path); err == nil && in != plain {
-				if mayMark(in) {
+				if in != w.top && mayMark(in) || mayBeACID(in) { // other markers count only below top
 					err = w.Saw(ctx, o.Path)
 				} else {
 					plain = in
@@ -160,6 +176,9 @@ func (w *Watch) Check(ctx context.Context, files []connectors.Object) error {
 	defer w.mu.Unlock()
 	lookedUp, local := "", isLocal(w.top)
 	for _, o := range files {
+		if isMetadata(o.Path) {
+			continue
+		}
 		folder := parent(o.Path)
 		if n := len(w.wanted); n == 0 || w.wanted[n-1] != folder {
 			w.wanted = append(w.wanted, folder)
@@ -175,7 +194,11 @@ func (w *Watch) Check(ctx context.Context, files []connectors.Object) error {
 		}
 		if local || isSuspect(o.Path, w.guard.Columnar) {
 			lookedUp = folder
-			if err := w.lookUp(ctx, append(above(folder), byName(o.Path)...)); err != nil {
+			named := byName(o.Path)
+			if named == nil && w.guard.isPlainPartition(folder) {
+				continue
+			}
+			if err := w.lookUp(ctx, append(above(folder), named...)); err != nil {
 				return err
 			}
 		}
@@ -190,7 +213,7 @@ func (w *Watch) End(ctx context.Context) error {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if worthwhile := w.guard.Columnar || isLocal(w.top); len(w.wanted) > 0 || !worthwhile {
+	if len(w.wanted) > 0 || !w.guard.Columnar && !isLocal(w.top) {
 		return nil
 	}
 	return w.lookUp(ctx, nil)
@@ -209,6 +232,9 @@ func (w *Watch) lookUp(ctx context.Context, roots []candidate) error {
 	found, err := g.judge.among(ctx, g.Set, slices.DeleteFunc(slices.Concat(own, roots), covered))
 	if found != nil {
 		return g.Refuse(found)
+	}
+	if askedAll := own != nil && !slices.ContainsFunc(own, covered); askedAll && err == nil {
+		g.plain.Store(true)
 	}
 	return err
 }

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -15,8 +16,7 @@ import (
 // This file keeps statements from changing the tables and the folders of table formats.
 
 // checkTableFormat refuses a statement that changes a table whose definition has a table format. The binder does so for
-// INSERT. A definition in the warehouse only refers to the table, so it may be dropped, replaced and renamed. One in a
-// shared catalog is a part of the table.
+// INSERT. A definition in the warehouse only refers to the table, so it may be replaced and renamed.
 func (s *Statement) checkTableFormat(st ast.Statement) error {
 	var names []ast.QName
 	onlyDefinition := false
@@ -30,7 +30,9 @@ func (s *Statement) checkTableFormat(st ast.Statement) error {
 	case *ast.Msck:
 		names = append(names, st.Name)
 	case *ast.DropTable:
-		names, onlyDefinition = append(names, st.Name), true
+		if t, _ := s.env.Table(st.Name); t != nil && !mayDrop(t) {
+			names = append(names, st.Name)
+		}
 	case *ast.CreateTable:
 		if st.OrReplace && !st.Temporary {
 			names, onlyDefinition = append(names, st.Name), true
@@ -58,13 +60,20 @@ func (s *Statement) checkTableFormat(st ast.Statement) error {
 	return nil
 }
 
+// mayDrop reports whether a table format survives DROP of its definition t. Only the metastore knows which writes of an
+// ACID table were committed, and a table that another engine has converted still needs the files that winnow wrote.
+func mayDrop(t *catalog.Table) bool {
+	f := tableformat.Of(t)
+	return f == tableformat.Plain || f != tableformat.ACID && !t.OwnsFolder()
+}
+
 func (s *Statement) checkCascade(st *ast.DropDatabase) error {
 	tables, err := s.env.Bind.Snapshot.Tables(func(db *catalog.Database) bool {
 		return st.Cascade && db.Catalog != "" && strings.EqualFold(db.Name, st.Name.Name)
 	})
 	for _, t := range tables {
-		if err := tableformat.ReadOnly(t); err != nil {
-			return diag.Place(err, st.Name.Span())
+		if !mayDrop(t) {
+			return diag.Place(tableformat.ReadOnly(t), st.Name.Span())
 		}
 	}
 	return err
@@ -125,9 +134,13 @@ func (s *Statement) watch(folder string, refuse func(*tableformat.Found) error) 
 	return (&tableformat.Guard{Set: s.Set, Folder: folder, Refuse: refuse}).Watch(folder)
 }
 
-// warnKeptFolder warns if the folder of a managed table will not go to the trash with it. The trash checks for itself,
-// and reports the errors.
+// warnKeptFolder warns if DROP leaves the files of a table format where they are. The trash checks for itself, and
+// reports the errors.
 func (s *Statement) warnKeptFolder(ctx context.Context, t *catalog.Table) {
+	if f := tableformat.Of(t); f != tableformat.Plain && t.Catalog != "" {
+		s.Warn(warning.SharedFolder.Newf("only the definition of %s is dropped, and its files stay: it is %s, which another "+
+			"engine can register again from %s", t.FullName(), f.ATable(), cmp.Or(t.Props[tableformat.MetadataProperty], t.Location)))
+	}
 	if t.Kind != catalog.Managed || t.Catalog != "" || t.Temporary {
 		return
 	}

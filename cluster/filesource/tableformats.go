@@ -15,6 +15,9 @@ func guardOf(set *connectors.Set, t *catalog.Table) *tableformat.Guard {
 	if t.Format.Links() || tableformat.Of(t).Readable() {
 		return nil
 	}
+	if t.Temporary && t.Format.SerDe == "lines" { // grep and tail show the lines of files, not the rows of a table
+		return nil
+	}
 	g := guardAt(set, discover.Selector(t).Folder)
 	g.Columnar = serde.Columnar(t.Format.SerDe) != nil
 	return g

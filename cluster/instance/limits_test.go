@@ -102,7 +102,8 @@ func writeOversizedFiles(t *testing.T) (dir string) {
 	for name, data := range map[string]string{
 		"288MiB.zst": zstd("\x91"), "2TiB.zst": zstd("\xf8"), "192MiB.xz": string(xz),
 		"17MiB.gz": strings.Repeat(mebibyte.String(), 17), "512MiB.gz": strings.Repeat(mebibyte.String(), 512),
-		"wide.csv": writtenOut("«30000:c#,»c\n«30000:1,»1\n«30000:2,»2\n"),
+		"iceberg/metadata/v1.gz.metadata.json": strings.Repeat(mebibyte.String(), 257),
+		"wide.csv":                             writtenOut("«30000:c#,»c\n«30000:1,»1\n«30000:2,»2\n"),
 	} {
 		enginetest.Write(t, dir, txtar.File{Name: name, Data: []byte(data)})
 	}

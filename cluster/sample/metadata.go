@@ -3,6 +3,8 @@ package sample
 import (
 	"context"
 	"errors"
+	"slices"
+	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/iceberg"
@@ -18,10 +20,8 @@ func hasMetadata(location string, o infer.Options, surveyed error) bool {
 	if _, pattern := connectors.Glob(location); pattern != nil || o.Format != "" || len(o.Exclude) > 0 {
 		return false
 	}
-	if found, ok := errors.AsType[*tableformat.Found](surveyed); ok && found.Format.Readable() {
-		return catalog.Canonical(found.Root) == catalog.Canonical(location)
-	}
-	return surveyed == nil && iceberg.IsMetadataFile(location)
+	found, ok := errors.AsType[*tableformat.Found](surveyed)
+	return ok && found.Format.Readable() && catalog.Canonical(found.Root) == catalog.Canonical(location)
 }
 
 // fromMetadata returns the table at such a location. Nothing needs to be sampled.
@@ -35,4 +35,30 @@ func fromMetadata(ctx context.Context, set *connectors.Set, location string) (*T
 		g.Columns = append(g.Columns, infer.Column{Name: c.Name, Type: datatype.Name(c.Type), Sure: 100})
 	}
 	return &Table{Guess: g, Selection: filesource.Selection{Location: location}, Name: baseName(location), set: set}, nil
+}
+
+// survey sets p.tree. It leaves out the folders of table formats below the location, unless there is nothing else.
+// A search gets the refusal of those that can hold text, so that it can read their lines instead.
+func (p *place) survey(ctx context.Context, set *connectors.Set, location string, searches bool) (err error) {
+	sel := filesource.Selection{Location: location}
+	var refusal error
+	for {
+		if p.tree, err = survey(ctx, set, sel); hasMetadata(location, infer.Options{}, err) {
+			p.tree = &tree{Selection: sel} // it is one table, whatever files it has
+			return nil
+		}
+		if err == nil && len(p.files) == 0 {
+			return refusal
+		}
+		found, isMarked := errors.AsType[*tableformat.Found](err)
+		if !isMarked || searches && found.Format.MayBeText() {
+			return err
+		}
+		name, isBelow := strings.CutPrefix(found.Root, p.folder)
+		if !isBelow || strings.ContainsAny(name, "*?[{,") || slices.Contains(sel.Exclude, name) {
+			return err
+		}
+		refusal, sel.Exclude = err, append(sel.Exclude, name)
+		p.marked = append(p.marked, "skipped, because "+found.Error())
+	}
 }

@@ -69,7 +69,7 @@ func (n Named) Files() string {
 // Tables returns one table for each group of same-format files at each path. Paths of individual files in the same folder count as one path. The notes
 // report which files are left out, and which could not be separated by format.
 func Tables(ctx context.Context, set *connectors.Set, paths []string) (tables []Named, notes []string, err error) {
-	places, err := placesOf(ctx, set, paths)
+	places, err := placesOf(ctx, set, paths, false)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -78,7 +78,7 @@ func Tables(ctx context.Context, set *connectors.Set, paths []string) (tables []
 		if err != nil {
 			return nil, nil, err
 		}
-		tables, notes = append(tables, found...), slices.Concat(notes, told, p.skippedNote())
+		tables, notes = append(tables, found...), slices.Concat(notes, told, p.marked, p.skippedNote())
 	}
 	return distinct(tables), notes, nil
 }
@@ -88,7 +88,7 @@ func Tables(ctx context.Context, set *connectors.Set, paths []string) (tables []
 func Searched(ctx context.Context, set *connectors.Set, paths []string, all bool) (
 	tables []Named, notes, skipped []string, err error,
 ) {
-	places, err := placesOf(ctx, set, paths)
+	places, err := placesOf(ctx, set, paths, true)
 	if err != nil {
 		return nil, nil, nil, err
 	}
@@ -98,6 +98,7 @@ func Searched(ctx context.Context, set *connectors.Set, paths []string, all bool
 			return nil, nil, nil, err
 		}
 		tables, notes = append(tables, found...), append(notes, told...)
+		skipped = append(skipped, p.marked...)
 		if others := p.tablesOfSkipped(all); others != nil {
 			tables = append(tables, others...)
 		} else {
@@ -158,9 +159,10 @@ type place struct {
 	single  bool   // the files were named one by one
 	store   connectors.Store
 	skipped []connectors.Object // the files that are in none of its tables
+	marked  []string            // a sentence about each folder of a table format that is left out
 }
 
-func placesOf(ctx context.Context, set *connectors.Set, paths []string) (places []*place, err error) {
+func placesOf(ctx context.Context, set *connectors.Set, paths []string, searches bool) (places []*place, err error) {
 	for _, given := range paths {
 		location, err := connectors.Absolute(given)
 		if err != nil {
@@ -170,10 +172,7 @@ func placesOf(ctx context.Context, set *connectors.Set, paths []string) (places 
 		if p.store, err = set.Store(location); err != nil {
 			return nil, err
 		}
-		sel := filesource.Selection{Location: location}
-		if p.tree, err = survey(ctx, set, sel); hasMetadata(location, infer.Options{}, err) {
-			p.tree = &tree{Selection: sel} // it is one table, whatever files it has
-		} else if err != nil {
+		if err := p.survey(ctx, set, location, searches); err != nil {
 			return nil, err
 		}
 		isNamed := func(o connectors.Object) bool { return o.Path == location }
@@ -195,6 +194,7 @@ func placesOf(ctx context.Context, set *connectors.Set, paths []string) (places 
 
 func (p *place) tables(ctx context.Context) (tables []Named, notes []string, err error) {
 	whole := Unsorted([]string{p.given})
+	whole[0].Exclude = strings.Join(p.Exclude, ",")
 	if len(p.files) == 0 { // making the table says so
 		return whole, nil, nil
 	}

@@ -9,12 +9,10 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/iceberg"
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/warning"
 )
-
-// pointer is the property in which an attached catalog names the current metadata file.
-const pointer = "metadata_location"
 
 // Catalog is an attached catalog.
 type Catalog interface {
@@ -52,8 +50,8 @@ func (p *Pins) Pin(ctx context.Context, t *catalog.Table, allow func(path string
 	}
 	out := t.Clone()
 	out.Columns, out.Partition = m.Columns, nil
-	if out.Props[pointer] != "" {
-		out.Props[pointer] = m.Path
+	if out.Props[tableformat.MetadataProperty] != "" {
+		out.Props[tableformat.MetadataProperty] = m.Path
 	}
 	out.Version, err = m.Version(ctx, storage)
 	return out, err
@@ -91,7 +89,7 @@ func (p *Pins) fromCatalog(ctx context.Context, t *catalog.Table, storage iceber
 	} else if err != nil {
 		return nil, err
 	}
-	if location := now.Props[pointer]; location != "" {
+	if location := now.Props[tableformat.MetadataProperty]; location != "" {
 		m, err = storage.Read(ctx, location)
 	} else { // Hive can register a table that has no catalog
 		m, err = storage.Find(ctx, now.Location)

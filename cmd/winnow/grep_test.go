@@ -35,3 +35,27 @@ func TestGrepAndTail(t *testing.T) {
 		})
 	}
 }
+
+func TestLogsBesideTableFormats(t *testing.T) {
+	dir := t.TempDir()
+	for name, data := range map[string]string{
+		"lake/delta/_delta_log/0.json": "{}\n", "lake/delta/a.parquet": "error 0\n", "lake/logs/a.log": "error 1\n",
+		"out/stream/_spark_metadata/0": "v1\n", "out/stream/part-00000-a.txt": "error 2\n",
+	} {
+		enginetest.Write(t, dir, txtar.File{Name: name, Data: []byte(data)})
+	}
+	for command, want := range map[string]string{
+		"grep -rh error lake":   "error 1",
+		"grep error lake":       "delta is the folder of a Delta Lake table",
+		"grep error lake/delta": "UNSUPPORTED",
+		"grep -r error out":     "error 2",
+		"tail out/stream":       "error 2",
+
+		"sql --files lake -e 'select `$raw` from lake'": "error 1",
+	} {
+		got := runShell(t, dir, "winnow "+command+" 2>&1 || true")
+		if !strings.Contains(got, want) || strings.Contains(got, "error 0") {
+			t.Errorf("%s: got %q, want %q", command, got, want)
+		}
+	}
+}

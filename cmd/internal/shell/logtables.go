@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/cluster/logsearch"
 	"github.com/winnowdb/winnow/cluster/sample"
 	"github.com/winnowdb/winnow/connectors"
@@ -202,6 +203,10 @@ func (src *logTables) kinds(ctx context.Context, paths []string) ([]sample.Named
 		return sample.Unsorted(paths), nil
 	}
 	kinds, notes, skipped, err := sample.Searched(ctx, stores, paths, src.allFiles)
+	if found, ok := errors.AsType[*tableformat.Found](err); ok && found.Format.MayBeText() && !src.needsFormat {
+		src.lines = true
+		return sample.Unsorted(paths), nil
+	}
 	for _, note := range notes {
 		src.warn(warning.SearchOrder.New(note))
 	}
