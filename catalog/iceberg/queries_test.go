@@ -117,7 +117,8 @@ func TestEveryStatementSeesTheLastCommit(t *testing.T) {
 
 func TestDropRemovesOnlyTheEntry(t *testing.T) {
 	l := newLake(t)
-	if warned := fmt.Sprint(l.returns("drop table hive.default.t", "").Warnings); !strings.Contains(warned, "v2.metadata.json") {
+	warned := fmt.Sprint(l.returns("drop table hive.default.t", "").Stats.WarningList())
+	if !strings.Contains(warned, "v2.metadata.json") {
 		t.Errorf("DROP warns: %s", warned)
 	}
 	l.returns("show tables in hive.default", "")

@@ -20,7 +20,7 @@ type Guard struct {
 	Set      *connectors.Set
 	Folder   string             // of the table, above any wildcard
 	Columnar bool               // its files are, whatever their names
-	Refuse   func(*Found) error // Found.Unread or Found.Unchanged
+	Refuse   func(*Found) error // such as Found.Unread; a nil result accepts the files
 
 	once     sync.Once
 	judge    *Judge

@@ -15,11 +15,16 @@ func guardOf(set *connectors.Set, t *catalog.Table) *tableformat.Guard {
 	if t.Format.Links() || tableformat.Of(t).Readable() {
 		return nil
 	}
-	if t.Temporary && t.Format.SerDe == "lines" { // grep and tail show the lines of files, not the rows of a table
-		return nil
-	}
 	g := guardAt(set, discover.Selector(t).Folder)
 	g.Columnar = serde.Columnar(t.Format.SerDe) != nil
+	if t.Temporary && t.Format.SerDe == "lines" { // grep and tail show the lines of files, not the rows of a table
+		g.Refuse = func(found *tableformat.Found) error {
+			if hasLines := found.Format.MayBeText() || !connectors.Below(g.Folder, found.Root); hasLines {
+				return nil
+			}
+			return found.Unread()
+		}
+	}
 	return g
 }
 

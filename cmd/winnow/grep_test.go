@@ -49,6 +49,7 @@ func TestLogsBesideTableFormats(t *testing.T) {
 		"grep error lake":       "delta is the folder of a Delta Lake table",
 		"grep error lake/delta": "UNSUPPORTED",
 		"grep -r error out":     "error 2",
+		"tail lake/delta":       "UNSUPPORTED",
 		"tail out/stream":       "error 2",
 
 		"sql --files lake -e 'select `$raw` from lake'": "error 1",
