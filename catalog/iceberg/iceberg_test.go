@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/local"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/bounds"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -308,5 +309,12 @@ func TestTypeDefinedTwice(t *testing.T) {
 	var record map[string]any
 	if err := r.Decode(&record); err != nil || fmt.Sprintf("%s", record) != "map[a:x b:y]" {
 		t.Errorf("got %s: %v", record, err)
+	}
+}
+
+func TestOneBytePastTheLimit(t *testing.T) {
+	_, err := readAll(bytes.NewReader(make([]byte, maxFileBytes+1)), budget.FromContext(t.Context()))
+	if diag.KindOf(err) != diag.Limit || !strings.Contains(err.Error(), "256 MiB") {
+		t.Errorf("got %v", err)
 	}
 }
