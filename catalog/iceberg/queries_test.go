@@ -63,7 +63,7 @@ func (l *lake) row(folder string, id int64) iceberg.File {
 func (l *lake) publish(metadata string) {
 	l.glue.AddTable(&hmspb.Table{
 		DbName: "default", TableName: "t", TableType: "EXTERNAL_TABLE",
-		Parameters: map[string]string{"table_type": "ICEBERG", "metadata_location": metadata},
+		Parameters: map[string]string{"table_type": "ICEBERG", "metadata_location": metadata, "previous_metadata_location": metadata},
 		Sd: &hmspb.StorageDescriptor{
 			Location: &l.Root, SerdeInfo: &hmspb.SerDeInfo{}, Cols: []*hmspb.FieldSchema{{Name: "stale", Type: "int"}},
 		},
@@ -113,6 +113,32 @@ func TestEveryStatementSeesTheLastCommit(t *testing.T) {
 	l.returns("select count(*) from t join 's3://b/t' p using (id)", "5")
 	l.returns("create temporary table v1 using iceberg location 's3://b/t/metadata/v1.metadata.json'", "")
 	l.returns("select name from v1", "n1 n2")
+}
+
+func TestShownDefinitionCanBePasted(t *testing.T) {
+	l := newLake(t)
+	shown, _, err := enginetest.Rows(l.conn, "show create table hive.default.t")
+	l.Check(err)
+	if strings.Contains(shown, "''") || strings.Contains(shown, "***") {
+		t.Errorf("empty or hidden values in %s", shown)
+	}
+	l.returns("create table pasted "+shown[strings.Index(shown, "("):], "")
+	l.returns("select sum(id) from pasted", "14")
+}
+
+func TestFileOfAnotherType(t *testing.T) {
+	l := newLake(t)
+	fields := []iceberg.Record{{"id": 1, "name": "id", "type": "date"}}
+	l.Change = iceberg.Record{"schemas": []iceberg.Record{{"schema-id": 0, "fields": fields}}}
+	l.publish(l.Commit(l.row("t/data", 20)))
+	l.says("select id from hive.default.t", "date in the table: repair the table")
+}
+
+func TestHashedFoldersBelongToTheTable(t *testing.T) {
+	l := newLake(t)
+	l.Put("s3://b/t/data/Ab3_xQ/20240101_000000_00001_abcde-11111111-2222-4333-8444-555555555555.parquet", []byte("PAR1"))
+	l.says("select * from 's3://b/t/data/Ab3_xQ'", "folder of an Iceberg table")
+	l.says("insert overwrite directory 's3://b/t/data/new' select 1", "folder of an Iceberg table")
 }
 
 func TestDropRemovesOnlyTheEntry(t *testing.T) {

@@ -66,13 +66,13 @@ func (j *Judge) At(ctx context.Context, set *connectors.Set, folder string) (_ *
 	return v.found, err
 }
 
-// Around returns the table of which folder is the root, a partition or a part of the metadata.
+// Around returns the table of which folder is the root, a partition, or a part of the data or metadata.
 func (j *Judge) Around(ctx context.Context, set *connectors.Set, folder string) (*Found, error) {
 	folder = strings.TrimSuffix(folder, "/")
 	if found := acidAt(folder + "/"); found != nil {
 		return found, nil
 	}
-	return j.among(ctx, set, slices.Concat(around(folder), behindLinks(folder), ofMetadata(folder)))
+	return j.among(ctx, set, slices.Concat(around(folder), behindLinks(folder), owners(folder)))
 }
 
 // behindLinks returns the candidates for a local folder that is reached through a symbolic link.
@@ -113,7 +113,7 @@ func (j *Judge) search(
 	if err != nil {
 		return nil, err
 	}
-	roots := slices.Concat(around(folder)[1:], behindLinks(folder), ofMetadata(folder))
+	roots := slices.Concat(around(folder)[1:], behindLinks(folder), owners(folder))
 	var named []candidate
 	for o, err := range store.List(ctx, folder+"/") {
 		if tolerate(err) != nil {

@@ -84,11 +84,11 @@ func byName(file string) (roots []candidate) {
 	return roots
 }
 
-// ofMetadata returns the roots of the tables whose metadata can include folder.
-func ofMetadata(folder string) (roots []candidate) {
+// owners returns the roots of the tables whose folders for data or metadata can include folder.
+func owners(folder string) (roots []candidate) {
 	for ; parent(folder) != ""; folder = parent(folder) {
 		for _, m := range markers {
-			if name := path.Base(folder); name == m.folder || slices.Contains(m.others, name) {
+			if name := path.Base(folder); name == m.folder || name == m.data || slices.Contains(m.others, name) {
 				roots = append(roots, candidate{parent(folder), m.format})
 			}
 		}

@@ -168,7 +168,8 @@ var markers = []marker{
 		second: &marker{folder: "schema", proof: lazyregexp.New(`^schema-\d+$`)}, others: []string{"schema", "manifest"},
 	},
 	{
-		format: Iceberg, folder: "metadata", data: "data", file: lazyregexp.New(`^\d{5}-\d+-` + uuid),
+		format: Iceberg, folder: "metadata", data: "data",
+		file: lazyregexp.New(`^(\d{5}-\d+|\d{8}_\d{6}_\d{5}_\w{5})-` + uuid), // by Spark; by Athena and Trino
 		proof: lazyregexp.New(`^((v\d+|\d{5}-[^/]+|\d+-` + uuid + `)(\.gz)?\.metadata\.json(\.gz)?|version-hint\.text|` +
 			`(snap-\d+-\d+-` + uuid + `|` + uuid + `-m\d+)\.avro)$`),
 	},

@@ -54,6 +54,8 @@ func TestMarkers(t *testing.T) {
 		{".hoodie/hoodie.properties", "2024/01/02", Hudi},
 		{"metadata/00001-11111111-2222-4333-8444-555555555555.gz.metadata.json", "data/0101/1100", Iceberg},
 		{"metadata/version-hint.text", "metadata", Iceberg},
+		{"metadata/version-hint.text", "data/Ab3_xQ/k=1", Iceberg},
+		{"_delta_log/0.json", "data/logs", Plain},
 		{"metadata/hosts.json metadata/app.metadata.json metadata/20240101-a.metadata.json metadata/a.avro", "data", Plain},
 		{"snapshot/snapshot-1 schema/schema-0", "k=1/bucket-3", Paimon},
 		{"snapshot/snapshot-1 schema/a.sql", "", Plain},

@@ -18,13 +18,20 @@ type Binding struct {
 // Mismatch returns the error for types that cannot be converted.
 func (b Binding) Mismatch() error {
 	return Unsupported(b.Path, "column %s is %s in the file and %s in the table", b.Name, b.Stored, datatype.Name(b.Type)).
-		WithHint("declare it as %s, or keep files of different types in different tables", b.Stored)
+		WithHint("%s", b.remedy(", or keep files of different types in different tables"))
 }
 
 // NullKey returns the error for a map key that a conversion has turned into NULL.
 func (b Binding) NullKey() error {
 	return diag.Errorf(diag.BadValue, "%s: column %s has a key that does not fit %s", b.Path, b.Name, datatype.Name(b.Type)).
-		WithHint("declare it as %s", b.Stored)
+		WithHint("%s", b.remedy(""))
+}
+
+func (b Binding) remedy(alternative string) string {
+	if b.FromMetadata {
+		return "repair the table with the engine that writes it"
+	}
+	return "declare it as " + b.Stored + alternative
 }
 
 // Lost returns the warning for the value that k has turned into NULL.

@@ -48,4 +48,6 @@ type Column struct {
 	// Fields are the needed fields of a struct, as paths of names in lower case joined by dots. The other fields are NULL. If Fields is nil, all are
 	// needed.
 	Fields []string
+	// FromMetadata says that the metadata of a table format gives the type, so the user cannot declare another.
+	FromMetadata bool
 }

@@ -55,6 +55,7 @@ type made struct {
 	kind                    kind
 	names                   string
 	data, length, secondary string
+	keysPresent             string // a stream of the keys of a map
 	// Further fields of these messages, which take precedence.
 	typ, encoding, layout, statistics, footer, postscript string
 }
@@ -71,6 +72,10 @@ func (m made) bytes() []byte {
 		if m.kind == listKind || m.kind == unionKind {
 			add(encode(typeKind, int(m.kind), typeKids, nodes+1))
 			add(encode(typeKind, int(intKind)))
+		} else if m.kind == mapKind {
+			add(encode(typeKind, int(m.kind), typeKids, nodes+1, typeKids, nodes+2))
+			add(encode(typeKind, int(intKind)))
+			add(encode(typeKind, int(structKind))) // needs no stream
 		} else {
 			add(m.typ + encode(typeKind, int(m.kind)))
 		}
@@ -79,6 +84,10 @@ func (m made) bytes() []byte {
 	for kind, s := range []string{dataStream: m.data, lengthStream: m.length, secondaryStream: m.secondary} {
 		data += s
 		layout += encode(layoutStreams, encode(streamKind, kind, streamNode, 1, streamLength, len(s)))
+	}
+	if m.keysPresent != "" {
+		data += m.keysPresent
+		layout += encode(layoutStreams, encode(streamKind, int(presentStream), streamNode, 2, streamLength, len(m.keysPresent)))
 	}
 	statistics := encode(elements, encode(elements, "", elements, m.statistics+encode(statsValues, 2)))
 	stripe := encode(stripeOffset, len(Magic), stripeData, len(data), stripeFooter, len(layout), stripeRows, 2)
@@ -121,6 +130,7 @@ func madeCases() []madeCase {
 		{summer(timestampKind, "PST"), "timestamp", "[2015-01-01 00:00:00.5 2015-07-01 01:00:00]"},
 		{summer(instantKind, "PST"), "timestamp", "[2015-01-01 00:00:00.5 2015-07-01 00:00:00]"},
 		{summer(timestampKind, "Mars"), "timestamp", `unknown time zone "Mars"`},
+		{made{kind: mapKind, length: list(unsigned, 1, 0), keysPresent: "\xff\x00"}, "map<int,struct<b:int>>", "map with a NULL key"},
 		{made{kind: unionKind}, "uniontype<int>", "column a has a uniontype"},
 		{made{kind: unionKind, names: "other"}, "int", "[null null]"},
 		{made{names: "operation originalTransaction bucket rowId currentTransaction row"}, "int", "Hive ACID table"},

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag/redact"
@@ -71,13 +72,14 @@ func Definition(t *catalog.Table) string {
 	if t.Bucketing.Skewed != "" {
 		b.WriteString("\n" + t.Bucketing.Skewed)
 	}
+	classless := t.Format.SerDe == "" && t.Format.InputFormat == "" && tableformat.Of(t) != tableformat.Plain // as in Glue
 	if t.Handler != "" {
 		b.WriteString("\nSTORED BY " + ast.Quote(t.Handler))
-	} else {
+	} else if !classless {
 		b.WriteString("\nROW FORMAT SERDE \n  " + ast.Quote(t.Format.SerDe))
 	}
 	b.WriteString(spacedShowLayout.Properties("\nWITH SERDEPROPERTIES", t.Format.Props))
-	if t.Handler == "" {
+	if t.Handler == "" && !classless {
 		b.WriteString("\nSTORED AS INPUTFORMAT \n  " + ast.Quote(t.Format.InputFormat))
 		b.WriteString("\nOUTPUTFORMAT \n  " + ast.Quote(t.Format.OutputFormat))
 	}

@@ -55,7 +55,8 @@ func (e *Env) declare(t *catalog.Table, st *ast.CreateTable, f tableformat.Forma
 	case !f.Readable():
 		return nil, diag.Place(f.Undeclarable(t.FullName()), st.Name.Span())
 	}
-	if t.Columns, err = columns(st.Columns); err != nil {
+	// The metadata replaces these columns, so they may have types that a plain table cannot store.
+	if t.Columns, err = columns(st.Columns); err != nil && diag.KindOf(err) != diag.Unsupported {
 		return nil, err
 	}
 	t.Props = props(t.Props, st.Props, false)

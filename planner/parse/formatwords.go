@@ -18,7 +18,8 @@ var optionProperties = map[string]string{
 	"orc_compression": "write.compression", "compression_codec": "write.compression", "compression_level": "compression_level",
 	"skip_header_line_count": "skip.header.line.count", "skip_footer_line_count": "skip.footer.line.count",
 	"null_format": "serialization.null.format", "auto_purge": "auto.purge", "transactional": "transactional",
-	"csv_separator": "separatorChar", "csv_quote": "quoteChar", "csv_escape": "escapeChar",
+	"csv_separator": "separatorChar", "csv_quote": "quoteChar", "csv_escape": "escapeChar", "bucketing_version": "bucketing_version",
+	"orc_bloom_filter_columns": "orc.bloom.filter.columns", "orc_bloom_filter_fpp": "orc.bloom.filter.fpp",
 }
 
 // optionSerDes maps the formats that have no STORED AS keyword in Hive to their SerDe classes.

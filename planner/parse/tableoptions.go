@@ -90,6 +90,13 @@ func (p *parser) tableOption(t *ast.CreateTable, key ast.Ident) {
 		if names := p.optionNames(); len(names) > 0 {
 			buckets().Columns = names
 		}
+	case "sorted_by":
+		for _, name := range p.optionNames() {
+			item := ast.OrderItem{Pos: name.Pos}
+			name.Name, item.Desc = strings.CutSuffix(strings.TrimSuffix(name.Name, " asc"), " desc")
+			item.Expr = &ast.Name{Pos: name.Pos, Parts: []ast.Ident{name}}
+			buckets().Sorted = append(buckets().Sorted, item)
+		}
 	case "bucket_count":
 		if n := p.wholeNumber(); n != 0 {
 			buckets().Buckets = n
@@ -108,6 +115,14 @@ func (p *parser) propertyOption(t *ast.CreateTable, key ast.Ident) {
 			WithHint("the properties are format, field_delimiter, external_location, partitioned_by, bucketed_by, bucket_count and write_compression; " +
 				"TBLPROPERTIES ('key' = 'value') after the parenthesis sets Hive's table properties")
 	case value.is("true"), value.is("false"):
+		property.Value = p.next().text
+	case strings.HasSuffix(key.Name, "_columns"):
+		var names []string
+		for _, name := range p.optionNames() {
+			names = append(names, name.Name)
+		}
+		property.Value = strings.Join(names, ",")
+	case value.kind == kNumber && strings.HasSuffix(key.Name, "_fpp"): // a probability
 		property.Value = p.next().text
 	case value.kind == kNumber:
 		property.Value = strconv.FormatInt(p.wholeNumber(), 10)

@@ -82,7 +82,7 @@ func newColumnarScan(s *scan, kind *columnar.Format) (op.Operator, error) {
 		if err != nil {
 			return nil, err
 		}
-		column := columnar.Column{Name: strings.ToLower(s.spec.DataColumns[c].Name), Type: t}
+		column := columnar.Column{Name: strings.ToLower(s.spec.DataColumns[c].Name), Type: t, FromMetadata: isListed(s.spec)}
 		if fields := s.columns.need.Fields[i]; !s.columns.need.Entries[i] && len(fields) > 0 {
 			column.Fields = fields
 		}

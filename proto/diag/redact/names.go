@@ -63,7 +63,7 @@ var harmless = words("a access after age agg analyzed application app area array
 	"timezone title to topic total totalsize transactional transient transform trim trino true ttl type types unit units until update updated updater use " +
 	"user username users uuid validation value values version versions view wait week width window winnow with worksheet write writer written xlsx xml year " +
 	"yes zone zones gsheet hdfs spark impala athena glue iceberg hudi kafka catalog external lineage geoip spreadsheet id per what when where who why how " +
-	"envelope exclude layout others payload " +
+	"envelope exclude layout others payload previous fpp " +
 	"numdvs erasurecoded escaped escapechar separatorchar quotechar mapkey xmlinput xpath regex invalid encrypted textinputformat transactional " +
 	"input.format output.format timestamps url uri link custom patterns custompatterns grokcustompatterns typed dots keys insensitive numbers cron step " +
 	"char num hbase druid jdbc elastic mongo accumulo phoenix cassandra kudu solr bootstrap servers server datasource provider current snapshot snapshots " +
