@@ -62,6 +62,7 @@ func (t *transaction) discardAttached(ctx context.Context, table *catalog.Table,
 		s.Warn(warning.SharedFolder.Newf("the files of %s stay in %s, where %s can still read their rows",
 			table.FullName(), old.Path, s.ownerName(catalog.Owner{Table: reader})))
 	}
+	t.warnBorrowers(ctx, table, old, database)
 	t.change(catalog.Unchanged{Table: table})
 	return t.remove(ctx, catalog.Replace{Of: table, Folder: old, Dropped: dropped})
 }

@@ -38,6 +38,8 @@ type transaction struct {
 	begun       map[string]bool // folders of partitions that get their first rows
 	outdated    []catalog.DropStatistics
 	overtaken   []overtaken
+	nearby      []catalog.Owner // see warnBorrowers
+	searched    bool            // for nearby
 
 	roots     map[string]*root // by canonical folder
 	redefined []*catalog.Table

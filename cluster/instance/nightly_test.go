@@ -19,8 +19,10 @@ import (
 )
 
 // jobOn returns a process with an empty warehouse and with Glue.
-func jobOn(t *testing.T, server *gluetest.Server) process {
-	config := enginetest.Config(t.TempDir())
+func jobOn(t *testing.T, server *gluetest.Server) process { return jobIn(t, server, t.TempDir()) }
+
+func jobIn(t *testing.T, server *gluetest.Server, dir string) process {
+	config := enginetest.Config(dir)
 	config.Metastore = server.URI()
 	e := enginetest.Open(t, config, instance.Cluster{})
 	return process{e, t, enginetest.ConnectTo(t, e)}
@@ -301,4 +303,43 @@ func TestServerSeesRebuiltTables(t *testing.T) {
 	reader.has("p", "2")
 	job.do("drop table t; create table t as select 'x' b, 3 a")
 	reader.has("t", "3")
+}
+
+func TestManagedTableIsReadFromTheCacheWhenGlueFails(t *testing.T) {
+	server := gluetest.Start(t)
+	var failing atomic.Bool
+	server.Before = func(operation string) string {
+		if failing.Load() && operation == "GetTable" {
+			return "InternalServiceException"
+		}
+		return ""
+	}
+	server.AddDatabase("d", filepath.ToSlash(t.TempDir()))
+	p := jobOn(t, server)
+	p.do("use hive.d; create table t as select 1 a")
+	for _, fails := range []bool{false, true, false} {
+		failing.Store(fails)
+		if warned := p.has("t", "1"); strings.Contains(warned, "as it was cached") != fails {
+			t.Errorf("Glue fails: %v; the warnings are %q", fails, warned)
+		}
+	}
+}
+
+func TestDropWarnsOfOtherReadersInGlue(t *testing.T) {
+	const parts = "create external table u (a int) partitioned by (k int) location '@/u'; alter table u add partition (k = 1)"
+	for _, c := range []struct{ setup, drop, warning string }{
+		{parts, "drop table t", ""},
+		{parts + " location '@/t'", "drop table t", "partition k=1 of hive.d.u also reads"},
+		{parts + " location '@/t'", "create or replace table t as select 2 a", "partition k=1 of hive.d.u also reads"},
+		{parts + " location '@/t'", "drop database hive.d cascade", ""},
+		{"create external table hive.e.u (a int) location '@/t'", "drop table t", "table hive.e.u also reads"},
+		{"create external table hive.e.u (a int) location '@/t'", "drop database hive.d cascade", "table hive.e.u also reads"},
+	} {
+		server, shared := gluetest.Start(t), filepath.ToSlash(t.TempDir())
+		server.AddDatabase("d", shared)
+		server.AddDatabase("e", shared+"/e")
+		p := jobOn(t, server)
+		p.do("use hive.d; create table t as select 1 a;" + strings.ReplaceAll(c.setup, "@", shared))
+		p.tells(c.drop, c.warning)
+	}
 }
