@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -32,6 +33,8 @@ type Host interface {
 	Release()
 	// Offload returns the plan for the rows of a query, which another engine may compute.
 	Offload(ctx context.Context, query logical.Node) (logical.Node, error)
+	// HoldNamed gives up the files of the tables that st does not name, at the risk of an ErrStale before it runs.
+	HoldNamed(ctx context.Context, env *bind.Env, st ast.Statement) error
 	// WillRun declares the remaining plans of the statement, which then keeps only their files from being removed.
 	WillRun(ctx context.Context, next logical.Node, later ...logical.Node) error
 	// WillRead is like WillRun, for a statement that reads only at or below the given locations.

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -30,6 +31,11 @@ const (
 
 // insertAll runs an INSERT or a multi-table INSERT.
 func (s *Statement) insertAll(ctx context.Context, st ast.Statement) error {
+	if s.fillsOneTable(st) {
+		if err := s.HoldNamed(ctx, s.env.Bind, st); err != nil {
+			return err
+		}
+	}
 	targets, err := Targets(s.env.Bind, st)
 	if err != nil {
 		return err
@@ -61,6 +67,17 @@ func (s *Statement) insertAll(ctx context.Context, st ast.Statement) error {
 		}
 	}
 	return tx.commit(ctx)
+}
+
+// fillsOneTable reports whether st writes only the files of one table, so that it can start again until its plan runs.
+func (s *Statement) fillsOneTable(st ast.Statement) bool {
+	insert, ok := st.(*ast.Insert)
+	if !ok || insert.Target.Table == nil {
+		return false
+	}
+	name := insert.Target.Table
+	t := s.env.Bind.Snapshot.Table(cmp.Or(name.Database(), s.Session.Database), name.Name())
+	return t != nil && t.InFiles()
 }
 
 // Targets binds an INSERT or a multi-table INSERT, and returns one Target for each destination.

@@ -1,6 +1,7 @@
 package coord
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -30,6 +31,7 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 		rows, err := s.systemTables().Table(ctx, &user, db, table)
 		if rows != nil {
 			s.LocalOnly = db + "." + table
+			err = cmp.Or(err, s.NeedAll(ctx))
 		}
 		return rows, err
 	}
@@ -42,6 +44,9 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 	env.Form = func(t *catalog.Table) (*catalog.Table, error) { return paths.Form(ctx, t) }
 	env.File = func(t *ast.Table) (*catalog.Table, *logical.Values, error) {
 		if err := user.Place(user.Rights, t.Path); err != nil {
+			return nil, nil, err
+		}
+		if err := s.NeedPath(ctx, t.Path); err != nil {
 			return nil, nil, err
 		}
 		s.LocalOnly = "the file " + ast.Quote(t.Path)

@@ -22,7 +22,7 @@ func (s *statement) withRetries(ctx context.Context, run func() (*Result, error)
 		switch {
 		case err == nil:
 			return s.accept(res)
-		case errors.Is(err, catalog.ErrStale):
+		case errors.Is(err, catalog.ErrStale) || s.Outdated():
 			if try++; try > maxPlans || s.writes != nil && s.writes.Rows > 0 {
 				return nil, diag.Errorf(diag.Conflict, "%w", err).WithHint("run the statement again")
 			}

@@ -6,7 +6,6 @@ import (
 	"github.com/winnowdb/winnow/cluster/access"
 	"github.com/winnowdb/winnow/cluster/commands"
 	"github.com/winnowdb/winnow/cluster/execution"
-	"github.com/winnowdb/winnow/cluster/pathtables"
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/cluster/systables"
 	"github.com/winnowdb/winnow/cluster/tracker"
@@ -103,8 +102,8 @@ func (s *statement) query(ctx context.Context, q *ast.Query) (*Result, error) {
 		return nil, err
 	}
 	env.Shown = s.scheduled == nil
-	if paths := pathtables.OnlyPaths(q); paths != nil { // binding already lists and samples their files
-		if err := s.WillRead(ctx, paths...); err != nil {
+	if savesRows := s.scheduled != nil && s.scheduled.Keep; !savesRows {
+		if err := s.HoldNamed(ctx, env, q); err != nil {
 			return nil, err
 		}
 	}
@@ -159,6 +158,15 @@ func (s *statement) tail(ctx context.Context, st *ast.Tail) (*Result, error) {
 
 // show runs SHOW and DESCRIBE.
 func (s *statement) show(ctx context.Context, st ast.Statement) (*Result, error) {
+	if show, ok := st.(*ast.Show); ok && show.Kind == ast.ShowPartitions {
+		env, err := s.bindEnv(ctx)
+		if err == nil {
+			err = s.HoldNamed(ctx, env, st)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
 	rows, query, err := s.systemTables().Show(ctx, st)
 	if err != nil {
 		return nil, err

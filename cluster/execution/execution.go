@@ -147,6 +147,7 @@ type Statement struct {
 	delivered bool             // the client has got a row
 	attached  []*catalog.Table // the tables of a metastore that its plans have read
 
+	unforeseeable bool // a wrong forecast has made it start again
 	admittedEarly bool // Arrive has taken the slot, so the quota of bytes is still to be checked
 
 	hidden      bool // see HideStatistics

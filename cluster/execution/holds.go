@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// A statement keeps all files of its snapshot in place until it knows which folders it reads.
+// A statement keeps all files of its snapshot in place until it knows which folders it reads, or has a forecast.
 
 const (
 	// maxHeld limits the locks of a statement. Beyond it, it holds the folders further up.
@@ -24,6 +24,7 @@ const (
 
 // reads is what a statement knows about the folders that it uses with its snapshot.
 type reads struct {
+	forecast *forecast // nil: it has none
 	folders  map[string]bool
 	unknown  []*catalog.Table // whose folders its plans did not show
 	later    []logical.Node   // its plans after the present one
@@ -82,6 +83,9 @@ func (s *Statement) narrowUnpruned(ctx context.Context) error {
 
 // narrow holds only the folders of the statement's plans, if they are all known. n is the present plan.
 func (s *Statement) narrow(ctx context.Context, n logical.Node) error {
+	if s.Outdated() {
+		return catalog.ErrStale
+	}
 	if !s.mayNarrow() {
 		return nil
 	}
@@ -100,12 +104,20 @@ func (s *Statement) holdFolders(ctx context.Context) error {
 	if s.reads.held {
 		return nil
 	}
-	release, err := s.Source.HoldFolders(s.snap, fewFolders(slices.Collect(maps.Keys(s.reads.folders))))
+	covered, err := s.endForecast(ctx)
+	if err == nil && !covered {
+		err = s.holdOnly(ctx, s.reads.folders)
+	}
+	s.reads.held = err == nil
+	return err
+}
+
+func (s *Statement) holdOnly(ctx context.Context, folders map[string]bool) error {
+	release, err := s.Source.HoldFolders(s.snap, fewFolders(slices.Collect(maps.Keys(folders))))
 	if err != nil {
 		return err
 	}
-	s.reads.held = true
-	s.Tracked.NarrowSnapshot(release)
+	s.Tracked.ReplaceHold(release)
 	if s.executor.Machine.Now().Sub(s.Tracked.Started) > slowPlanning {
 		s.executor.trash.Tidy(ctx) // the next statement that writes reports an error
 	}
@@ -132,9 +144,7 @@ func (r *reads) note(plan logical.Node) (known bool) {
 
 func (r *reads) noteScan(scan *logical.Scan) (known bool) {
 	t := scan.Table
-	for _, o := range t.Owners() {
-		r.add(o.Location)
-	}
+	r.addTable(t)
 	if isAnywhere(t) {
 		return false
 	}
@@ -154,6 +164,12 @@ func (r *reads) noteScan(scan *logical.Scan) (known bool) {
 
 // isAnywhere reports whether the files of t can be in any folder.
 func isAnywhere(t *catalog.Table) bool { return t.Format.Links() || t.Handler == inspect.ErrorsHandler }
+
+func (r *reads) addTable(t *catalog.Table) {
+	for _, o := range t.Owners() {
+		r.add(o.Location)
+	}
+}
 
 func (r *reads) add(location string) {
 	if location == "" || r.folders[location] {

@@ -86,7 +86,7 @@ func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(opti
 
 // partitionSource returns the catalog in which the latest plan finds partitions.
 func (s *Statement) partitionSource() discover.Source {
-	warehouse := cmp.Or[catalog.Warehouse](s.pinned, s.Source)
+	warehouse := neededPartitions{cmp.Or[catalog.Warehouse](s.pinned, s.Source), s}
 	return discover.Source{Warehouse: warehouse, Set: s.stores, Now: s.executor.Machine.Now, Warn: s.Warn}
 }
 

@@ -35,6 +35,7 @@ func (s *Statement) Snapshot(ctx context.Context) (*catalog.Snapshot, error) {
 
 // Release drops the snapshot of the statement. The next call of Snapshot returns the newest one.
 func (s *Statement) Release() {
+	s.unforeseeable = s.unforeseeable || s.Outdated()
 	s.snap, s.reads = nil, reads{}
 	s.Tracked.ReleaseSnapshot()
 }

@@ -22,6 +22,9 @@ func (s *Statement) PinVersions(ctx context.Context, env *bind.Env, check FileCh
 }
 
 func (s *Statement) pin(ctx context.Context, check FileCheck, r *privileges.Set, t *catalog.Table) (*catalog.Table, error) {
+	if err := s.needTable(ctx, t); err != nil {
+		return nil, err
+	}
 	if t.Refused != nil || !tableformat.Of(t).Readable() {
 		return t, s.checkRebuilt(ctx, t)
 	}

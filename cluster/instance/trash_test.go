@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 
+	"github.com/winnowdb/winnow/catalog/glue/gluetest"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
@@ -102,6 +104,9 @@ func TestOnlyReadersOfAFolderKeepItsFiles(t *testing.T) {
 func TestReadersWithoutAPlanKeepOnlyTheirFiles(t *testing.T) {
 	for sql, keeps := range map[string]bool{
 		"select * from 's3://b/slow/*.csv'":                       false,
+		"select * from 's3://b/slow/a.csv' x, sink":               false,
+		"select * from parts join sink on parts.a = sink.a":       false,
+		"show partitions parts":                                   false,
 		"select * from 's3://b/slow/a.csv' x, t":                  true,
 		"select * from 's3://b/slow/a.csv' x, 's3://b/t/part*' y": true,
 		"load data inpath 's3://b/slow/a.csv' into table sink":    false,
@@ -118,7 +123,7 @@ func TestReadersWithoutAPlanKeepOnlyTheirFiles(t *testing.T) {
 			files.Store(int64(writer.visibleFiles("s3://b/t")))
 		})
 		bucket.Before(func(_ http.ResponseWriter, r *http.Request) bool {
-			if r.Method == http.MethodGet && (r.URL.Path == "/b/slow/a.csv" || r.URL.Query().Get("prefix") == "parts/") {
+			if r.Method == http.MethodGet && (r.URL.Path == "/b/slow/a.csv" || strings.HasPrefix(r.URL.Query().Get("prefix"), "parts/")) {
 				overwrite()
 			}
 			return false
@@ -128,6 +133,47 @@ func TestReadersWithoutAPlanKeepOnlyTheirFiles(t *testing.T) {
 			t.Errorf("%s: the table had %d files meanwhile", sql, n)
 		}
 		reader.leaves("s3://b/t", 1)
+	}
+}
+
+// TestOverwriteDuringPlanning replaces the row 1 of t by 2. A statement reads the old row, or starts again.
+func TestOverwriteDuringPlanning(t *testing.T) {
+	const steps = "with recursive r(n) as (select a from other union all select n + 1 from r where n < 1) "
+	server := gluetest.Start(t)
+	for i, c := range []struct {
+		sql, rows string
+		keeps     bool
+	}{
+		{steps + "select n from r", "1", false},
+		{steps + "insert into other select n from r", "", false},
+		{steps + "select a from r, v", "1", true},
+		{steps + "select a from r, parts where p = 1", "1", false},
+		{steps + "select a from r, parts where p = 2", "2", false},
+		{steps + "select a from r, t, (with t as (select 1 b) select b from t) x", "2", false},
+		{"pivot other on a using count(*)", "1", false},
+		{"select a from parts where p = (select max(a) from other)", "1", false},
+		{"select a from parts where p = (select max(a) + 1 from other)", "2", false},
+	} {
+		shared, dir := filepath.ToSlash(t.TempDir()), t.TempDir()
+		server.AddDatabase(fmt.Sprint("d", i), shared)
+		open := func() process {
+			p := jobIn(t, server, dir)
+			p.do(fmt.Sprint("use hive.d", i))
+			return p
+		}
+		writer := open()
+		writer.do(`create table t (a int) stored as textfile; insert into t values (1);
+			create table other as select 1 a; create view v as select a from t;
+			create table parts (a int) partitioned by (p int) stored as textfile; insert into parts values (1, 1);
+			alter table parts add partition (p = 2) location '` + shared + "/t'")
+		reader := open()
+		finish := reader.stall(c.sql)
+		writer.do("insert overwrite table t values (2)")
+		kept := writer.visibleFiles(shared+"/t") > 1
+		if rows := finish(); kept != c.keeps || rows != c.rows {
+			t.Errorf("%s: got %q, and the old file is kept: %v", c.sql, rows, kept)
+		}
+		reader.leaves(shared+"/t", 1)
 	}
 }
 

@@ -98,17 +98,3 @@ func (r Resolver) Form(ctx context.Context, t *catalog.Table) (*catalog.Table, e
 	}
 	return out, nil
 }
-
-// OnlyPaths returns the paths that q reads, or nil if it also names a table.
-func OnlyPaths(q *ast.Query) (paths []string) {
-	if len(ast.TableNames(q)) > 0 {
-		return nil
-	}
-	ast.Walk(q, func(n ast.Node) bool {
-		if t, ok := n.(*ast.Table); ok {
-			paths = append(paths, connectors.ReadPath(t.Path))
-		}
-		return true
-	})
-	return paths
-}

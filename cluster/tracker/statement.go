@@ -126,8 +126,8 @@ func (s *Statement) HoldSnapshot(release func()) {
 	s.release = release
 }
 
-// NarrowSnapshot replaces the hold of s by one on fewer files.
-func (s *Statement) NarrowSnapshot(release func()) {
+// ReplaceHold replaces the hold of s by one on other files.
+func (s *Statement) ReplaceHold(release func()) {
 	s.tracker.mu.Lock()
 	if s.release != nil { // otherwise s has ended
 		s.release, release = release, s.release

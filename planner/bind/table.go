@@ -316,6 +316,9 @@ func (b *binder) view(t *catalog.Table, alias string, at diag.Span) (relation, e
 	}
 	closed, paths := b.closed, b.paths
 	n, err := b.viewQuery(t)
+	if errors.Is(err, catalog.ErrStale) { // the statement starts again
+		return relation{}, catalog.ErrStale
+	}
 	if err != nil {
 		if b.env.Rights != nil && !b.env.Rights.Owns(t) {
 			hidden := hiddenView(t, at, err)
@@ -390,9 +393,7 @@ func byName(fields []logical.Field, names []string) []logical.Field {
 }
 
 func (b *binder) viewQuery(t *catalog.Table) (logical.Node, error) {
-	written, _ := dialect.Named(t.View.Dialect)
-	written.Database = cmp.Or(strings.ToLower(t.View.Database), t.Database)
-	written.Alias, written.TrinoForms = t.View.Catalog, t.View.TrinoForms
+	written := viewDialect(t)
 	stmt, err := b.useStored(written, t.View.Text)
 	if err != nil {
 		return nil, err
@@ -416,6 +417,14 @@ func (b *binder) viewQuery(t *catalog.Table) (logical.Node, error) {
 		defer leave()
 	}
 	return b.query(q, queryCtx{})
+}
+
+// viewDialect returns the dialect in which the view t was written.
+func viewDialect(t *catalog.Table) dialect.Dialect {
+	written, _ := dialect.Named(t.View.Dialect)
+	written.Database = cmp.Or(strings.ToLower(t.View.Database), t.Database)
+	written.Alias, written.TrinoForms = t.View.Catalog, t.View.TrinoForms
+	return written
 }
 
 // errInView is a cause of every error that names the view in which it lies.
