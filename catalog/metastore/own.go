@@ -30,7 +30,7 @@ func (d *definition) ownOf(sd *hmspb.StorageDescriptor, check func(*catalog.Tabl
 	t := d.Table.Clone()
 	t.Format = fromFormat(sd)
 	for key, value := range d.there.Parameters { // properties that a columnar table ignores still apply to its text partitions
-		if _, kept := d.Props[key]; !kept && key != "comment" {
+		if _, kept := d.Props[key]; !kept && serde.IsTextProperty(key) {
 			key = strings.ToLower(key)
 			t.Format.Props[key] = cmp.Or(t.Format.Props[key], value)
 		}

@@ -1,6 +1,7 @@
 package execution
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -56,7 +57,8 @@ func (s *Statement) checkRebuilt(ctx context.Context, t *catalog.Table) error {
 	if !shared || s.snap == nil || s.delivered {
 		return nil
 	}
-	if t = s.snap.Table(t.Database, t.Name); t == nil || t.Temporary { // the statement is creating it
+	whole := cmp.Or(s.snap.Whole, s.snap) // a view can read a table that the user does not see
+	if t = whole.Table(t.Database, t.Name); t == nil || t.Temporary { // the statement is creating it
 		return nil
 	}
 	brief, cancel := context.WithTimeout(ctx, rebuiltTimeout)

@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/hmspb"
 )
 
@@ -341,5 +342,38 @@ func TestDropWarnsOfOtherReadersInGlue(t *testing.T) {
 		p := jobOn(t, server)
 		p.do("use hive.d; create table t as select 1 a;" + strings.ReplaceAll(c.setup, "@", shared))
 		p.tells(c.drop, c.warning)
+	}
+}
+
+func TestBackfillOfManagedTableAfterAddColumns(t *testing.T) {
+	server := gluetest.Start(t)
+	server.AddDatabase("d", filepath.ToSlash(t.TempDir()))
+	p := jobOn(t, server)
+	for _, format := range []string{"parquet", "textfile", "jsonfile"} {
+		p.do("use hive.d; create table t partitioned by (k) stored as " + format + " as select 1 b, explode(array(1, 2)) k")
+		p.do("alter table t add columns (a int); insert overwrite table t select b, k, k from t")
+		p.do("alter table t add columns (c int); insert into t partition (k = 1) values (1, 3, 1)")
+		p.has("t", "1 2 3")
+		p.do("drop table t")
+	}
+}
+
+func TestRebuiltTableBehindTheViewOfAnotherUser(t *testing.T) {
+	server := gluetest.Start(t)
+	server.AddDatabase("d", filepath.ToSlash(t.TempDir()))
+	job := jobOn(t, server)
+	job.do("create table hive.d.t as select 1 a")
+	config, policy := enginetest.Config(t.TempDir()), &privileges.Policy{Admins: []string{"root"}}
+	config.Metastore = server.URI()
+	e := enginetest.Open(t, config, instance.Cluster{Rights: func() *privileges.Policy { return policy }})
+	defer e.Coord.Disconnect(t.Context())
+	root, bob := process{e, t, e.Coord.Connect("root")}, process{e, t, e.Coord.Connect("bob")}
+	root.do("create view v as select a from hive.d.t; grant select on table v to user bob")
+	bob.has("v", "1")
+	job.do("create or replace table hive.d.t as select 2 a")
+	bob.has("v", "2")
+	server.Down()
+	if warned := bob.has("v", "2"); strings.Contains(warned, "d.t") {
+		t.Errorf("the warnings name the table: %q", warned)
 	}
 }

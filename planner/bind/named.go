@@ -10,13 +10,14 @@ import (
 // Named returns the tables and paths that st names, also through views, without binding it. It misses those in macros
 // and row filters, and tables that have the name of a CTE. ok is false if a name is not in the catalog.
 func Named(env *Env, st ast.Statement) (tables []*catalog.Table, paths []string, ok bool) {
+	whole := cmp.Or(env.Snapshot.Whole, env.Snapshot) // a view can read tables that the user does not see
 	seen := map[string]bool{}
 	var visit func(st ast.Statement, database string) bool
 	visit = func(st ast.Statement, database string) bool {
 		names, files := namesIn(st)
 		paths = append(paths, files...)
 		for _, name := range names {
-			t := env.Snapshot.Table(cmp.Or(name.Database(), database), name.Name())
+			t := whole.Table(cmp.Or(name.Database(), database), name.Name())
 			if t == nil || t.Damaged != nil {
 				return false
 			}
