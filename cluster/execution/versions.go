@@ -1,6 +1,7 @@
 package execution
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -22,6 +23,9 @@ func (s *Statement) PinVersions(ctx context.Context, env *bind.Env, check FileCh
 }
 
 func (s *Statement) pin(ctx context.Context, check FileCheck, r *privileges.Set, t *catalog.Table) (*catalog.Table, error) {
+	if err := s.needTable(ctx, t); err != nil {
+		return nil, err
+	}
 	if t.Refused != nil || !tableformat.Of(t).Readable() {
 		return t, s.checkRebuilt(ctx, t)
 	}
@@ -53,7 +57,8 @@ func (s *Statement) checkRebuilt(ctx context.Context, t *catalog.Table) error {
 	if !shared || s.snap == nil || s.delivered {
 		return nil
 	}
-	if t = s.snap.Table(t.Database, t.Name); t == nil || t.Temporary { // the statement is creating it
+	whole := cmp.Or(s.snap.Whole, s.snap) // a view can read a table that the user does not see
+	if t = whole.Table(t.Database, t.Name); t == nil || t.Temporary { // the statement is creating it
 		return nil
 	}
 	brief, cancel := context.WithTimeout(ctx, rebuiltTimeout)
