@@ -122,6 +122,15 @@ func ReadPath(location string) string {
 	return location
 }
 
+// Parent returns the folder that contains path, or "" at the top of a bucket or a file system.
+func Parent(path string) string {
+	above := path[:max(0, strings.LastIndexByte(path, '/'))]
+	if strings.HasSuffix(above, ":/") {
+		return ""
+	}
+	return above
+}
+
 // Below reports whether path is equal to folder or inside it.
 func Below(path, folder string) bool {
 	folder = strings.TrimSuffix(folder, "/")

@@ -6,20 +6,12 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
 // This file has what paths alone say about table formats. Folders have no slash at their end.
-
-// parent returns the folder that contains p, or "" at the top of a store.
-func parent(p string) string {
-	above := p[:max(0, strings.LastIndexByte(p, '/'))]
-	if strings.HasSuffix(above, ":/") {
-		return ""
-	}
-	return above
-}
 
 // isKeyed reports whether a folder is named like a partition or a bucket.
 func isKeyed(name string) bool {
@@ -34,8 +26,8 @@ func isPartition(name string) bool { return isKeyed(name) || isNumeric(name) }
 
 // climb returns the first of folder and its ancestors whose name does not match.
 func climb(folder string, matches func(name string) bool) string {
-	for matches(path.Base(folder)) && parent(folder) != "" {
-		folder = parent(folder)
+	for matches(path.Base(folder)) && connectors.Parent(folder) != "" {
+		folder = connectors.Parent(folder)
 	}
 	return folder
 }
@@ -52,8 +44,8 @@ func above(folder string) []candidate {
 	top := climb(folder, isPartition)
 	roots := []candidate{{root: top}}
 	for _, m := range markers {
-		if m.data == path.Base(top) && parent(top) != "" {
-			roots = append(roots, candidate{parent(top), m.format})
+		if m.data == path.Base(top) && connectors.Parent(top) != "" {
+			roots = append(roots, candidate{connectors.Parent(top), m.format})
 		}
 	}
 	return roots
@@ -62,7 +54,7 @@ func above(folder string) []candidate {
 // around is like above, but includes the folders on the way, beginning with folder.
 func around(folder string) (roots []candidate) {
 	last := above(folder)
-	for ; folder != last[0].root; folder = parent(folder) {
+	for ; folder != last[0].root; folder = connectors.Parent(folder) {
 		roots = append(roots, candidate{root: folder})
 	}
 	return append(roots, last...)
@@ -76,7 +68,7 @@ func byName(file string) (roots []candidate) {
 	}
 	for _, m := range markers {
 		if m.file != nil && m.file().MatchString(name) {
-			for folder := parent(file); folder != ""; folder = parent(folder) {
+			for folder := connectors.Parent(file); folder != ""; folder = connectors.Parent(folder) {
 				roots = append(roots, candidate{folder, m.format})
 			}
 		}
@@ -86,10 +78,10 @@ func byName(file string) (roots []candidate) {
 
 // owners returns the roots of the tables whose folders for data or metadata can include folder.
 func owners(folder string) (roots []candidate) {
-	for ; parent(folder) != ""; folder = parent(folder) {
+	for ; connectors.Parent(folder) != ""; folder = connectors.Parent(folder) {
 		for _, m := range markers {
 			if name := path.Base(folder); name == m.folder || name == m.data || slices.Contains(m.others, name) {
-				roots = append(roots, candidate{parent(folder), m.format})
+				roots = append(roots, candidate{connectors.Parent(folder), m.format})
 			}
 		}
 	}

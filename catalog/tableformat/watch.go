@@ -114,7 +114,7 @@ func (w *Watch) Listing(
 	return func(yield func(connectors.Object, error) bool) {
 		plain := "" // the last folder that cannot have markers
 		for o, err := range listed {
-			if in := parent(o.Path); err == nil && in != plain {
+			if in := connectors.Parent(o.Path); err == nil && in != plain {
 				if in != w.top && mayMark(in) || mayBeACID(in) { // other markers count only below top
 					err = w.Saw(ctx, o.Path)
 				} else {
@@ -179,7 +179,7 @@ func (w *Watch) Check(ctx context.Context, files []connectors.Object) error {
 		if isMetadata(o.Path) {
 			continue
 		}
-		folder := parent(o.Path)
+		folder := connectors.Parent(o.Path)
 		if n := len(w.wanted); n == 0 || w.wanted[n-1] != folder {
 			w.wanted = append(w.wanted, folder)
 			if found := w.tableOf(folder); found != nil {

@@ -94,12 +94,12 @@ func (s *Statement) publish(ctx context.Context, t *catalog.Table, files, name *
 
 // takeBack removes the files that the transaction has committed for an unpublished table.
 func (t *transaction) takeBack(ctx context.Context) error {
-	above := parent(tableFolder(t.unpublished))
+	above := connectors.Parent(tableFolder(t.unpublished))
 	for _, p := range t.placed {
 		if catalog.WriteOf(p) == "" { // a tombstone goes with the files that it hides
 			continue
 		}
-		if err := errors.Join(t.s.Set.Remove(ctx, p), t.s.Set.RemoveEmpty(ctx, parent(p), above)); err != nil {
+		if err := errors.Join(t.s.Set.Remove(ctx, p), t.s.Set.RemoveEmpty(ctx, connectors.Parent(p), above)); err != nil {
 			return err
 		}
 	}

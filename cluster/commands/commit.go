@@ -120,7 +120,7 @@ func (t *transaction) declare() {
 	access := &t.write.Access
 	access.Read, access.Added, access.Replaced = t.s.read, nil, nil
 	for _, p := range t.placed {
-		access.Added = append(access.Added, parent(p))
+		access.Added = append(access.Added, connectors.Parent(p))
 	}
 	slices.Sort(access.Added)
 	access.Added = slices.Compact(access.Added)
@@ -349,11 +349,11 @@ func (t *transaction) removeFiles(ctx context.Context) error {
 	errs = append(errs, t.s.Trash.RemoveMarkers(ctx, t.write, t.folders))
 	for _, p := range t.placed {
 		for _, folder := range t.folders {
-			errs = append(errs, t.s.Set.RemoveEmpty(ctx, parent(p), folder))
+			errs = append(errs, t.s.Set.RemoveEmpty(ctx, connectors.Parent(p), folder))
 		}
 	}
 	for _, folder := range t.made {
-		errs = append(errs, t.s.Set.RemoveEmpty(ctx, folder, parent(folder)))
+		errs = append(errs, t.s.Set.RemoveEmpty(ctx, folder, connectors.Parent(folder)))
 	}
 	return errors.Join(errs...)
 }

@@ -53,14 +53,14 @@ func (s *Statement) copyFile(ctx context.Context, given string, overwrite bool) 
 		return "", diag.Errorf(diag.BadValue, "COPY needs a file name, and %q is not one", given).WithHint("specify a file such as 'out.csv', or use UNLOAD to write a folder")
 	}
 	var resolver catalog.Resolver
-	if s.Trash.InWarehouse(file) || connectors.Below(resolver.Folder(parent(file)), resolver.Folder(s.Trash.Warehouse)) {
+	if s.Trash.InWarehouse(file) || connectors.Below(resolver.Folder(connectors.Parent(file)), resolver.Folder(s.Trash.Warehouse)) {
 		return "", diag.Errorf(diag.Denied, "COPY cannot write into the warehouse: %s", file).WithHint("use INSERT, or choose a file elsewhere")
 	}
 	store, err := s.Set.Store(file)
 	if err != nil {
 		return "", err
 	}
-	if err := unchanged(tableformat.FromContext(ctx).Around(ctx, s.Set, parent(file))); err != nil {
+	if err := unchanged(tableformat.FromContext(ctx).Around(ctx, s.Set, connectors.Parent(file))); err != nil {
 		return "", err
 	}
 	old, err := connectors.Find(ctx, store, file)
@@ -74,7 +74,7 @@ func (s *Statement) copyFile(ctx context.Context, given string, overwrite bool) 
 		}
 		return "", diag.Errorf(diag.Exists, "%s already exists", file).WithHint("%s", hint)
 	}
-	folder := catalog.Folder{Path: parent(file), Files: []catalog.File{{Name: path.Base(file)}}}
+	folder := catalog.Folder{Path: connectors.Parent(file), Files: []catalog.File{{Name: path.Base(file)}}}
 	readers, err := s.readers(ctx, catalog.Exhaustive, folder)
 	if err != nil {
 		return "", err

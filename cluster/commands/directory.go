@@ -95,7 +95,7 @@ func (s *Statement) writeFolder(ctx context.Context, tx *transaction, plan logic
 		tx.root(t.location).written = true
 	}
 	if fresh {
-		node.Staging, node.Name, err = tx.stage(c.of, t.location, parent(t.location))
+		node.Staging, node.Name, err = tx.stage(c.of, t.location, connectors.Parent(t.location))
 	} else if err = tx.pend(ctx, nil, t.location); err == nil {
 		node.Staging, node.Name, err = tx.stage(c.of, t.location, t.location)
 	}

@@ -200,7 +200,7 @@ func (s *Statement) droppedFiles(ctx context.Context, d *catalog.Discarded) (map
 			return nil, diag.Errorf(diag.NotFound, "cannot undrop %s: its file %s is not in the trash", d.Name, f.Name).
 				WithHint("if the DROP is still moving files, try again; otherwise winnow vacuum has deleted it")
 		}
-		below := parent("/" + f.Name)
+		below := connectors.Parent("/" + f.Name)
 		byFolder[below] = append(byFolder[below], o)
 	}
 	return byFolder, nil

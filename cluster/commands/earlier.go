@@ -257,7 +257,7 @@ func (t *transaction) clear(ctx context.Context, w overtaken) error {
 	for _, r := range t.replaced() {
 		emptied[r.Path] = true
 		for _, f := range r.Files {
-			emptied[parent(r.Path+"/"+f.Name)] = true
+			emptied[connectors.Parent(r.Path+"/"+f.Name)] = true
 		}
 	}
 	store, err := set.Store(w.root)
@@ -274,12 +274,12 @@ func (t *transaction) clear(ctx context.Context, w overtaken) error {
 			return err
 		}
 		if !visibility.Wrote(w.write, f.Path) {
-			if emptied[parent(f.Path)] && !replaced[f.Path] {
+			if emptied[connectors.Parent(f.Path)] && !replaced[f.Path] {
 				stays[visibility.AsTarget(f)] = true
 			}
 			continue
 		}
-		if !emptied[parent(f.Path)] {
+		if !emptied[connectors.Parent(f.Path)] {
 			return nil
 		}
 		if visibility.Replaces(f.Path) {

@@ -52,7 +52,7 @@ func (s *Statement) warnEscapes(ctx context.Context, t *catalog.Table, files []c
 			"load the file into a table that is STORED AS TEXTFILE", file, t.FullName()))
 	default:
 		s.Warn(warning.ExistingFiles.Newf("files in %s contain escape characters, which %s reads as part of the values: "+
-			"to preserve the values, use INSERT … SELECT from their table", parent(file), t.FullName()))
+			"to preserve the values, use INSERT … SELECT from their table", connectors.Parent(file), t.FullName()))
 	}
 	return err
 }

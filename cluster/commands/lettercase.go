@@ -17,17 +17,17 @@ import (
 func (t *transaction) checkCase(ctx context.Context) error {
 	folders := map[string]bool{}
 	add := func(folder string) {
-		for ; strings.Contains(path.Base(folder), "="); folder = parent(folder) {
+		for ; strings.Contains(path.Base(folder), "="); folder = connectors.Parent(folder) {
 			folders[folder] = true
 		}
 	}
 	for _, m := range t.moves {
-		add(parent(m.From)) // two new partitions meet in the staging folder
-		add(parent(m.To))
+		add(connectors.Parent(m.From)) // two new partitions meet in the staging folder
+		add(connectors.Parent(m.To))
 	}
 	for _, export := range t.fresh {
 		for _, f := range export.files {
-			add(parent(f.path))
+			add(connectors.Parent(f.path))
 		}
 	}
 	for _, change := range t.changes {
@@ -63,7 +63,7 @@ func wouldMeet(set *connectors.Set, a, b string) bool {
 	if !ok || disk.HasFolder(a) || disk.HasFolder(b) {
 		return false
 	}
-	for folder := a; folder != ""; folder = parent(folder) {
+	for folder := a; folder != ""; folder = connectors.Parent(folder) {
 		name := path.Base(folder)
 		if hasLetters := strings.ToUpper(name) != strings.ToLower(name); hasLetters && disk.HasFolder(folder) {
 			return inBothCases(disk, folder)

@@ -158,10 +158,10 @@ func (s *Statement) counting(ctx context.Context, location string) (map[string]b
 // prefix.
 func (s *Statement) loadedAs(ctx context.Context, p string) ([]connectors.Object, error) {
 	p, err := connectors.Absolute(p)
-	if err != nil || parent(p) == "" { // no table is stored at the root
+	if err != nil || connectors.Parent(p) == "" { // no table is stored at the root
 		return nil, err
 	}
-	files, err := s.objectsIn(ctx, nil, parent(p), false)
+	files, err := s.objectsIn(ctx, nil, connectors.Parent(p), false)
 	return slices.DeleteFunc(files, func(o connectors.Object) bool {
 		_, name, _ := strings.Cut(catalog.Bare(o.Path), "-") // copyIn puts the numbers of the folder and the file before the name
 		_, name, _ = strings.Cut(name, "-")

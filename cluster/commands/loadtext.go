@@ -37,10 +37,10 @@ func selection(files []connectors.Object, at ast.Pos) (location string, where as
 	if len(paths) == 1 {
 		return paths[0], nil, nil
 	}
-	location = parent(paths[0])
+	location = connectors.Parent(paths[0])
 	for _, p := range paths {
 		for location != "" && !strings.HasPrefix(p, location+"/") {
-			location = parent(location)
+			location = connectors.Parent(location)
 		}
 	}
 	in := &ast.InList{Pos: at, X: &ast.Name{Pos: at, Parts: []ast.Ident{{Pos: at, Name: "$path"}}}}

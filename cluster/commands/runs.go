@@ -64,7 +64,7 @@ func (t *transaction) removeMerged(ctx context.Context, markers map[string]strin
 func (t *transaction) markRuns(ctx context.Context) error {
 	for _, marker := range t.runs {
 		t.placed = append(t.placed, marker)
-		if err := t.unlessDenied(visibility.PutEntry(ctx, t.s.Set, marker), parent(marker)); err != nil {
+		if err := t.unlessDenied(visibility.PutEntry(ctx, t.s.Set, marker), connectors.Parent(marker)); err != nil {
 			return err
 		}
 	}

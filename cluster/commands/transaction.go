@@ -277,6 +277,3 @@ func moves(store connectors.Store) bool {
 	_, ok := store.(connectors.Mover)
 	return ok
 }
-
-// parent returns the folder that contains p. Unlike path.Dir it keeps the two slashes of a URL.
-func parent(p string) string { return p[:max(0, strings.LastIndexByte(p, '/'))] }

@@ -134,7 +134,7 @@ func (t *takeover) gather() ([]*write, error) {
 // markedRoots returns the folders in which w has markers.
 func (w *write) markedRoots() (roots []string) {
 	for _, m := range w.markers {
-		roots = append(roots, parent(parent(m.Path)))
+		roots = append(roots, connectors.Parent(connectors.Parent(m.Path)))
 	}
 	return slices.Compact(roots)
 }
@@ -202,7 +202,7 @@ func (t *takeover) commit(w *write) {
 func (w *write) gone() map[string]bool {
 	folders := map[string]bool{}
 	for _, f := range w.files {
-		if folder := parent(f.Path); f.Path == visibility.Gone(folder, w.name) {
+		if folder := connectors.Parent(f.Path); f.Path == visibility.Gone(folder, w.name) {
 			folders[folder] = true
 		}
 	}
@@ -213,8 +213,8 @@ func (w *write) gone() map[string]bool {
 func (t *takeover) discard(files []file) *catalog.Discarded {
 	d := &catalog.Discarded{Name: files[0].in.name(), When: t.machine.Now()}
 	for i, f := range files {
-		if i == 0 || parent(f.Path) != parent(files[i-1].Path) {
-			d.Folders = append(d.Folders, catalog.Folder{Path: parent(f.Path), Root: f.in.folder, Copy: !f.in.managed})
+		if i == 0 || connectors.Parent(f.Path) != connectors.Parent(files[i-1].Path) {
+			d.Folders = append(d.Folders, catalog.Folder{Path: connectors.Parent(f.Path), Root: f.in.folder, Copy: !f.in.managed})
 		}
 		last := &d.Folders[len(d.Folders)-1]
 		last.Files = append(last.Files, catalog.FileOf(f.Object))
@@ -223,6 +223,3 @@ func (t *takeover) discard(files []file) *catalog.Discarded {
 	t.next.Discarded = append(t.next.Discarded, d)
 	return d
 }
-
-// parent returns the folder that contains p. Unlike path.Dir it keeps the two slashes of a URL.
-func parent(p string) string { return p[:max(0, strings.LastIndexByte(p, '/'))] }

@@ -32,7 +32,7 @@ func effectsOf(missed []*write) effects {
 	for _, w := range missed {
 		gone := w.gone()
 		for _, f := range w.files {
-			folder := parent(f.Path)
+			folder := connectors.Parent(f.Path)
 			e.written[folder] = true
 			e.gone[folder] = gone[folder]
 			if catalog.WriteOf(f.Path) != "" && !replaced[f.Path] {
@@ -88,12 +88,12 @@ func (t *takeover) follow(in *place, table *catalog.Table, e effects, folders []
 	}
 	t.next.Changes = append(t.next.Changes, drop, add)
 	unregistered := func(o connectors.Object) bool {
-		folder := parent(o.Path)
+		folder := connectors.Parent(o.Path)
 		byOthers := catalog.WriteOf(o.Path) == "" && !connectors.Hidden(path.Base(o.Path))
 		return byOthers && !known[folder] && !e.written[folder] && valuesAt(table, folder) != nil
 	}
 	if i := slices.IndexFunc(in.found, unregistered); i >= 0 {
-		in.warn("%s is not a registered partition: MSCK TABLE lists such folders", parent(in.found[i].Path))
+		in.warn("%s is not a registered partition: MSCK TABLE lists such folders", connectors.Parent(in.found[i].Path))
 	}
 	return nil
 }

@@ -38,12 +38,6 @@ func binEntry(d *catalog.Discarded) string {
 	return strings.TrimSuffix(path.Base(EntryPath(d))+"-"+d.Write, "-")
 }
 
-// parent returns the folder that contains p. ok is false for the root of a bucket or a file system.
-func parent(p string) (folder string, ok bool) {
-	folder = p[:max(0, strings.LastIndexByte(p, '/'))]
-	return folder, folder != "" && !strings.HasSuffix(folder, ":/")
-}
-
 func isPartitionFolder(name string) bool { return strings.Contains(name, "=") }
 
 // binsBeside returns the bins outside a canonical root, best first: beside the outermost table that contains it, and
@@ -61,8 +55,8 @@ func (t *Trash) binsBeside(ctx context.Context, root string) (bins []string, err
 	}
 	var r catalog.Resolver
 	for folder, isTable := root, true; ; {
-		above, ok := parent(folder)
-		if !ok {
+		above := connectors.Parent(folder)
+		if above == "" {
 			slices.Reverse(bins)
 			return bins, nil
 		}
@@ -104,7 +98,7 @@ func (t *Trash) Tombstones(ctx context.Context, root string) (tombstones []conne
 		entry, file, _ := strings.Cut(strings.TrimPrefix(o.Path, bin+"/"), "/")
 		fields := strings.Split(entry, "-")
 		write := strings.Join(fields[max(0, len(fields)-2):], "-")
-		folder, _ := parent(root + "/" + file)
+		folder := connectors.Parent(root + "/" + file)
 		p := visibility.Emptied(folder, write)
 		if partition, _, gone := strings.Cut(folder+"/", "/"+goneFolder+"/"); gone {
 			p = visibility.Gone(partition, write)
@@ -135,7 +129,7 @@ func (t *Trash) removeEmptyBin(ctx context.Context, folder string) error {
 	dirs, hasFolders := store.(connectors.DirMaker)
 	for hasFolders && err == nil && strings.Contains(folder+"/", "/"+OutsideFolder+"/") {
 		err = dirs.RemoveDir(ctx, folder)
-		folder, _ = parent(folder)
+		folder = connectors.Parent(folder)
 	}
 	return err
 }

@@ -158,7 +158,7 @@ func (s *search) followTombstones(ctx context.Context) error {
 	}
 	return visibility.EachBuried(ctx, s.Set, snap, s.tombstones, func(tombstone connectors.Object, files []connectors.Object) {
 		e := s.entry(visibility.WriterOf(tombstone.Path), tombstone.ModTime)
-		folder, _ := parent(tombstone.Path)
+		folder := connectors.Parent(tombstone.Path)
 		f := catalog.Folder{Path: folder, Root: s.root}
 		for _, o := range files {
 			f.Files = append(f.Files, catalog.FileOf(o))

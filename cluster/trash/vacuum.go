@@ -282,7 +282,7 @@ func (t *Trash) Vacuum(ctx context.Context, e Entry) error {
 		if err := t.Set.Remove(ctx, p); err != nil {
 			return err
 		}
-		above, _ := parent(p)
+		above := connectors.Parent(p)
 		if err := t.removeEmptyBin(ctx, above); err != nil {
 			return err
 		}
