@@ -57,7 +57,7 @@ func (s *Statement) checkRebuilt(ctx context.Context, t *catalog.Table) error {
 	if !shared || s.snap == nil || s.delivered {
 		return nil
 	}
-	whole := cmp.Or(s.snap.Whole, s.snap) // a view can read a table that the user does not see
+	whole := cmp.Or(s.snap.Whole, s.snap)                             // a view can read a table that the user does not see
 	if t = whole.Table(t.Database, t.Name); t == nil || t.Temporary { // the statement is creating it
 		return nil
 	}
