@@ -45,7 +45,8 @@ func AlwaysFits(from, to arrow.DataType) bool {
 // assignment is the column of one call of Assign.
 type assignment struct {
 	table, column string
-	fails         bool
+	athena        bool // numbers are rounded as in that dialect, and a loss is an error
+	rounds        bool // the cast can only round a value or return NULL
 }
 
 func bindAssign(args []Arg) (Bound, error) {
@@ -64,7 +65,7 @@ func bindAssign(args []Arg) (Bound, error) {
 	if err != nil {
 		return Bound{}, err
 	}
-	k := assignment{table: text(2), column: text(3), fails: text(4) == dialect.Athena.Name}.kernel(from, to)
+	k := assignment{table: text(2), column: text(3), athena: text(4) == dialect.Athena.Name}.kernel(from, to)
 	return Bound{Type: to, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		in := args[0]
 		// A constant counts in each row, and the parts of a nested array can hold values of other rows.
@@ -91,7 +92,14 @@ func (a assignment) kernel(from, to arrow.DataType) Kernel {
 	case AlwaysFits(from, to):
 		return cast
 	case datatype.IsNested(from) && datatype.IsNested(to):
-		return castParts(from, to, a.kernel)
+		parts := castParts(from, to, a.kernel)
+		if a.athena && to.ID() == arrow.MAP { // rounding can make keys equal
+			return keepingEntries("the conversion for column "+a.column, parts)
+		}
+		return parts
+	}
+	if rounding := roundingCast(from, to); a.athena && rounding != nil {
+		cast, a.rounds = rounding, true
 	}
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		out, err := cast(c, args, n)
@@ -124,7 +132,7 @@ func CastChanged(c *Ctx, in, out arrow.Array) (bool, error) {
 // losses counts the values of in that are NULL in out, and those that are different.
 func (a assignment) losses(c *Ctx, in, out arrow.Array) (nulls, changed int64, err error) {
 	before, kept := in, func(int) bool { return true }
-	if common := comparedAs(in.DataType(), out.DataType()); common != nil {
+	if common := comparedAs(in.DataType(), out.DataType()); common != nil && !a.rounds {
 		var sides [2]arrow.Array
 		for i, side := range []arrow.Array{in, out} {
 			if sides[i], err = comparingCast(side.DataType(), common)(c, []Vec{{Array: side}}, side.Len()); err != nil {
@@ -138,7 +146,7 @@ func (a assignment) losses(c *Ctx, in, out arrow.Array) (nulls, changed int64, e
 		switch {
 		case in.IsNull(i):
 		case out.IsValid(i) && before.IsValid(i) && kept(i):
-		case a.fails:
+		case a.athena:
 			return 0, 0, diag.Errorf(diag.BadValue, "%.100q does not fit column %s of %s, which needs %s",
 				datatype.Text(in, i), a.column, a.table, athenaName(out.DataType())).
 				WithHint("convert the value with CAST or TRY_CAST, or change the type of the column")

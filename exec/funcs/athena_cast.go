@@ -72,12 +72,8 @@ func athenaCast(from, to arrow.DataType) Kernel {
 		k = textTo(to)
 	case datatype.IsText(to):
 		k = valueToText(from, to)
-	case datatype.IsInteger(to):
-		k = roundedTo(from, to)
-	case datatype.IsDecimal(to) && from.ID() == arrow.FLOAT32:
-		k = shortestDecimal[float32](to, 32)
-	case datatype.IsDecimal(to) && from.ID() == arrow.FLOAT64:
-		k = shortestDecimal[float64](to, 64)
+	default:
+		k = roundingCast(from, to)
 	}
 	if k == nil {
 		if k = castKernel(from, to); k == nil {
@@ -85,6 +81,20 @@ func athenaCast(from, to arrow.DataType) Kernel {
 		}
 	}
 	return orFail(k, `"%[1]s" cannot be cast to `+athenaName(to))
+}
+
+// roundingCast returns the kernel of a cast between numbers that rounds differently in Hive, or else nil. Its result is
+// NULL for a value that does not fit.
+func roundingCast(from, to arrow.DataType) Kernel {
+	switch {
+	case datatype.IsInteger(to):
+		return roundedTo(from, to)
+	case datatype.IsDecimal(to) && from.ID() == arrow.FLOAT32:
+		return shortestDecimal[float32](to, 32)
+	case datatype.IsDecimal(to) && from.ID() == arrow.FLOAT64:
+		return shortestDecimal[float64](to, 64)
+	}
+	return nil
 }
 
 func athenaName(t arrow.DataType) string { return datatype.TrinoName(t, false) }
