@@ -2,7 +2,9 @@ package instance_test
 
 import (
 	"fmt"
+	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
@@ -50,6 +52,34 @@ func TestDoctorOpensFooters(t *testing.T) {
 		found, err := a.root.Browser().Doctor(t.Context(), "packed")
 		if err != nil || !strings.Contains(fmt.Sprint(found), want) {
 			t.Errorf("%s: %q, %v", format, found, err)
+		}
+	}
+}
+
+func TestNarrowScansDownloadWhatTheyReport(t *testing.T) {
+	bucket := enginetest.StartBucket(t)
+	p := processIn(t, t.TempDir())
+	p.do(`set winnow.cache=false; create table t (a int, s string) partitioned by (p int) location 's3://b/t';
+		insert into t values (1, 'text', 1); alter table t set fileformat parquet;
+		insert into t select 1, sha2(cast(i as string), 512), 2 from (select explode(sequence(1, 10000)) i) s`)
+	var downloaded atomic.Int64
+	bucket.Before(func(_ http.ResponseWriter, r *http.Request) bool {
+		var first, last int64
+		if _, err := fmt.Sscanf(r.Header.Get("Range"), "bytes=%d-%d", &first, &last); err == nil {
+			downloaded.Add(last + 1 - first)
+		} else {
+			downloaded.Add(int64(len(bucket.Object(strings.TrimPrefix(r.URL.Path, "/b/")))))
+		}
+		return false
+	})
+	for _, value := range []string{"sum(a)", "count(*)"} {
+		downloaded.Store(0)
+		rows, summary, err := enginetest.Rows(p.conn, "select "+value+" from t")
+		if err != nil || rows != "10001\n" {
+			t.Fatalf("%s is %q: %v", value, rows, err)
+		}
+		if got, reported := downloaded.Load(), summary.Stats.GetBytesRead(); got > 100_000 || got != reported {
+			t.Errorf("%s downloaded %d bytes and reported %d", value, got, reported)
 		}
 	}
 }

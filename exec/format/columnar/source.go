@@ -10,6 +10,9 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
+// TailBytes is how much of the end of a file the first request reads. It covers the footer of most files.
+const TailBytes = 64 << 10
+
 // Source provides the bytes of one version of a file.
 type Source interface {
 	// OpenRange returns a reader of n bytes from offset off.

@@ -9,7 +9,6 @@ import (
 )
 
 const (
-	tailBytes    = 64 << 10 // read from the end in one request; covers the footer of most files
 	defaultBlock = 256 << 10
 	mostBlock    = 1 << 23 // the header of a chunk has no more bits
 	nodeBytes    = 512     // about the memory for a node of the schema
@@ -18,7 +17,7 @@ const (
 
 // Open reads the end of a file: the statistics of the stripes, the footer, the postscript and its length.
 func Open(path string, src columnar.Source, size int64, memory *budget.Buffers) (columnar.File, error) {
-	f := &file{path: path, size: size, tail: make([]byte, min(size, tailBytes))}
+	f := &file{path: path, size: size, tail: make([]byte, min(size, columnar.TailBytes))}
 	if size == 0 { // Hive writes such files for empty buckets
 		return f, nil
 	}

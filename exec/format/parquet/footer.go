@@ -20,7 +20,7 @@ func readFooter(path string, src columnar.Source, size int64, memory *budget.Buf
 	if size < int64(len(Magic)+lengthBytes) {
 		return nil, columnar.Damaged(path, "it has %d bytes, too few for a Parquet file", size)
 	}
-	tail := make([]byte, min(size, tailBytes))
+	tail := make([]byte, min(size, columnar.TailBytes))
 	if err := columnar.ReadAt(src, size-int64(len(tail)), tail); err != nil {
 		return nil, err
 	}

@@ -56,8 +56,7 @@ const Magic = "PAR1"
 
 const (
 	encryptedMagic = "PARE"
-	tailBytes      = 64 << 10 // read from the end in one request; covers the footer of most files
-	lengthBytes    = 8        // the footer's length and the magic
+	lengthBytes    = 8 // the footer's length and the magic
 )
 
 // Open reads the footer of a file of size bytes. It fails with code BadFile if the file is not a complete Parquet file. Open and later calls fail with

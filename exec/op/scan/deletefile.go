@@ -80,7 +80,7 @@ func (p *columnarScan) expectDeleteFiles(ctx context.Context, files []*winnowpb.
 		}
 	}
 	if len(unread) > 1 {
-		expect(ctx, p.env.Set, &columnCache{}, unread, false)
+		expect(ctx, p.env.Set, &columnCache{}, unread, fullRange, false)
 	}
 }
 
