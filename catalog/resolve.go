@@ -38,6 +38,18 @@ func (r *Resolver) Folder(location string) string {
 	return folder
 }
 
+// Literal is like Folder, for a path from a listing, in which no character is a wildcard.
+func (r *Resolver) Literal(listed string) string {
+	p := Canonical(listed)
+	if p == "" || connectors.Scheme(p) != "" {
+		return p
+	}
+	if absolute, err := connectors.Absolute(p); err == nil {
+		p = absolute
+	}
+	return r.follow(p).path
+}
+
 // follow resolves the symbolic links in a clean local path.
 func (r *Resolver) follow(local string) resolved {
 	slash := strings.LastIndexByte(local, '/')

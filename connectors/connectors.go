@@ -293,6 +293,17 @@ func Find(ctx context.Context, s Store, path string) (*Object, error) {
 type Set struct {
 	Stores   map[string]Store
 	Handlers map[string]Handler
+	// View replaces the store that Lister returns for a location. It may be nil.
+	View func(store Store, location string) Store
+}
+
+// Lister returns the store in which a query looks for its files at or below location.
+func (s *Set) Lister(location string) (Store, error) {
+	store, err := s.Store(location)
+	if err != nil || s.View == nil {
+		return store, err
+	}
+	return s.View(store, location), nil
 }
 
 // Store returns the store of path's scheme.

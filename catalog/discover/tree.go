@@ -237,7 +237,7 @@ func (tr *Tree) skip(n Node, name string) {
 
 // list returns the entries of a folder, sorted by path.
 func (tr *Tree) list(ctx context.Context, folder string) (entries []connectors.Object, err error) {
-	store, err := tr.set.Store(folder)
+	store, err := tr.set.Lister(folder)
 	if err != nil {
 		return nil, err
 	}

@@ -60,15 +60,7 @@ func (p process) fails(sql, want string) {
 }
 
 // beforeCommit calls f once, when the next statement has put its files in place and is about to commit.
-func (p process) beforeCommit(f func()) {
-	var done atomic.Bool
-	p.Machine.Fault = func(point string) error {
-		if point == "catalog.change" && !done.Swap(true) {
-			f()
-		}
-		return nil
-	}
-}
+func (p process) beforeCommit(f func()) { p.onceAt("catalog.change", f) }
 
 // hold keeps replaced files in place, as a running query does.
 func (p process) hold() (release func()) {

@@ -3,7 +3,9 @@ package offload_test
 import (
 	"fmt"
 	"io"
+	"os"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -89,5 +91,43 @@ func TestRights(t *testing.T) {
 	}
 	if _, err := run("root", "create table t (a int) stored by 'question'"); !strings.Contains(fmt.Sprint(err), "unsupported storage handler") {
 		t.Errorf("a table of the handler of remote queries gives %v", err)
+	}
+}
+
+// TestOverwriteAsksAgain: nobody knows whether an engine has read a file that arrived during its query.
+func TestOverwriteAsksAgain(t *testing.T) {
+	dir := t.TempDir()
+	there := &offload.Fake{Answers: map[string]offload.FakeAnswer{
+		"SHOW CREATE TABLE": {Types: []string{"varchar"}, End: io.EOF, Rows: [][]string{{
+			"CREATE TABLE hive.default.t (a integer) WITH (format = 'TEXTFILE', external_location = 'file:" + dir + "')",
+		}}},
+		"SELECT": {Types: []string{"integer"}, Rows: [][]string{{"1"}}, End: io.EOF},
+	}}
+	deliver := sync.OnceValue(func() error { return os.WriteFile(dir+"/new", []byte("1\n"), 0o644) })
+	c, _ := coordtest.New(t, func(cfg *coord.Config) {
+		cfg.Engines = offload.New(time.Now, offload.Trino(there))
+		cfg.Set.Handlers = map[string]connectors.Handler{offload.Handler: cfg.Engines}
+		cfg.Machine.Fault = func(point string) error {
+			if point == "write.close" {
+				return deliver()
+			}
+			return nil
+		}
+	})
+	conn := c.Connect("root")
+	defer conn.Close(t.Context())
+	for _, sql := range []string{
+		"create external table t (a int) location '" + dir + "'", "set winnow.engine=trino",
+		"set winnow.force.overwrite=true", "insert overwrite table t select * from t",
+	} {
+		res, err := conn.Query(t.Context(), sql)
+		if err != nil {
+			t.Fatalf("%s: %v", sql, err)
+		}
+		res.Close()
+	}
+	queries := strings.Count(strings.Join(there.Statements, "\n"), "\nSELECT")
+	if _, err := os.Stat(dir + "/new"); queries != 2 || !os.IsNotExist(err) {
+		t.Errorf("after %d queries, the delivered file gives %v", queries, err)
 	}
 }

@@ -20,7 +20,7 @@ func linked(ctx context.Context, set *connectors.Set, lists []connectors.Object)
 			return nil, err
 		}
 		for _, path := range paths {
-			store, err := set.Store(path)
+			store, err := set.Lister(path)
 			if err != nil {
 				return nil, err
 			}

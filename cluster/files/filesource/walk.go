@@ -78,7 +78,7 @@ func (s *Source) partition(location string) (*walk, error) {
 }
 
 func (s *Source) walk(selector *connectors.Selector, top string) (*walk, error) {
-	store, err := s.set.Store(top)
+	store, err := s.set.Lister(top)
 	w := &walk{Source: s, names: names{store: store, selector: selector, times: s.times}, top: top, watch: s.guard.Watch(top)}
 	w.left.archived.table = s.Table
 	return w, err

@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/cache/resultcache"
 	"github.com/winnowdb/winnow/cluster/doctor"
 	"github.com/winnowdb/winnow/cluster/files/estimator"
+	"github.com/winnowdb/winnow/cluster/files/pinned"
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/cluster/files/versions"
 	"github.com/winnowdb/winnow/cluster/inference/sample"
@@ -127,6 +128,7 @@ type Statement struct {
 	reads    reads             // with snap
 	pinned   catalog.Warehouse // where plans find partitions, if the statement has several plans
 	stores   *connectors.Set   // caches the listings that were made for the last plan
+	folders  *pinned.Folders   // nil unless it may replace files that it reads
 	versions versions.Pins     // of the tables whose metadata lists their files
 	files    *estimator.Lister // of the last plan
 

@@ -158,5 +158,8 @@ func (p neededPartitions) Partitions(ctx context.Context, t *catalog.Table, prun
 		rec.Release()
 		return nil, 0, err
 	}
+	if p.s.folders != nil {
+		p.s.folders.SawPartitions(t, prune, rec, total)
+	}
 	return rec, total, nil
 }

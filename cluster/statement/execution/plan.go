@@ -45,7 +45,7 @@ func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(opti
 	}
 	s.planned = true
 	if !s.isPart {
-		s.stores = listing.Once(ctx, s.executor.Set)
+		s.stores = s.folders.ForQueries(listing.Once(ctx, s.executor.Set))
 		s.planMemory.Close()
 		s.planMemory = budget.FromContext(ctx).Part(0)
 	}
@@ -133,6 +133,9 @@ func (s *Statement) SplitsIn(snap *catalog.Snapshot) splits.Config {
 		cfg.Balanced = false
 	}
 	cfg.Visible = &visibility.Filter{Snapshot: snap}
+	if s.folders != nil {
+		cfg.Visible.Pending = &s.folders.Pending
+	}
 	if s.Tracked != nil {
 		cfg.Begun = s.Tracked.Started
 	}

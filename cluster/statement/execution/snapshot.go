@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/files/pinned"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/planner/privileges"
@@ -89,6 +90,12 @@ func (s *Statement) PinPartitions() (unpin func()) {
 			rec.Release()
 		}
 	}
+}
+
+// PinFolders makes all plans of this attempt of s list files through the result.
+func (s *Statement) PinFolders() *pinned.Folders {
+	s.folders = pinned.New(s.folders)
+	return s.folders
 }
 
 // scansTwice reports whether n scans the same partitioned table more than once. If one of those scans runs early, during planning, the others must still

@@ -6,6 +6,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/files/pinned"
 	"github.com/winnowdb/winnow/cluster/inference/sample"
 	"github.com/winnowdb/winnow/cluster/warehouse/trash"
 	"github.com/winnowdb/winnow/connectors"
@@ -35,6 +36,8 @@ type Host interface {
 	WillRun(ctx context.Context, next logical.Node, later ...logical.Node) error
 	// WillRead is like WillRun, for a statement that reads only at or below the given locations.
 	WillRead(ctx context.Context, locations ...string) error
+	// PinFolders makes all plans from now on list files through the result.
+	PinFolders() *pinned.Folders
 	// Execute runs a plan and calls each with its batches.
 	Execute(ctx context.Context, plan logical.Node, each func(arrow.Record)) error
 	// BuildStatistics builds statistics from the result of query for the files of t that lack them, and returns a description of the work done.
@@ -75,8 +78,9 @@ type Statement struct {
 	read  []string // folders that its queries read; see NoteRead
 	saved []saved  // rows of a scheduled run that the commit delivers
 
-	tag   string         // of the catalog, once a write has begun; the snapshot of an empty warehouse has none
-	later []logical.Node // the queries of a multi-table INSERT after the present one
+	pins  *pinned.Folders // nil unless mayRewrite
+	tag   string          // of the catalog, once a write has begun; the snapshot of an empty warehouse has none
+	later []logical.Node  // the queries of a multi-table INSERT after the present one
 
 	enriched *ast.CreateTable // set by likeFile, for catalog.Table.Enriched
 }
@@ -99,6 +103,9 @@ func (s *Statement) Run(ctx context.Context, st ast.Statement) (out Outcome, err
 		}
 	}
 	s.saved = nil
+	if s.mayRewrite(st) {
+		s.pins = s.PinFolders()
+	}
 	if s.env, err = s.Env(ctx); err != nil {
 		return out, err
 	}

@@ -47,6 +47,9 @@ func (t *transaction) commit(ctx context.Context) (err error) {
 	if err := t.checkOwnership(ctx); err != nil {
 		return err
 	}
+	if err := t.checkRewritten(ctx); err != nil {
+		return err
+	}
 	if err := t.dropStatistics(ctx); err != nil {
 		return err
 	}

@@ -39,7 +39,8 @@ func (s *Statement) createAs(ctx context.Context, st *ast.CreateTable) error {
 		if st.NoData {
 			return nil
 		}
-		if n, err = s.Offload(ctx, n); err != nil {
+		old := s.predecessor(t)
+		if n, err = tx.offload(ctx, n, old); err != nil {
 			return err
 		}
 		if n, err = s.inOrder(n, t, st.Columns, meanings...); err != nil {
@@ -65,7 +66,7 @@ func (s *Statement) createAs(ctx context.Context, st *ast.CreateTable) error {
 			partitions = append(partitions, ddl.NewDestination(t, catalog.ParsePartitionName(name)))
 		}
 		tx.register(t, partitions)
-		return nil
+		return tx.checkPredecessor(ctx, old)
 	})
 }
 

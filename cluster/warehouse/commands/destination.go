@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/catalog/layout"
 	"github.com/winnowdb/winnow/catalog/projection"
 	"github.com/winnowdb/winnow/catalog/tableformat"
@@ -67,7 +68,11 @@ func (s *Statement) staticDestination(ctx context.Context, t *catalog.Table, val
 	if !t.IsPartitioned() {
 		return ddl.Destination{PartitionSpec: catalog.PartitionSpec{Location: t.Location}}, nil
 	}
-	found, err := s.env.Destinations(ctx, t, [][]catalog.Value{values})
+	env := *s.env
+	if s.pins != nil { // the query must not find a further folder of the partition, such as hour=06 for hour=6
+		env.Source = discover.Source{Warehouse: s.Source, Set: s.pins.ForQueries(s.Set)}
+	}
+	found, err := env.Destinations(ctx, t, [][]catalog.Value{values})
 	if err != nil {
 		return ddl.Destination{}, err
 	}

@@ -42,7 +42,7 @@ func (s *Statement) writeFolder(ctx context.Context, tx *transaction, plan logic
 		return err
 	}
 	s.warnDisplaced(t.location)
-	c, err := s.contentsOf(ctx, exportTo(t.location), t.location, true)
+	c, err := s.pinnedContents(ctx, exportTo(t.location), t.location, true)
 	if err != nil {
 		return err
 	}
@@ -51,7 +51,7 @@ func (s *Statement) writeFolder(ctx context.Context, tx *transaction, plan logic
 			s.Warn(warning.OldFiles.New("files in the subfolders of " + t.location + " were not replaced"))
 		}
 	}
-	old, err := s.records(ctx, t.location, c.visible)
+	old, err := tx.toReplace(ctx, c)
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/tableformat"
+	"github.com/winnowdb/winnow/cluster/files/pinned"
 	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
 	"github.com/winnowdb/winnow/cluster/warehouse/trash"
 	"github.com/winnowdb/winnow/cluster/warehouse/visibility"
@@ -99,10 +100,25 @@ type contents struct {
 
 // contentsOf lists a folder. It refuses the files of a table format.
 func (s *Statement) contentsOf(ctx context.Context, o output, folder string, deep bool) (contents, error) {
+	return s.listContents(ctx, nil, o, folder, deep)
+}
+
+// pinnedContents is like contentsOf, but shares its listing with the queries of the statement.
+func (s *Statement) pinnedContents(ctx context.Context, o output, folder string, deep bool) (contents, error) {
+	return s.listContents(ctx, s.pins, o, folder, deep)
+}
+
+func (s *Statement) listContents(
+	ctx context.Context, pins *pinned.Folders, o output, folder string, deep bool,
+) (contents, error) {
 	c := contents{of: o, folder: folder, deep: deep, indexes: map[string]connectors.Object{}}
 	store, err := s.Set.Store(folder)
 	if err != nil {
 		return c, err
+	}
+	filter := &visibility.Filter{Snapshot: s.env.Bind.Snapshot}
+	if pins != nil {
+		store, filter.Pending = pins.ForReplacing(store, folder), &pins.Pending
 	}
 	var written []connectors.Object
 	hasTombstones := map[string]bool{}
@@ -126,7 +142,7 @@ func (s *Statement) contentsOf(ctx context.Context, o output, folder string, dee
 			s.Warn(w)
 		}
 	}
-	visible, filter := map[string]bool{}, &visibility.Filter{Snapshot: s.env.Bind.Snapshot}
+	visible := map[string]bool{}
 	err = filter.Among(ctx, s.Set, o.table, folder+"/", nil, listing, warn, func(files []connectors.Object) error {
 		for _, f := range files {
 			visible[f.Path] = true
@@ -207,10 +223,12 @@ func (t *transaction) sweep(ctx context.Context, c contents) ([]catalog.File, er
 	for _, f := range c.visible {
 		seen[f.Path] = true
 	}
-	debris := slices.DeleteFunc(append(now.debris, now.visible...), func(f connectors.Object) bool {
+	unrelated := func(f connectors.Object) bool {
 		return seen[f.Path] || !slices.Contains(t.overtaken, overtaken{root, catalog.WriteOf(f.Path)})
-	})
-	return t.s.records(ctx, folder, append(debris, c.visibleIndexes()...))
+	}
+	debris, committed := slices.DeleteFunc(now.debris, unrelated), slices.DeleteFunc(now.visible, unrelated)
+	t.lateCommits = append(t.lateCommits, committed...)
+	return t.s.records(ctx, folder, slices.Concat(debris, committed, c.visibleIndexes()))
 }
 
 // startAfresh replaces the contents of the folder of a new table.

@@ -29,11 +29,11 @@ func (s *Statement) replace(ctx context.Context, tx *transaction, t *catalog.Tab
 // replaceable lists the files in a folder of t that is about to be emptied. If t is external, or the folder is outside the location of t, this warehouse
 // must have written all the files. Any other file is then an error.
 func (s *Statement) replaceable(ctx context.Context, tx *transaction, t *catalog.Table, folder string) (catalog.Folder, error) {
-	c, err := s.contentsOf(ctx, outputOf(t), folder, bind.Recursive(s.env.Bind, t))
+	c, err := s.pinnedContents(ctx, outputOf(t), folder, bind.Recursive(s.env.Bind, t))
 	if err != nil {
 		return catalog.Folder{}, err
 	}
-	files, err := s.records(ctx, folder, c.visible)
+	files, err := tx.toReplace(ctx, c)
 	if err != nil {
 		return catalog.Folder{}, err
 	}

@@ -41,6 +41,10 @@ type transaction struct {
 	nearby      []catalog.Owner // see warnBorrowers
 	searched    bool            // for nearby
 
+	rewritten    []rewritten
+	readRemotely bool                // another engine has read those folders
+	lateCommits  []connectors.Object // replaced files that an overtaken write has committed since the listing
+
 	roots     map[string]*root // by canonical folder
 	redefined []*catalog.Table
 	me        catalog.Identity // set by checkOwnership if there are roots

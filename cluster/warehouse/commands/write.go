@@ -45,6 +45,9 @@ func (s *Statement) insertAll(ctx context.Context, st ast.Statement) error {
 	var plans []logical.Node
 	for _, t := range targets {
 		plans = append(plans, t.Plan)
+		if inFiles := t.Table != nil && t.Table.InFiles(); inFiles && s.overwrites(t.Target.Overwrite) {
+			s.pins.Target(t.Table.Location)
+		}
 	}
 	for i, t := range targets {
 		s.later = plans[i+1:]
@@ -154,7 +157,7 @@ func (s *Statement) insert(ctx context.Context, tx *transaction, b *bind.Target,
 			return err
 		}
 	}
-	plan, err := s.Offload(ctx, b.Plan)
+	plan, err := tx.offload(ctx, b.Plan, t)
 	if err != nil {
 		return err
 	}
@@ -223,6 +226,9 @@ func (s *Statement) write(ctx context.Context, tx *transaction, plan logical.Nod
 			return err
 		}
 		if err := t.refuseExisting(destinations...); err != nil {
+			return err
+		}
+		if err := s.spareNew(ctx, t, destinations); err != nil {
 			return err
 		}
 		if err := s.fill(ctx, tx, t.seen, t.overwrite, destinations...); err != nil {

@@ -108,7 +108,7 @@ func (t *Trash) AbandonIn(ctx context.Context, w *catalog.Write, folder string) 
 	if !ok {
 		return diag.Errorf(diag.Unsupported, "cannot remove the files of an interrupted write from %s", folder)
 	}
-	there, err := t.filesBelow(ctx, folder)
+	there, err := t.FilesBelow(ctx, folder)
 	if err != nil {
 		return err
 	}

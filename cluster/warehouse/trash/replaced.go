@@ -49,7 +49,7 @@ func (t *Trash) inPlace(
 	if len(f.Files) == 0 {
 		return nil, nil, nil
 	}
-	there, err := t.filesBelow(ctx, f.Path)
+	there, err := t.FilesBelow(ctx, f.Path)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -72,8 +72,8 @@ func (t *Trash) inPlace(
 	return files, continued, nil
 }
 
-// filesBelow returns the files in folder and below it, by their path relative to folder.
-func (t *Trash) filesBelow(ctx context.Context, folder string) (map[string]connectors.Object, error) {
+// FilesBelow returns the files in folder and below it, by their path relative to folder.
+func (t *Trash) FilesBelow(ctx context.Context, folder string) (map[string]connectors.Object, error) {
 	store, err := t.Set.Store(folder)
 	if err != nil {
 		return nil, err

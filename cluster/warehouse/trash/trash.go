@@ -120,7 +120,7 @@ func (t *Trash) Movable(ctx context.Context, table *catalog.Table) (bool, error)
 	if err != nil {
 		return false, err
 	}
-	files, err := t.filesBelow(ctx, strings.TrimSuffix(table.Location, "/"))
+	files, err := t.FilesBelow(ctx, strings.TrimSuffix(table.Location, "/"))
 	if err != nil {
 		return false, nil // it stays, which is safe; a query or vacuum reports the error
 	}

@@ -191,7 +191,7 @@ func (t *Trash) stayed(ctx context.Context, e *Entry, d *catalog.Discarded) erro
 // it adds only the files that the table had.
 func (t *Trash) stayedTable(ctx context.Context, e *Entry, d *catalog.Discarded) error {
 	folder := strings.TrimSuffix(d.Table.Location, "/")
-	files, err := t.filesBelow(ctx, folder)
+	files, err := t.FilesBelow(ctx, folder)
 	if err != nil {
 		return err
 	}

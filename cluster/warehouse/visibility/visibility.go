@@ -22,6 +22,8 @@ type Filter struct {
 	Listed func(connectors.Object)
 	// Backup includes hidden files. It also makes it an error, in any location, to find a file that the catalog should know about but does not.
 	Backup bool
+	// Pending is shared by filters that must agree on which writes of other warehouses have committed. It may be nil.
+	Pending *sync.Map
 
 	mu      sync.Mutex
 	pending map[string]func() (map[string]bool, error) // by the folder with the markers
@@ -266,6 +268,10 @@ func (l *listing) other(ctx context.Context, write, p string, unknown bool) (boo
 	}
 	if name, _ := catalog.ParseWrite(write); name.ID != "" {
 		pending, err := l.isPending(ctx, write)
+		if l.Pending != nil && err == nil {
+			first, _ := l.Pending.LoadOrStore(write, pending)
+			pending = first.(bool)
+		}
 		if pending {
 			l.tell(what+" pending", warning.UncommittedFiles.Newf(
 				"files of %s are skipped because another warehouse has not committed them yet, such as %s", what, p))
