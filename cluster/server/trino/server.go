@@ -239,14 +239,16 @@ func (s *Server) post(w http.ResponseWriter, r *http.Request) {
 	}
 	q.repeatable = s.coord.Requests.Cached.Hold(q.evict)
 	q.awaited = s.coord.Requests.Awaited.Hold(q.evict)
+	// As in Trino, the first response has only a link: several clients ignore its rows, or fail if it has no link.
+	first := q.response(r, page{}, 0)
+	first.Stats = stats{State: "QUEUED", Queued: true}
+	q.lastResponse.Store(first)
 	s.mu.Lock()
 	s.running[q.id] = q
 	s.mu.Unlock()
 	go q.run(s.coord, string(text))
-	q.mu.Lock()
-	s.reply(w, r, q, 0)
-	q.mu.Unlock()
-	if r.Context().Err() != nil && !q.delivered.Load() { // without the first response a client can neither fetch rows nor cancel
+	first.send(w)
+	if r.Context().Err() != nil { // without the first response a client can neither fetch rows nor cancel
 		q.end(diag.Errorf(diag.Cancelled, "the client disconnected before the first response"))
 	}
 }

@@ -145,7 +145,7 @@ func TestTransactionWithoutID(t *testing.T) {
 
 // TestPresto: the response has the headers of the family of the request.
 func TestPresto(t *testing.T) {
-	a, h, _ := call(t, "POST", serve(t)+statement, "set session winnow.run.id = 'it''s'", map[string]string{"X-Presto-User": "me"})
+	a, h := firstPage(t, serve(t), "set session winnow.run.id = 'it''s'", map[string]string{"X-Presto-User": "me"})
 	if got := h.Get("X-Presto-Set-Session"); got != "winnow.run.id=it%27s" || a.UpdateType != "SET SESSION" {
 		t.Errorf("%q, %+v", got, a)
 	}

@@ -69,6 +69,36 @@ func call(t *testing.T, method, url, body string, header map[string]string) (rec
 	return a, resp.Header, resp.StatusCode
 }
 
+// firstPage submits a statement and follows the first link.
+func firstPage(t *testing.T, url, sql string, header map[string]string) (received, http.Header) {
+	t.Helper()
+	queued, _, _ := call(t, "POST", url+statement, sql, header)
+	a, h, _ := call(t, "GET", queued.NextURI, "", nil)
+	return a, h
+}
+
+// TestFirstResponseHasOnlyALink: Trino's Go driver takes rows only from the responses to GET.
+func TestFirstResponseHasOnlyALink(t *testing.T) {
+	url := serve(t)
+	for _, tt := range []struct{ sql, state, rows string }{
+		{"select 1", "FINISHED", "[[1]]"},
+		{"select 1 where false", "FINISHED", ""},
+		{"create table t as select * from (values 1, 2) v (n)", "FINISHED", "[[2]]"},
+		{"use default", "FINISHED", "[[true]]"},
+		{"selec 1", "FAILED", ""},
+	} {
+		a, _, _ := call(t, "POST", url+statement, tt.sql, nil)
+		hasOutcome := a.Data != nil || a.Columns != nil || a.Error != nil || a.UpdateCount != nil
+		if hasOutcome || a.NextURI == "" || a.Stats != (stats{State: "QUEUED", Queued: true}) {
+			t.Fatalf("%s: the first response is %+v", tt.sql, a)
+		}
+		a, _, _ = call(t, "GET", a.NextURI, "", nil)
+		if a.Stats.State != tt.state || a.Stats.Queued || string(a.Data) != tt.rows {
+			t.Errorf("%s: the second response is %+v", tt.sql, a)
+		}
+	}
+}
+
 // TestLostResponse: each page is requested twice, as by a client whose response was lost, and no row is lost or doubled.
 func TestLostResponse(t *testing.T) {
 	url := serve(t)
@@ -100,11 +130,11 @@ func TestLostResponse(t *testing.T) {
 // TestRequests: a statement that the headers have prepared, the place of an error, and a request without a user.
 func TestRequests(t *testing.T) {
 	url := serve(t)
-	a, _, _ := call(t, "POST", url+statement, "execute s1 using 7", map[string]string{"X-Trino-Prepared-Statement": "s1=select+%3F+as+n"})
+	a, _ := firstPage(t, url, "execute s1 using 7", map[string]string{"X-Trino-Prepared-Statement": "s1=select+%3F+as+n"})
 	if string(a.Data) != "[[7]]" {
 		t.Errorf("%s %+v", a.Data, a.Error)
 	}
-	if a, _, _ = call(t, "POST", url+statement, "select nothere", nil); a.Error == nil || *a.Error.Location != (location{1, 8}) || a.Stats.State != "FAILED" {
+	if a, _ = firstPage(t, url, "select nothere", nil); a.Error == nil || *a.Error.Location != (location{1, 8}) || a.Stats.State != "FAILED" {
 		t.Errorf("%+v", a)
 	}
 	if _, header, status := call(t, "POST", url+statement, "select 1", map[string]string{"X-Trino-User": ""}); status != 401 || header.Get("WWW-Authenticate") == "" {
@@ -191,11 +221,11 @@ func TestKill(t *testing.T) {
 		"DESCRIBE OUTPUT s1": `["n","","","","integer",4,false]`,
 		"DESCRIBE INPUT s1":  `[1,"integer"]`,
 	} {
-		if got, _, _ := call(t, "POST", url+statement, sql, prepared); got.Error != nil || !strings.Contains(string(got.Data), want) {
+		if got, _ := firstPage(t, url, sql, prepared); got.Error != nil || !strings.Contains(string(got.Data), want) {
 			t.Errorf("%s: %s %+v", sql, got.Data, got.Error)
 		}
 	}
-	got, _, _ := call(t, "POST", url+statement, "execute immediate 'select 1, nothere + ?' using 2", nil)
+	got, _ := firstPage(t, url, "execute immediate 'select 1, nothere + ?' using 2", nil)
 	if got.Error == nil || got.Error.Location == nil || *got.Error.Location != (location{1, 11}) {
 		t.Errorf("%+v", got.Error)
 	}
@@ -222,7 +252,7 @@ func TestAbandoned(t *testing.T) {
 	s.Register(mux)
 	server := httptest.NewServer(mux)
 	defer server.Close()
-	a, _, _ := call(t, "POST", server.URL+statement, "select n, rpad('x', 1000, 'x') from unnest(sequence(1, 30000)) t (n)", nil)
+	a, _ := firstPage(t, server.URL, "select n, rpad('x', 1000, 'x') from unnest(sequence(1, 30000)) t (n)", nil)
 	ahead.Add(int64(c.Requests.ClientTimeout + time.Second))
 	s.sweep()
 	if running := c.Tracker.Running(); len(running) > 0 {
@@ -247,7 +277,7 @@ func TestPagesOfIdleClientsAreDropped(t *testing.T) {
 	s.Register(mux)
 	server := httptest.NewServer(mux)
 	defer server.Close()
-	a, _, _ := call(t, "POST", server.URL+statement, "select rpad(n, 1000, 'x') from generate_series(1, 1000000) t (n)", nil)
+	a, _ := firstPage(t, server.URL, "select rpad(n, 1000, 'x') from generate_series(1, 1000000) t (n)", nil)
 	for len(c.Tracker.Running()) > 0 {
 		c.Requests.Awaited.Hold(func() {}).Set(1 << 20) // another client
 		time.Sleep(time.Millisecond)

@@ -79,7 +79,8 @@ for name in ["expires", "stays", *LOGINS, *READERS]:
     stored[name] = in_browser(name, f"select s from {table}")
     files[name] = in_athena(name, f"select s from {table}") + "/results"
     t(wait_until(lambda name=name: b"first" in http(name, files[name]).read()), f"Athena's API gives {name} rows")
-    pages[name] = json.load(http(name, "/v1/statement", LONG.format(table)))["nextUri"]
+    queued = json.load(http(name, "/v1/statement", LONG.format(table)))
+    pages[name] = json.load(http(name, queued["nextUri"]))["nextUri"]
 in_browser("removed", "tail 1 follow select * from logs")
 t(wait_until(lambda: len(running()) >= 22), "the statements run", running())
 
