@@ -155,6 +155,7 @@ type ViewDef struct {
 	// TrinoForms is the value of dialect.Dialect.TrinoForms with which Text is parsed. Views stored by earlier versions lack it, and so keep their
 	// meaning.
 	TrinoForms bool `json:",omitempty"`
+	Verbatim   bool `json:",omitempty"` // Text has a ${…} that is ordinary text, and not a variable that lacked a value
 
 	// The following fields are set only for views created by other engines.
 	Catalog string   `json:"-"` // the name by which Text refers to the view's catalog

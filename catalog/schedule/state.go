@@ -17,6 +17,7 @@ type Query struct {
 	Name      string            // lower case
 	Database  string            // database of names without one in its statement
 	Statement string            // as written, with ${run.…}
+	Verbatim  bool              `json:",omitempty"` // any other ${…} in Statement is ordinary text
 	When      string            // a cron expression
 	Zone      string            // of its times
 	User      string            // EXECUTED AS, or the creator

@@ -176,6 +176,7 @@ func (r *Runner) replace(ctx context.Context, q *schedule.Query) error {
 			}
 		}
 		old.Statement, old.Props, old.Database, old.Settings = q.Statement, q.Props, q.Database, q.Settings
+		old.Verbatim = q.Verbatim
 		return s.PutQuery(old)
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/catalog/schedule"
 	"github.com/winnowdb/winnow/cluster/scheduler/scheduleddl"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
+	"github.com/winnowdb/winnow/cluster/statement/sessions"
 	"github.com/winnowdb/winnow/cluster/statement/systables"
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -75,6 +76,9 @@ func DryRun(ctx context.Context, c *coord.Coordinator, conn *coord.Conn, id stri
 func connectFor(c *coord.Coordinator, q *schedule.Query, overrides map[string]string) *coord.Conn {
 	conn := c.Connect(q.User)
 	conn.Session.Resume(scheduleddl.StateOf(q, overrides))
+	if q.Verbatim {
+		conn.Session.SetScope(sessions.NoVariables)
+	}
 	return conn
 }
 

@@ -45,6 +45,8 @@ type Env struct {
 	Parse func(d dialect.Dialect, sql string) (ast.Statement, error)
 	// CheckStored may refuse the text of a view or macro that the statement uses, or warn about it. It may be nil.
 	CheckStored func(d dialect.Dialect, sql string, warn warning.Func) error
+	// Verbatim means that ${…} in the statement is ordinary text.
+	Verbatim bool
 	// Virtual returns the rows of a table that is in no catalog, such as information_schema.tables, or nil if there is no such table. The
 	// IDs are ignored. The rows are Values, or a new Scan. Names are in lower case. Virtual may be nil.
 	Virtual func(database, table string) (logical.Node, error)

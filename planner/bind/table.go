@@ -398,7 +398,11 @@ func byName(fields []logical.Field, names []string) []logical.Field {
 
 func (b *binder) viewQuery(t *catalog.Table) (logical.Node, error) {
 	written := viewDialect(t)
-	stmt, err := b.useStored(written, t.View.Text)
+	read := b.useStored
+	if t.View.Verbatim {
+		read = b.env.ParseStored
+	}
+	stmt, err := read(written, t.View.Text)
 	if err != nil {
 		return nil, err
 	}

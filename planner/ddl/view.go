@@ -110,6 +110,7 @@ func (e *Env) viewQuery(view ast.QName, q *ast.Query, text string, end int) (log
 	def := catalog.ViewDef{Original: text, Text: expanded, Database: e.Bind.Session.Database, Dialect: written(e.Bind.Session.Settings)}
 	d, _ := dialect.Named(def.Dialect)
 	def.TrinoForms = d.TrinoForms
+	def.Verbatim = e.Bind.Verbatim && strings.Contains(def.Text, "${")
 	return n, def, nil
 }
 

@@ -222,8 +222,13 @@ func (d *dump) view(v *catalog.Table) {
 	if v.View.Invoker {
 		security = " SECURITY INVOKER"
 	}
+	text := v.View.Text
+	if v.View.Verbatim {
+		written, _ := dialect.Named(v.View.Dialect)
+		text = parse.Protect(written, text)
+	}
 	d.add("CREATE VIEW %s.%s %s%s%s%s AS %s", l.Name(v.Database), l.Name(v.Name), l.List(columns), l.Comment(v.Comment), security,
-		l.Properties(" TBLPROPERTIES", v.Props), v.View.Text)
+		l.Properties(" TBLPROPERTIES", v.Props), text)
 }
 
 // withDecimals makes literals such as 1.5 decimals, as they are in stored text, until reset is called. It adds nothing
@@ -325,7 +330,11 @@ func (d *dump) schedule(q *schedule.Query) {
 	if q.Disabled {
 		options += " DISABLED"
 	}
-	d.add("CREATE SCHEDULED QUERY %s CRON %s%s%s AS %s", ast.HiveName(q.Name), ast.Quote(q.When), options, dumpLayout.Properties(" PROPERTIES", props), q.Statement)
+	text := q.Statement
+	if q.Verbatim {
+		text = parse.Protect(dialect.Of(q.Settings), text)
+	}
+	d.add("CREATE SCHEDULED QUERY %s CRON %s%s%s AS %s", ast.HiveName(q.Name), ast.Quote(q.When), options, dumpLayout.Properties(" PROPERTIES", props), text)
 	for _, key := range keys {
 		d.add("RESET %s", key)
 	}

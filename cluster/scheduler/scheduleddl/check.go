@@ -99,7 +99,7 @@ func (r Runner) checkAltered(ctx context.Context, old, q *schedule.Query, st *as
 // the client has just supplied the statement, which then must not refer to the client's temporary tables.
 func (r Runner) checkDefinition(ctx context.Context, session *sessions.Session, env *bind.Env, q *schedule.Query, run schedule.Run, written bool, b *bound) error {
 	sql, err := parse.Expand(q.Statement, run)
-	if err == nil {
+	if err == nil && !q.Verbatim {
 		err = parse.Missing(sql)
 	}
 	if err != nil {

@@ -180,6 +180,7 @@ func (r Runner) newQuery(ctx context.Context, st *ast.CreateSchedule) (*schedule
 // setStatement stores the statement text in q, together with the session's current database and settings, on which the statement's meaning depends.
 func (r Runner) setStatement(q *schedule.Query, text ast.Definition) {
 	q.Statement, q.Database, q.Settings = text.Text, r.Session.Database(), r.Session.State().Settings
+	q.Verbatim = r.Session.Verbatim() && parse.HasReference(q.Statement)
 	if dialect.DoubleLiterals(q.Settings) && parse.MayHaveFraction(q.Statement) { // see StateOf
 		q.Settings[settings.DecimalLiterals.Key] = settings.AsDouble
 	}

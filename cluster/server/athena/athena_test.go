@@ -59,6 +59,16 @@ func TestParameters(t *testing.T) {
 	}
 }
 
+func TestVariablesAreText(t *testing.T) {
+	a := serve(t)
+	for _, text := range []string{"${env:PATH}", "${system:user.dir}", "${hiveconf:winnow.dialect}", "${x}"} {
+		got := a.query("select '"+text+"' a, ? b", object{"ExecutionParameters": []string{"'" + text + "'"}})
+		if want := "a|b;" + text + "|" + text; got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
 func TestRefusals(t *testing.T) {
 	a := serve(t)
 	results := func(members object) object { return object{"ResultConfiguration": members} }

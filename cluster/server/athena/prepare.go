@@ -67,6 +67,7 @@ func (j *job) prepare(ctx context.Context, in *startRequest) error {
 // setUp gives the session the settings of Athena and of the request.
 func (j *job) setUp(in *startRequest) error {
 	session := j.conn.Session
+	session.SetScope(sessions.OwnVariables)
 	session.Option(settings.Dialect.Key, "athena")
 	session.Option(settings.TimeZone.Key, "UTC")
 	session.Option(settings.CatalogName.Key, settings.AthenaCatalog)

@@ -36,6 +36,7 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 		return rows, err
 	}
 	env.CheckStored = s.conn.Session.StoredChecker(s.syntax)
+	env.Verbatim = s.conn.Session.Verbatim()
 	s.Guesses.Cache = s.InferenceCache()
 	paths := pathtables.Resolver{
 		Set: s.conn.coord.cfg.Set, Source: s.Source, Guesses: &s.Guesses, Env: s.Env, Warn: s.Warn,

@@ -80,14 +80,18 @@ func (s *Session) SetVar(name, value string) {
 	s.vars[name] = value
 }
 
-// Substitute replaces ${name}, ${hivevar:name}, ${hiveconf:key}, ${env:NAME} and ${system:name} by their values.
+// Substitute replaces ${name}, ${hivevar:name}, ${hiveconf:key}, ${env:NAME} and ${system:name} by their values, as far
+// as they are in the session's Scope.
 func (s *Session) Substitute(sql string) (string, error) {
-	if !strings.Contains(sql, "${") {
+	if s.scope == NoVariables || !strings.Contains(sql, "${") {
 		return sql, nil
 	}
 	var refused error
 	text, err := parse.Substitute(sql, func(space, name string) (string, bool) {
 		if space == "env" || space == "system" {
+			if s.scope != AllVariables {
+				return "", false
+			}
 			if refused = s.mayReadProcess(space); refused != nil {
 				return "", false
 			}
@@ -99,11 +103,9 @@ func (s *Session) Substitute(sql string) (string, error) {
 			if v, ok := s.vars[name]; ok || space != "" {
 				return v, ok
 			}
-			v, ok := s.settings[strings.ToLower(name)]
-			return v, ok
+			return s.settingInScope(strings.ToLower(name))
 		case "hiveconf":
-			v, ok := s.settings[strings.ToLower(name)]
-			return v, ok
+			return s.settingInScope(strings.ToLower(name))
 		case "env":
 			return os.LookupEnv(name)
 		case "system":
@@ -113,6 +115,14 @@ func (s *Session) Substitute(sql string) (string, error) {
 		return "", false
 	})
 	return text, cmp.Or(refused, err)
+}
+
+// settingInScope returns the value of a setting as a variable. The caller holds s.mu.
+func (s *Session) settingInScope(key string) (string, bool) {
+	value, ok := s.settings[key]
+	option, isOption := s.options[key]
+	fromServer := isOption && value == option
+	return value, ok && (s.scope == AllVariables || !fromServer)
 }
 
 // mayReadProcess returns an error unless the user is an administrator, because variables of the server's process can be secrets.

@@ -38,6 +38,7 @@ type Config struct {
 type Session struct {
 	cfg    Config
 	memory *budget.Budget // for what it stores
+	scope  Scope
 
 	mu       sync.Mutex
 	database string

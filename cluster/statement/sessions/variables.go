@@ -11,9 +11,31 @@ import (
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
+// Scope says which variables a session replaces in its statements.
+type Scope int
+
+const (
+	// AllVariables is Hive's rule: it includes the server's settings and environment.
+	AllVariables Scope = iota
+	// OwnVariables are those that the session has set. Trino and Athena have no variables, so their clients put any
+	// text into a string without escaping ${…}.
+	OwnVariables
+	// NoVariables is for a stored statement whose variables were replaced when it was written.
+	NoVariables
+)
+
+// SetScope is called before the first statement.
+func (s *Session) SetScope(scope Scope) { s.scope = scope }
+
+// Verbatim reports whether a ${…} that Substitute leaves is ordinary text, and not a variable that lacks a value.
+func (s *Session) Verbatim() bool { return s.scope != AllVariables }
+
 // CheckVariables warns about a variable without a value in the text of st. It refuses a statement that removes rows,
 // because a condition on the text ${…} selects all rows or none.
 func (s *Session) CheckVariables(text string, st ast.Statement, warn warning.Func) error {
+	if s.Verbatim() {
+		return nil
+	}
 	places := parse.Undefined(s.Dialect(), text)
 	if len(places) == 0 || Handles(st) { // SET and PREPARE store their text for later
 		return nil
@@ -30,6 +52,9 @@ func (s *Session) CheckVariables(text string, st ast.Statement, warn warning.Fun
 
 // StoredChecker returns a function like CheckVariables for the texts of the views and functions that st uses, or nil.
 func (s *Session) StoredChecker(st ast.Statement) func(dialect.Dialect, string, warning.Func) error {
+	if s.Verbatim() {
+		return nil
+	}
 	switch st.(type) {
 	case nil, *ast.Show, *ast.Describe: // no rows are computed
 		return nil
