@@ -51,7 +51,8 @@ race() {
 # random_tests runs the tests that use scaletest.Count with more seeds than go test has time for.
 random_tests() {
   local cheap=(PruningChangesNoResult ValuesFirst RandomQueries RandomRotations RandomFilesByPath ScanOfCachedColumns
-    VerdictsAgreeWithRows JSONCorrectsItself AbsorbEqualsAppending BlocksReturn CompactKeeps KeepOfTexts OpenChecksDamaged)
+    VerdictsAgreeWithRows JSONCorrectsItself AbsorbEqualsAppending BlocksReturn CompactKeeps KeepOfTexts OpenChecksDamaged
+    TypesRoundTrip)
   local costly=(BackupsDuringWrites WriteLaw KindsInRandomTrees PlainOperators ValuesComeBack
     Aggregates CorrelatedSubqueries GuardedExpressions RowPatterns AggregateOverJoin ExactlyOnce ListingOrders
     FilesAreThoseThatThePatternNames)

@@ -125,7 +125,8 @@ func hiveType(t string) string {
 		for i, p := range parts {
 			field, of, _ := strings.Cut(p, " ")
 			if quoted, ok := strings.CutPrefix(p, `"`); ok {
-				field, of, _ = strings.Cut(quoted, `" `)
+				end := strings.IndexByte(strings.ReplaceAll(quoted, `""`, "__")+`"`, '"') // a doubled quote is part of the name
+				field, of = strings.ReplaceAll(quoted[:end], `""`, `"`), strings.TrimPrefix(quoted[end:], `"`)
 			}
 			parts[i] = hiveField(field, hiveType(of))
 		}

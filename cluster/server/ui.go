@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"syscall"
 
+	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/server/web"
 	"github.com/winnowdb/winnow/cluster/statement/history"
@@ -31,8 +32,8 @@ type UIConfig struct {
 
 	Address string // on loopback; a missing host or port is that of DefaultUI
 	AnyPort bool   // whether to use a free port if that of Address is taken
-	// Tables, if set, returns the statements that create the temporary tables with which each session begins.
-	Tables func(*instance.Engine) ([]string, error)
+	// Tables, if set, returns the temporary external tables with which each session begins.
+	Tables func(*instance.Engine) ([]*catalog.Table, error)
 }
 
 // UI serves the web UI of an engine without a cluster to the browsers of this machine.
@@ -65,7 +66,7 @@ func (u *UI) start(cfg UIConfig) (err error) {
 	if err != nil {
 		return err
 	}
-	var tables []string
+	var tables []*catalog.Table
 	if cfg.Tables != nil {
 		if tables, err = cfg.Tables(e); err != nil {
 			return err

@@ -17,7 +17,6 @@ import (
 	"github.com/winnowdb/winnow/cmd/internal/engineflags"
 	"github.com/winnowdb/winnow/cmd/internal/heap"
 	"github.com/winnowdb/winnow/exec/output/render"
-	"github.com/winnowdb/winnow/planner/ddl"
 )
 
 func uiCommand() *cobra.Command {
@@ -35,7 +34,7 @@ func uiCommand() *cobra.Command {
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, paths []string) (err error) {
 			cfg := server.UIConfig{Version: version, Log: instance.NewLog(os.Stderr), Address: at, AnyPort: !cmd.Flags().Changed("http")}
-			cfg.Tables = func(e *instance.Engine) ([]string, error) { return tablesOf(cmd, e, paths) }
+			cfg.Tables = func(e *instance.Engine) ([]*catalog.Table, error) { return tablesOf(cmd, e, paths) }
 			if cfg.Engine, err = f.Resolve(); err != nil {
 				return err
 			}
@@ -57,39 +56,38 @@ func uiCommand() *cobra.Command {
 	return cmd
 }
 
-// tablesOf returns CREATE statements for temporary tables over the files at paths. The statements contain the full table definitions, so running them
-// does not examine the files again.
-func tablesOf(cmd *cobra.Command, e *instance.Engine, paths []string) (statements []string, err error) {
+// tablesOf infers temporary tables for the files at paths.
+func tablesOf(cmd *cobra.Command, e *instance.Engine, paths []string) (tables []*catalog.Table, err error) {
 	ctx, conn := cmd.Context(), e.Connect()
 	conn.SetQuiet()
 	defer func() { err = errors.Join(err, conn.Close(ctx)) }()
 	err = makeTables(ctx, e.Set, nil, paths, cmd.ErrOrStderr(), func(t sample.Named) error {
-		text, err := definitionOf(ctx, conn, t, cmd.ErrOrStderr())
+		table, err := definitionOf(ctx, conn, t, cmd.ErrOrStderr())
 		if err != nil {
 			fmt.Fprintln(cmd.ErrOrStderr(), "winnow:", describe(err))
 			return told(err)
 		}
-		statements = append(statements, text)
+		tables = append(tables, table)
 		return nil
 	})
-	return statements, err
+	return tables, err
 }
 
-// definitionOf creates the table t on conn, writes any warnings to w, and returns the table's full CREATE TABLE statement.
-func definitionOf(ctx context.Context, conn *coord.Conn, t sample.Named, w io.Writer) (string, error) {
+// definitionOf creates the table t on conn, writes any warnings to w, and returns its definition.
+func definitionOf(ctx context.Context, conn *coord.Conn, t sample.Named, w io.Writer) (*catalog.Table, error) {
 	res, err := conn.Query(ctx, t.Statement())
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	for _, found := range res.Summary().Stats.WarningList() {
 		fmt.Fprintln(w, render.OneLine(found.String()))
 	}
 	if err := res.Close(); err != nil {
-		return "", err
+		return nil, err
 	}
 	snapshot, err := conn.Snapshot(ctx)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	return ddl.Definition(snapshot.Table(catalog.DefaultDatabase, t.Name)), nil
+	return snapshot.Table(catalog.DefaultDatabase, t.Name), nil
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/winnowdb/winnow/exec/values/datatype"
 )
 
 // Print returns n as HiveQL on one line, with keywords in lower case and only the necessary parentheses. Parsing the output yields a tree that is Equal
@@ -104,7 +106,10 @@ func UnicodeText(text string) string {
 // StandardName returns name as a standard SQL identifier in double quotes.
 func StandardName(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
 
-type printer struct{ strings.Builder }
+type printer struct {
+	strings.Builder
+	asDescribed bool // types are spelled as by DESCRIBE wherever the parser accepts that
+}
 
 // words writes the strings s without separators. The caller must include any spaces.
 func (p *printer) words(s ...string) {
@@ -161,7 +166,11 @@ func parens[T any](p *printer, list []T, one func(T)) {
 }
 
 func (p *printer) typ(t *Type) {
-	name, zone, zoned := strings.Cut(typeWords(t.Name), " with ") // the precision precedes the time zone clause
+	name := t.Name
+	if !p.asDescribed {
+		name = typeWords(name)
+	}
+	name, zone, zoned := strings.Cut(name, " with ") // the precision precedes the time zone clause
 	p.WriteString(name)
 	switch {
 	case len(t.Params) > 0:
@@ -182,11 +191,11 @@ func (p *printer) typ(t *Type) {
 			p.typ(e)
 		}
 		p.WriteByte('>')
-	case len(t.Fields) > 0:
+	case t.Name == "struct":
 		p.WriteByte('<')
 		for i, f := range t.Fields {
 			p.when(i > 0, ",")
-			p.ident(f.Name)
+			p.field(f.Name)
 			p.WriteByte(':')
 			p.typ(f.Type)
 			p.optStr(" comment ", f.Comment)
@@ -194,6 +203,14 @@ func (p *printer) typ(t *Type) {
 		p.WriteByte('>')
 	}
 	p.when(zoned, " with "+zone)
+}
+
+func (p *printer) field(name Ident) {
+	if p.asDescribed && datatype.IsWord(name.Name) { // a keyword is not ambiguous here
+		p.WriteString(name.Name)
+		return
+	}
+	p.ident(name)
 }
 
 // typeWords returns the SQL spelling of a type name.

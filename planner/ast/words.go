@@ -1,6 +1,11 @@
 package ast
 
-import "strings"
+import (
+	"strings"
+	"unicode/utf8"
+
+	"github.com/winnowdb/winnow/exec/values/datatype"
+)
 
 // Reserved reports whether word, in lower case, must be in backticks to be used as a name.
 func Reserved(word string) bool { return reserved[word] }
@@ -48,13 +53,19 @@ func words(s string) map[string]bool {
 
 // bare reports whether name needs no backticks.
 func bare(name string) bool {
-	if name == "" || reserved[name] || shy[name] || '0' <= name[0] && name[0] <= '9' {
-		return false
+	return datatype.IsWord(name) && name == strings.ToLower(name) && !reserved[name] && !shy[name]
+}
+
+// Quotable reports whether a statement can contain name at all, if need be in backticks.
+func Quotable(name string) bool {
+	return name != "" && !strings.ContainsRune(name, 0) && utf8.ValidString(name)
+}
+
+// IdentOf returns the identifier that the parser makes of QuoteName(name).
+func IdentOf(name string) Ident {
+	id := Ident{Name: strings.ToLower(name), Quoted: !bare(name)}
+	if name != id.Name {
+		id.Typed = name
 	}
-	for i := range len(name) {
-		if c := name[i]; (c < 'a' || c > 'z') && (c < '0' || c > '9') && c != '_' {
-			return false
-		}
-	}
-	return true
+	return id
 }

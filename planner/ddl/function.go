@@ -8,7 +8,6 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/funcs"
-	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -68,9 +67,9 @@ func (e *Env) functionBody(st *ast.CreateFunction, params []catalog.Column, retu
 		if err := funcs.CompileCEL(st.Class, names, types, returns); err != nil {
 			return "", inCode(err)
 		}
-		return funcs.CELCall(st.Class, datatype.Name(returns), names), nil
+		return funcs.CELCall(st.Class, ast.TypeSQL(returns), names), nil
 	case "sql":
-		body := "cast((" + st.Class + ") as " + datatype.Name(returns) + ")"
+		body := "cast((" + st.Class + ") as " + ast.TypeSQL(returns) + ")"
 		if _, err := e.Bind.ParseStored(dialect.Hive, "select "+body); err != nil {
 			return "", inCode(err)
 		}

@@ -95,7 +95,7 @@ func Definition(t *catalog.Table) string {
 func columnNames(cols []catalog.Column) string {
 	names := make([]string, len(cols))
 	for i, c := range cols {
-		names[i] = "`" + c.Name + "`"
+		names[i] = ast.HiveName(c.Name)
 	}
 	return " (" + strings.Join(names, ", ") + ")"
 }
@@ -104,7 +104,7 @@ func columnNames(cols []catalog.Column) string {
 func ColumnDefinitions(cols []catalog.Column) []string {
 	out := make([]string, len(cols))
 	for i, c := range cols {
-		out[i] = showLayout.Column(c.Name, datatype.Name(c.Type), c.Comment)
+		out[i] = showLayout.Column(c.Name, ast.TypeSQL(c.Type), c.Comment)
 	}
 	return out
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -19,11 +21,8 @@ func athena(x *table) (string, error) {
 		}
 	}
 	for _, c := range x.AllColumns() {
-		name := datatype.Name(c.Type)
-		for _, part := range []string{"interval", "uniontype", "void", "time zone", "ipaddress"} {
-			if strings.Contains(name, part) {
-				return "", x.refuse("the type of column %s, %s, is not supported there", c.Name, name)
-			}
+		if datatype.HasUnion(c.Type) || datatype.IsZoned(c.Type) || datatype.Contains(c.Type, athenaLacks) {
+			return "", x.refuse("the type of column %s, %s, is not supported there", c.Name, datatype.Name(c.Type))
 		}
 	}
 	class, known := x.hiveClass()
@@ -85,4 +84,9 @@ func locationsOf(parts []catalog.PartitionSpec) []string {
 		out[i] = p.Location
 	}
 	return out
+}
+
+func athenaLacks(t arrow.DataType) bool {
+	name := datatype.Name(t)
+	return name == "void" || name == "ipaddress" || strings.HasPrefix(name, "interval")
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/exec/format/columnar"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/text/javaregex"
+	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -46,6 +47,9 @@ func Table(t *catalog.Table, parts []catalog.PartitionSpec, engine string) (stri
 	case t.Format.Links():
 		return "", x.refuse("its files are lists of files")
 	}
+	if err := checkNames(t); err != nil {
+		return "", err
+	}
 	f, err := serde.Lookup(t.Format.SerDe)
 	if err != nil {
 		return "", err
@@ -77,6 +81,16 @@ func Table(t *catalog.Table, parts []catalog.PartitionSpec, engine string) (stri
 		return "", x.refuse("the property %q has no equivalent there", rest[0])
 	}
 	return note + text + ";\n", nil
+}
+
+// checkNames returns an error if t has taken a name from a file or a query that no statement can declare.
+func checkNames(t *catalog.Table) error {
+	for _, c := range t.Columns {
+		if err := ast.CheckNames(c.Name, c.Type); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // decisiveProps returns the properties of t that affect the rows read from its files, with keys in lower case.

@@ -74,6 +74,8 @@ func Dump(w Warehouse, only []*catalog.Table) (Script, error) {
 			d.leaveOut(t.FullName(), diag.Errorf(diag.Unsupported, "its definition is in the metastore"))
 		case t.Kind == catalog.View:
 			views = append(views, t)
+		case checkNames(t) != nil:
+			d.leaveOut(t.FullName(), checkNames(t))
 		default:
 			made = append(made, t)
 			if err := d.table(t); err != nil {

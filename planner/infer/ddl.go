@@ -2,7 +2,6 @@ package infer
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/planner/ast"
@@ -33,9 +32,9 @@ func (g *Guess) DDL(name, location string, notes bool) string {
 		g.columns(&b, g.Partition, notes)
 		b.WriteString(")\n")
 	}
-	b.WriteString(g.format(slices.Concat(g.Props, g.columnProps())))
+	b.WriteString(storageClauses(g.storage()))
 	b.WriteString("location " + ast.Quote(location))
-	if props := slices.Concat(g.Table, g.mostlyProps()); len(props) > 0 {
+	if props := g.tableProps(); len(props) > 0 {
 		b.WriteString("\ntblproperties " + propList(props))
 	}
 	b.WriteString(";\n")
@@ -68,7 +67,7 @@ func (c Column) remark() string {
 		parts[0] = "sure"
 	}
 	if c.Note != "" {
-		parts = append(parts, ast.HiveName(c.Name)+" "+oneLine(c.Note))
+		parts = append(parts, oneLine(ast.HiveName(c.Name))+" "+oneLine(c.Note))
 	}
 	for _, m := range c.Misfits {
 		parts = append(parts, fmt.Sprintf("line %d has %s", m.Line, ast.Quote(shorten(m.Text))))
@@ -76,7 +75,11 @@ func (c Column) remark() string {
 	return strings.Join(parts, "; ")
 }
 
-func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
+// oneLine returns s in a form that can stand in an SQL comment.
+func oneLine(s string) string {
+	s = strings.ToValidUTF8(strings.ReplaceAll(s, "\x00", " "), "\ufffd")
+	return strings.Join(strings.Fields(s), " ")
+}
 
 // columnProps returns the properties that apply to individual columns.
 func (g *Guess) columnProps() (props []Prop) {
@@ -104,46 +107,34 @@ func (g *Guess) columnProps() (props []Prop) {
 	return props
 }
 
-func (g *Guess) format(props []Prop) string {
+// storageClauses returns the lines for the results of Guess.storage.
+func storageClauses(format *ast.RowFormat, stored *ast.Stored) string {
+	props := ""
+	if format != nil && len(format.Props) > 0 {
+		props = "with serdeproperties " + propList(format.Props) + "\n"
+	}
+	as := "stored as " + stored.As + "\n"
 	switch {
-	case g.Log != "":
-		s := "stored as log " + ast.Quote(g.Log) + "\n"
-		if len(props) > 0 {
-			s += "with serdeproperties " + propList(props) + "\n"
-		}
-		return s
-	case g.Handler != "":
-		return "stored by " + ast.Quote(g.Handler) + "\n"
-	case g.isColumnar():
-		return "stored as " + g.Format() + "\n"
-	case g.SerDe != "":
-		s := "row format serde " + ast.Quote(g.SerDe) + "\n"
-		if len(props) > 0 {
-			s += "with serdeproperties " + propList(props) + "\n"
-		}
-		return s + "stored as textfile\n"
+	case stored.Log != "":
+		return "stored as log " + ast.Quote(stored.Log) + "\n" + props
+	case stored.By != "":
+		return "stored by " + ast.Quote(stored.By) + "\n"
+	case format == nil:
+		return as
+	case format.SerDe != "":
+		return "row format serde " + ast.Quote(format.SerDe) + "\n" + props + as
 	}
 	s := "row format delimited\n"
-	var more []Prop
-	null := ""
-	for _, p := range props {
-		switch p.Key {
-		case "field.delim":
-			s += "fields terminated by " + ast.Quote(p.Value) + "\n"
-		case "serialization.null.format":
-			null = "null defined as " + ast.Quote(p.Value) + "\n"
-		default:
-			more = append(more, p)
-		}
+	if format.Fields != nil {
+		s += "fields terminated by " + ast.Quote(*format.Fields) + "\n"
 	}
-	s += null + "stored as textfile\n"
-	if len(more) > 0 {
-		s += "with serdeproperties " + propList(more) + "\n"
+	if format.Null != nil {
+		s += "null defined as " + ast.Quote(*format.Null) + "\n"
 	}
-	return s
+	return s + as + props
 }
 
-func propList(props []Prop) string {
+func propList(props []ast.Property) string {
 	parts := make([]string, len(props))
 	for i, p := range props {
 		parts[i] = ddlLayout.Property(p.Key, p.Value)

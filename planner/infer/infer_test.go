@@ -10,6 +10,10 @@ import (
 	"testing"
 
 	"golang.org/x/tools/txtar"
+
+	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/parse"
 )
 
 var update = flag.Bool("update", false, "write what is inferred into testdata")
@@ -30,6 +34,7 @@ func TestInfer(t *testing.T) {
 			text, want := a.Files[i], &a.Files[i+1]
 			t.Run(text.Name, func(t *testing.T) {
 				g := Infer([]Sample{{Path: text.Name, Text: text.Data, Whole: true}}, Options{})
+				checkCreate(t, g)
 				var b strings.Builder
 				b.WriteString(g.What + "\n")
 				for _, c := range g.Columns {
@@ -52,6 +57,27 @@ func TestInfer(t *testing.T) {
 			}
 		}
 	}
+}
+
+// checkCreate checks that the printed definition of g is the one that queries use.
+func checkCreate(t *testing.T, g *Guess) {
+	t.Helper()
+	made, err := g.Create("t", "/f")
+	if err != nil {
+		t.Fatal(err)
+	}
+	parsed, err := parse.One(dialect.Hive, g.DDL("t", "/f", true))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := ast.Print(parsed), ast.Print(made); got != want {
+		t.Errorf("printed %s\nused %s", got, want)
+	}
+}
+
+func TestDefinitionWithOddKeys(t *testing.T) {
+	text := `{"a\nb":null,"c\u0000":1,"h":{"user-agent":"x","\u0000":1,"":2}}`
+	checkCreate(t, Infer([]Sample{{Path: "f.json", Text: []byte(text), Whole: true}}, Options{}))
 }
 
 // TestLogPatterns holds each log format to what it says of itself: as many groups as columns, and a beginning that its pattern has too.

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -197,34 +199,35 @@ func (t *jsonTyper) column(name, key string, p *jsonPlace) Column {
 		}
 	}
 	t.unseen, t.mostly = nil, nil
-	c.Type, c.Note = t.typeOf(p, unseenKey{key: key})
+	typ, note := t.typeOf(p, unseenKey{key: key})
+	c.Type, c.Note = ast.TypeOf(typ).String(), note
 	c.unseen, c.Mostly = t.unseen, t.mostly
 	c.Tell = c.Type == "string" && p.kinds&(jsonNumber|jsonBoolean) != 0
 	return c
 }
 
 // typeOf returns the SQL type of the values at the JSON path p, and a note if the type is uncertain.
-func (t *jsonTyper) typeOf(p *jsonPlace, at unseenKey) (typ, note string) {
+func (t *jsonTyper) typeOf(p *jsonPlace, at unseenKey) (typ arrow.DataType, note string) {
 	switch p.kinds {
 	case 0:
 		t.unseen = append(t.unseen, at)
-		return "string", noValue
+		return datatype.String, noValue
 	case jsonText:
-		return "string", ""
+		return datatype.String, ""
 	case jsonBoolean:
-		return "boolean", ""
+		return datatype.Bool, ""
 	case jsonNumber:
 		return p.numbers.typeOf()
 	case jsonArray:
 		item, note := t.typeOf(p.item, at)
-		return "array<" + item + ">", note
+		return datatype.Array(item), note
 	case jsonObject:
 		return t.object(p, at)
 	}
 	if typ := p.mostlyName(); typ != "" {
 		t.mostly = append(t.mostly, Prop{at.path, typ})
 	}
-	return "string", "unsure: values of several types"
+	return datatype.String, "unsure: values of several types"
 }
 
 // mostlyName returns the value of property.Mostly for a path with values of several types, or "".
@@ -248,23 +251,23 @@ func (p *jsonPlace) mostlyName() string {
 
 const noValue = "unsure: the sample has no value"
 
-func (n jsonNumbers) typeOf() (typ, note string) {
+func (n jsonNumbers) typeOf() (typ arrow.DataType, note string) {
 	switch {
 	case !n.fraction && !n.noBigint:
-		return "bigint", ""
+		return datatype.BigInt, ""
 	case n.fraction && !n.noDouble:
-		return "double", ""
+		return datatype.Double, ""
 	case !n.noDecimal && n.before+n.after <= datatype.MaxPrecision:
-		return fmt.Sprintf("decimal(%d,%d)", datatype.MaxPrecision, n.after), ""
+		return datatype.Decimal(datatype.MaxPrecision, n.after), ""
 	}
-	return "string", "unsure: numbers that no type holds exactly are read as strings"
+	return datatype.String, "unsure: numbers that no type holds exactly are read as strings"
 }
 
 // object returns the SQL type of the JSON objects at p. The type is a struct, or a map if the keys look more like data than like field names.
-func (t *jsonTyper) object(p *jsonPlace, at unseenKey) (typ, note string) {
+func (t *jsonTyper) object(p *jsonPlace, at unseenKey) (typ arrow.DataType, note string) {
 	if len(p.fields) == 0 && p.more == nil {
 		t.unseen = append(t.unseen, at)
-		return "map<string,string>", "unsure: the sample has empty objects only"
+		return datatype.Map(datatype.String, datatype.String), "unsure: the sample has empty objects only"
 	}
 	fields := distinct(p.fields)
 	if p.more != nil || len(fields) > maxJSONFields || t.grows(fields) || t.wasEmpty(p) || keysAreData(p, fields) {
@@ -274,17 +277,18 @@ func (t *jsonTyper) object(p *jsonPlace, at unseenKey) (typ, note string) {
 		}
 		values.merge(p.more)
 		item, _ := t.typeOf(values, at)
-		return "map<string," + item + ">", "unsure: might be a struct"
+		return datatype.Map(datatype.String, item), "unsure: might be a struct"
 	}
-	parts := make([]string, len(fields))
+	parts := make([]arrow.Field, len(fields))
 	for i, f := range fields {
 		name := t.name(f, 0)
 		typ, own := t.typeOf(&f.jsonPlace, unseenKey{at.path + "." + property.PathName(name), f.name})
-		if parts[i] = ast.QuoteName(name) + ":" + typ; note == "" && own != "" && own != noValue {
+		parts[i] = arrow.Field{Name: name, Type: typ}
+		if note == "" && own != "" && own != noValue {
 			note = name + ": " + own
 		}
 	}
-	return "struct<" + strings.Join(parts, ",") + ">", note
+	return datatype.Struct(parts...), note
 }
 
 // growingParts is the threshold for treating the keys of a JSON object as unbounded. It is reached once scans have stopped this many times because the
@@ -356,13 +360,13 @@ const maxColumnName = 128
 
 // name returns the name of a field, which is its key in lower case if possible. longest is its maximum length, or 0 for no limit.
 func (t *jsonTyper) name(f *jsonField, longest int) string {
-	if f.name != "" && (longest == 0 || len(f.name) <= longest) && (!f.first.clash || f.key == f.name || f == f.first && !f.lower) {
+	if ast.Quotable(f.name) && (longest == 0 || len(f.name) <= longest) && (!f.first.clash || f.key == f.name || f == f.first && !f.lower) {
 		return f.name
 	}
 	if name, ok := t.renamed[f.key]; ok {
 		return name
 	}
-	base := cmp.Or(f.name, "empty_key")
+	base := cmp.Or(strings.ReplaceAll(f.name, "\x00", "_"), "empty_key")
 	if len(base) > maxColumnName/2 {
 		base = string(wholeRunes([]byte(base[:maxColumnName/2])))
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/format/columnar"
-	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
 )
 
@@ -47,7 +47,7 @@ func guessColumnar(ctx context.Context, format *columnar.Format, store connector
 			if byPosition := file >= len(named); byPosition && i < len(g.Columns) {
 				c.Name = g.Columns[i].Name
 			}
-			typ := datatype.Name(c.Type)
+			typ := ast.TypeSQL(c.Type)
 			at := slices.IndexFunc(g.Columns, func(known infer.Column) bool { return known.Name == c.Name })
 			switch {
 			case at < 0:

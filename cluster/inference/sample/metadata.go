@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
 )
 
@@ -32,7 +32,7 @@ func fromMetadata(ctx context.Context, set *connectors.Set, location string) (*T
 	}
 	g := &infer.Guess{What: tableformat.Iceberg.ATable(), Handler: "iceberg"}
 	for _, c := range m.Columns {
-		g.Columns = append(g.Columns, infer.Column{Name: c.Name, Type: datatype.Name(c.Type), Sure: 100})
+		g.Columns = append(g.Columns, infer.Column{Name: c.Name, Type: ast.TypeSQL(c.Type), Sure: 100})
 	}
 	return &Table{Guess: g, Selection: filesource.Selection{Location: location}, Name: baseName(location), set: set}, nil
 }

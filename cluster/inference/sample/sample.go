@@ -11,13 +11,11 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/format/csvform"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
-	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -180,11 +178,7 @@ func tableOf(
 
 // Create returns the CREATE TABLE statement for t as a syntax tree.
 func (t *Table) Create() (*ast.CreateTable, error) {
-	list, err := parse.Parse(dialect.Hive, t.DDL(ast.QuoteName(t.Name), t.Location, false))
-	if err != nil {
-		return nil, diag.Errorf(diag.Internal, "cannot infer a table from %s: %w", t.Location, err)
-	}
-	return list[0].(*ast.CreateTable), nil
+	return t.Guess.Create(t.Name, t.Location)
 }
 
 // Report tells how the files at location are read: in a note, and in a warning for each doubt and for whatever is left

@@ -40,7 +40,11 @@ func (n Named) SearchStatement(ctx context.Context, set *connectors.Set) string 
 	if err != nil || t.samples == nil || !t.IsRegular() || t.Kind() == infer.DelimitedKind { // that statement reports errors
 		return n.Statement()
 	}
-	return "create temporary" + strings.TrimPrefix(t.DDL(ast.QuoteName(n.Name), t.Location, false), "create")
+	definition := t.DDL(ast.QuoteName(n.Name), t.Location, false)
+	if strings.Contains(definition, "${") { // a key of the files would be taken for a variable
+		return n.Statement()
+	}
+	return "create temporary" + strings.TrimPrefix(definition, "create")
 }
 
 // Properties returns the TBLPROPERTIES clause of n, if it needs one, with further entries such as 'key'='value'.

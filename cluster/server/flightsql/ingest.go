@@ -34,8 +34,8 @@ const (
 type (
 	ingestion struct {
 		*session
-		table     string // quoted, with its database
-		columns   []string
+		table     ast.QName
+		columns   []ast.Ident
 		types     []arrow.DataType
 		temporary bool
 	}
@@ -83,7 +83,10 @@ func (s *server) ingestRows(ctx context.Context, cmd *flightpb.CommandStatementI
 		}
 	}
 	for i, f := range first.Schema().Fields() {
-		w.columns = append(w.columns, ast.QuoteName(f.Name))
+		if err := ast.CheckNames(f.Name, f.Type); err != nil {
+			return 0, err
+		}
+		w.columns = append(w.columns, ast.IdentOf(f.Name))
 		w.types = append(w.types, f.Type)
 		if f.Type.ID() == arrow.NULL {
 			w.types[i] = datatype.String
@@ -94,8 +97,8 @@ func (s *server) ingestRows(ctx context.Context, cmd *flightpb.CommandStatementI
 	}
 	// The temporary table gets the batches; then one statement writes them all.
 	stage := *w
-	stage.table, stage.temporary = ast.QuoteName("ingest "+handle()), true
-	defer stage.run(context.WithoutCancel(ctx), "drop table if exists "+stage.table, nil)
+	stage.table, stage.temporary = ast.QName{Parts: []ast.Ident{ast.IdentOf("ingest " + handle())}}, true
+	defer stage.run(context.WithoutCancel(ctx), &ast.DropTable{Name: stage.table, IfExists: true}, nil)
 	if _, err := stage.create(ctx, stage.table, stage.placeholders(), first); err != nil {
 		return 0, err
 	}
@@ -110,7 +113,8 @@ func (s *server) ingestRows(ctx context.Context, cmd *flightpb.CommandStatementI
 			return 0, err
 		}
 	}
-	return w.write(ctx, cmd, exists, strings.Join(w.columns, ", ")+" from "+stage.table, nil)
+	staged := &ast.Select{Items: []ast.SelectItem{{Expr: &ast.Star{}}}, From: &ast.Table{Name: stage.table}}
+	return w.write(ctx, cmd, exists, staged, nil)
 }
 
 // target sets w.table to the destination table of cmd, and reports whether that table exists.
@@ -129,69 +133,76 @@ func (w *ingestion) target(ctx context.Context, cmd *flightpb.CommandStatementIn
 	if snap.Database(database) == nil {
 		return false, snap.NoDatabase(database)
 	}
-	w.table = ast.QuoteName(database) + "." + ast.QuoteName(cmd.Table)
+	if !ast.Quotable(cmd.Table) {
+		return false, diag.Errorf(diag.Syntax, "%q is not a valid table name", cmd.Table)
+	}
+	w.table = ast.QName{Parts: []ast.Ident{ast.IdentOf(database), ast.IdentOf(cmd.Table)}}
 	return snap.Table(database, strings.ToLower(cmd.Table)) != nil, nil
 }
 
-// write creates, appends to or replaces the destination table, as the options in cmd specify. The argument rows is the SQL text that follows SELECT, and
-// may contain parameter placeholders.
-func (w *ingestion) write(ctx context.Context, cmd *flightpb.CommandStatementIngest, exists bool, rows string, params arrow.Record) (int64, error) {
+// write creates, appends to or replaces the destination table, as the options in cmd specify. The query rows may contain
+// parameter placeholders.
+func (w *ingestion) write(ctx context.Context, cmd *flightpb.CommandStatementIngest, exists bool, rows *ast.Select, params arrow.Record) (int64, error) {
 	want := cmd.GetTableDefinitionOptions()
 	switch {
 	case !exists && want.GetIfNotExist() == flightpb.CommandStatementIngest_TableDefinitionOptions_TABLE_NOT_EXIST_OPTION_FAIL:
-		return 0, diag.Errorf(diag.Unknown, "no table %s", w.table).WithHint("use the mode create_append to create it")
+		return 0, diag.Errorf(diag.Unknown, "no table %s", ast.Print(w.table)).WithHint("use the mode create_append to create it")
 	case !exists:
 		return w.create(ctx, w.table, rows, params)
 	case want.GetIfExists() == flightpb.CommandStatementIngest_TableDefinitionOptions_TABLE_EXISTS_OPTION_APPEND:
 		return w.insert(ctx, rows, params)
 	case want.GetIfExists() == flightpb.CommandStatementIngest_TableDefinitionOptions_TABLE_EXISTS_OPTION_REPLACE:
 		// The old table stays until the new one is complete.
-		database, _, _ := strings.Cut(w.table, ".")
-		next := database + "." + ast.QuoteName("ingest_"+handle())
+		next := ast.QName{Parts: []ast.Ident{w.table.Parts[0], ast.IdentOf("ingest_" + handle())}}
 		n, err := w.create(ctx, next, rows, params)
-		for _, sql := range []string{"drop table " + w.table, "alter table " + next + " rename to " + w.table} {
+		rename := &ast.AlterTable{Name: next, Action: &ast.RenameTable{To: w.table}}
+		for _, st := range []ast.Statement{&ast.DropTable{Name: w.table}, rename} {
 			if err == nil {
-				_, err = w.run(context.WithoutCancel(ctx), sql, nil) // a cancel between the two would leave no table
+				_, err = w.run(context.WithoutCancel(ctx), st, nil) // a cancel between the two would leave no table
 			}
 		}
 		return n, err
 	}
-	return 0, diag.Errorf(diag.Exists, "table %s already exists", w.table).WithHint("use the mode append or replace to write to an existing table")
+	return 0, diag.Errorf(diag.Exists, "table %s already exists", ast.Print(w.table)).WithHint("use the mode append or replace to write to an existing table")
 }
 
-// placeholders returns a select list of one parameter for each column.
-func (w *ingestion) placeholders() string {
-	out := make([]string, len(w.columns))
+// placeholders returns a query with one parameter for each column.
+func (w *ingestion) placeholders() *ast.Select {
+	out := &ast.Select{}
 	for i, name := range w.columns {
-		out[i] = "cast(? as " + datatype.Name(w.types[i]) + ") as " + name
+		value := &ast.Cast{X: &ast.Param{Index: i}, Type: ast.TypeOf(w.types[i])}
+		out.Items = append(out.Items, ast.SelectItem{Expr: value, Alias: name})
 	}
-	return strings.Join(out, ", ")
+	return out
 }
 
-func (w *ingestion) create(ctx context.Context, table, rows string, params arrow.Record) (int64, error) {
-	kind := "table "
-	if w.temporary {
-		kind = "temporary table "
-	}
-	return w.run(ctx, "create "+kind+table+" as select "+rows, params)
+func (w *ingestion) create(ctx context.Context, table ast.QName, rows *ast.Select, params arrow.Record) (int64, error) {
+	return w.run(ctx, &ast.CreateTable{Temporary: w.temporary, Name: table, As: &ast.Query{Body: rows}}, params)
 }
 
-func (w *ingestion) insert(ctx context.Context, rows string, params arrow.Record) (int64, error) {
-	return w.run(ctx, "insert into "+w.table+" ("+strings.Join(w.columns, ", ")+") select "+rows, params)
+func (w *ingestion) insert(ctx context.Context, rows *ast.Select, params arrow.Record) (int64, error) {
+	target := ast.InsertTarget{Table: &w.table, Columns: w.columns}
+	return w.run(ctx, &ast.Insert{Target: target, Query: &ast.Query{Body: rows}}, params)
 }
 
-// run executes sql once, passing all rows of params as one batch. It returns the number of rows changed.
-func (w *ingestion) run(ctx context.Context, sql string, params arrow.Record) (int64, error) {
-	out, err := &outcome{}, error(nil)
-	if params == nil {
-		out, err = w.execStatement(ctx, sql, nil, nil)
-	} else {
-		_, err = w.execBatch(ctx, sql, params, out)
+// run executes st once, passing all rows of params as one batch. It returns the number of rows changed.
+func (w *ingestion) run(ctx context.Context, st ast.Statement, params arrow.Record) (int64, error) {
+	// The text is for the history. No name in it may be reported as a variable without a value.
+	text := strings.ReplaceAll(ast.Print(st), "${", `$\{`)
+	out := &outcome{}
+	if params != nil {
+		_, err := w.execBatch(ctx, text, st, params, out)
+		return out.changed, err
 	}
+	if err := admit(ctx); err != nil {
+		return 0, err
+	}
+	res, err := w.conn.Run(ctx, text, st)
 	if err != nil {
 		return 0, err
 	}
-	return out.changed, nil
+	err = out.take(ctx, &queryRows{ss: w.session, res: res})
+	return out.changed, err
 }
 
 // readBatches reads batches until there are enough rows for one statement, and concatenates them. It returns nil if no rows are left. The result more

@@ -18,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/values/stdarrow"
 	"github.com/winnowdb/winnow/exec/values/vec"
+	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -287,7 +288,11 @@ func (ss *session) execStatement(ctx context.Context, sql string, params arrow.R
 		runs = params.NumRows()
 	}
 	if runs > 1 {
-		if ok, err := ss.execBatch(ctx, sql, params, out); ok || err != nil {
+		text, st, err := ss.conn.Parse(ctx, sql)
+		if err != nil {
+			return nil, err
+		}
+		if ok, err := ss.execBatch(ctx, text, st, params, out); ok || err != nil {
 			return out, err
 		}
 	}
@@ -306,9 +311,11 @@ func (ss *session) execStatement(ctx context.Context, sql string, params arrow.R
 	return out, nil
 }
 
-// execBatch runs sql only once for all rows of params, if sql is an INSERT or CREATE TABLE AS with a single row of values. It returns false for any
+// execBatch runs st only once for all rows of params, if st is an INSERT or CREATE TABLE AS with a single row of values. It returns false for any
 // other statement.
-func (ss *session) execBatch(ctx context.Context, sql string, params arrow.Record, out *outcome) (bool, error) {
+func (ss *session) execBatch(
+	ctx context.Context, text string, st ast.Statement, params arrow.Record, out *outcome,
+) (bool, error) {
 	if err := admit(ctx); err != nil {
 		return false, err
 	}
@@ -316,7 +323,7 @@ func (ss *session) execBatch(ctx context.Context, sql string, params arrow.Recor
 	if err != nil {
 		return false, err
 	}
-	res, ok, err := ss.conn.InsertRows(ctx, sql, all)
+	res, ok, err := ss.conn.InsertRows(ctx, text, st, all)
 	if err != nil || !ok {
 		return ok, err
 	}

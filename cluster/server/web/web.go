@@ -23,6 +23,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/store"
 	"github.com/winnowdb/winnow/cluster/files/estimator"
 	"github.com/winnowdb/winnow/cluster/server/auth"
@@ -38,12 +39,12 @@ var built embed.FS
 // Config holds the components and options of a Server.
 type Config struct {
 	Coordinator   *coord.Coordinator
-	Machine       *sys.Machine // spill files keep the results
-	Saved         *store.Store // has the saved queries
-	User          string       // the user of all requests, without Authenticated
-	Authenticated bool         // the user of each request is that of its Basic authentication, which has been checked
-	Hosts         []string     // names of this server besides localhost and plain addresses, for browsers and proxies
-	Tables        []string     // statements that make the temporary tables of each connection
+	Machine       *sys.Machine     // spill files keep the results
+	Saved         *store.Store     // has the saved queries
+	User          string           // the user of all requests, without Authenticated
+	Authenticated bool             // the user of each request is that of its Basic authentication, which has been checked
+	Hosts         []string         // names of this server besides localhost and plain addresses, for browsers and proxies
+	Tables        []*catalog.Table // the temporary external tables of each connection
 }
 
 // Server serves the web UI. All paths are relative, so that a proxy can put it below any prefix.
@@ -312,18 +313,12 @@ func (s *Server) session(user, id string, state sessions.State) *session {
 
 // makeTables creates the temporary tables of Config.Tables on a new connection.
 func (s *Server) makeTables(ctx context.Context, conn *coord.Conn) error {
-	return conn.Quietly(func() error {
-		for _, sql := range s.cfg.Tables {
-			res, err := conn.Query(ctx, sql)
-			if err != nil {
-				return err
-			}
-			if err := res.Close(); err != nil {
-				return err
-			}
+	for _, t := range s.cfg.Tables {
+		if err := conn.AddTemporary(ctx, t); err != nil {
+			return err
 		}
-		return nil
-	})
+	}
+	return nil
 }
 
 // close waits for the running statement, if any, and then closes the connection.

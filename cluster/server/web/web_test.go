@@ -12,9 +12,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/store"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/cluster/statement/coord/coordtest"
+	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/privileges"
 )
 
@@ -328,7 +332,11 @@ func TestWarningsOfWrites(t *testing.T) {
 }
 
 func TestTablesOfEachConnection(t *testing.T) {
-	c := newClientWith(t, Config{Tables: []string{"create temporary external table found (s string) location '" + t.TempDir() + "'"}}, nil)
+	headers := datatype.Struct(arrow.Field{Name: "user-agent", Type: datatype.String})
+	c := newClientWith(t, Config{Tables: []*catalog.Table{{
+		Database: catalog.DefaultDatabase, Name: "found", Kind: catalog.External, Temporary: true, Location: t.TempDir(),
+		Columns: []catalog.Column{{Name: "headers", Type: headers}},
+	}}}, nil)
 	if st := c.run("select * from found"); st.Error != nil {
 		t.Errorf("%+v", st.Error)
 	}

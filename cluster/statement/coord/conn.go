@@ -120,6 +120,11 @@ func (n *Conn) Close(ctx context.Context) error {
 	return n.dropTemporary(ctx)
 }
 
+// AddTemporary gives the connection a copy of t, a temporary external table that another connection has created.
+func (n *Conn) AddTemporary(ctx context.Context, t *catalog.Table) error {
+	return n.source.Apply(ctx, nil, catalog.CreateTable{Table: t.Clone()})
+}
+
 // dropTemporary deletes the files of the connection's temporary tables.
 func (n *Conn) dropTemporary(ctx context.Context) error {
 	snap, err := n.source.Temp.Load(ctx)

@@ -12,13 +12,11 @@ import (
 
 // InsertRows runs a single-row INSERT or CREATE TABLE AS for a batch of parameter rows, as one statement, so that all rows are written together.
 //
-// params is an SQL array literal with one struct per row, whose fields are the values of the ? marks. If sql is any other kind of statement, it is not
+// params is an SQL array literal with one struct per row, whose fields are the values of the ? marks. If parsed is any other kind of statement, it is not
 // run and ok is false.
-func (n *Conn) InsertRows(ctx context.Context, sql string, params *expr.Literal) (res *Result, ok bool, err error) {
-	text, parsed, err := n.Parse(ctx, sql)
-	if err != nil {
-		return nil, false, err
-	}
+func (n *Conn) InsertRows(
+	ctx context.Context, text string, parsed ast.Statement, params *expr.Literal,
+) (res *Result, ok bool, err error) {
 	fields := len(params.Type().(*arrow.ListType).Elem().(*arrow.StructType).Fields())
 	var many ast.Statement
 	switch st := parsed.(type) {

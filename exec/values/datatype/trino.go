@@ -19,7 +19,12 @@ func TrinoName(t arrow.DataType, sent bool) string {
 		}
 		return name
 	}
-	return TrinoNameFunc(t, scalar, func(field string) string { return field })
+	return TrinoNameFunc(t, scalar, func(field string) string {
+		if IsWord(field) {
+			return field
+		}
+		return `"` + strings.ReplaceAll(field, `"`, `""`) + `"`
+	})
 }
 
 // TrinoNameFunc is like TrinoName, but calls scalar to name each non-nested type and field to format each field name of a row. It returns "" if scalar

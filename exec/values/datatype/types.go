@@ -31,6 +31,7 @@ package datatype
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -167,11 +168,34 @@ func fieldName(name string) string {
 
 // IsZoned reports whether values of t hold points in time, whose text or casts depend on the session's time zone.
 func IsZoned(t arrow.DataType) bool {
-	name := Name(t)
-	return strings.Contains(name, TimestampLTZ.Name()) || strings.Contains(name, withZone)
+	return Contains(t, func(part arrow.DataType) bool {
+		return !IsNested(part) && strings.HasSuffix(Name(part), " time zone")
+	})
+}
+
+// Contains reports whether t or a type inside it satisfies is.
+func Contains(t arrow.DataType, is func(arrow.DataType) bool) bool {
+	if is(t) {
+		return true
+	}
+	nested, ok := t.(arrow.NestedType)
+	return ok && slices.ContainsFunc(nested.Fields(), func(f arrow.Field) bool { return Contains(f.Type, is) })
+}
+
+// IsWord reports whether name has only ASCII letters, digits and underscores, and does not begin with a digit.
+func IsWord(name string) bool {
+	for i := range len(name) {
+		c := name[i]
+		letter, digit := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || c == '_', '0' <= c && c <= '9'
+		if !letter && (!digit || i == 0) {
+			return false
+		}
+	}
+	return name != ""
 }
 
 // Name returns the Hive name of t, such as map<string,array<int>>. Struct field names are written in lower case.
+// It is the notation of catalogs and plans, which Parse reads. It is not SQL: for that, use ast.TypeSQL.
 func Name(t arrow.DataType) string {
 	switch t := t.(type) {
 	case *arrow.NullType:

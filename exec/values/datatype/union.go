@@ -2,7 +2,6 @@ package datatype
 
 import (
 	"strconv"
-	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 )
@@ -35,4 +34,9 @@ func IsUnion(t *arrow.StructType) bool {
 }
 
 // HasUnion reports whether t is a uniontype or has one inside. Such values cannot be compared or written.
-func HasUnion(t arrow.DataType) bool { return strings.Contains(Name(t), unionMark+"<") }
+func HasUnion(t arrow.DataType) bool {
+	return Contains(t, func(part arrow.DataType) bool {
+		s, ok := part.(*arrow.StructType)
+		return ok && IsUnion(s)
+	})
+}

@@ -254,7 +254,7 @@ func (s *source) literal(text string, f Field) string {
 	if f.Type == "string" {
 		return quoted
 	}
-	return "cast(" + quoted + " as " + f.Type + ")"
+	return "cast(" + quoted + " as " + ast.TypeSQL(f.typ) + ")"
 }
 
 // item returns f as an item of a select list.
