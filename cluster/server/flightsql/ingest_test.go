@@ -50,18 +50,23 @@ func TestIngestKeepsNames(t *testing.T) {
 	column := func(field string) arrow.Field {
 		return arrow.Field{Name: "c", Type: datatype.Struct(arrow.Field{Name: field, Type: datatype.Int}), Nullable: true}
 	}
-	for _, name := range []string{"user-agent", "a.b/c `d`", "404", "${system:user.dir}"} {
+	for _, name := range []string{"user-agent", "User-Agent", "a.b/c `d`", "404", "${system:user.dir}"} {
 		value := `{"` + name + `":1}`
 		if err := upload(t, c, params(t, `[{"c":`+value+`}]`, column(name))); err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
 		info, err := c.Execute(t.Context(), "select c from t")
-		if got, err := fetch(t.Context(), c, info, err); err != nil || got != value+"\n" {
+		if got, err := fetch(t.Context(), c, info, err); err != nil || got != strings.ToLower(value)+"\n" {
 			t.Errorf("%s: got %s, %v", name, got, err)
 		}
 	}
 	err := upload(t, c, params(t, `[{"c":null}]`, column("a\x00")))
 	if err == nil || !strings.Contains(err.Error(), "SQL cannot express") {
 		t.Errorf("a name with NUL: %v", err)
+	}
+	twins := datatype.Struct(arrow.Field{Name: "a", Type: datatype.Int}, arrow.Field{Name: "A", Type: datatype.Int})
+	err = upload(t, c, params(t, `[{"c":null}]`, arrow.Field{Name: "c", Type: twins, Nullable: true}))
+	if err == nil || !strings.Contains(err.Error(), "differ only in case") {
+		t.Errorf("a and A: %v", err)
 	}
 }

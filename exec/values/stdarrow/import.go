@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -194,8 +195,15 @@ func importNested(a arrow.Array) (arrow.Array, error) {
 	switch a := a.(type) {
 	case *array.Struct:
 		fields := make([]arrow.Field, len(children))
+		spellings := map[string]string{}
 		for i, f := range a.DataType().(*arrow.StructType).Fields() {
-			fields[i] = arrow.Field{Name: f.Name, Type: children[i].DataType()}
+			name := strings.ToLower(f.Name) // as in all types of SQL
+			if other, ok := spellings[name]; ok && other != f.Name {
+				return nil, diag.Errorf(diag.Type, "the fields %q and %q differ only in case", other, f.Name).
+					WithHint("rename one of them")
+			}
+			spellings[name] = f.Name
+			fields[i] = arrow.Field{Name: name, Type: children[i].DataType()}
 		}
 		t = datatype.Struct(fields...)
 	case *array.Map:
