@@ -43,13 +43,14 @@ func TypeOf(t arrow.DataType) *Type {
 
 // CheckNames returns an error unless a statement can declare a column with this name and type.
 func CheckNames(column string, t arrow.DataType) error {
-	hasBadField := func(part arrow.DataType) bool {
+	isBadName := func(f arrow.Field) bool { return !Quotable(f.Name) }
+	isBadStruct := func(part arrow.DataType) bool {
 		s, ok := part.(*arrow.StructType)
-		return ok && slices.ContainsFunc(s.Fields(), func(f arrow.Field) bool { return !Quotable(f.Name) })
+		return ok && (s.NumFields() == 0 || slices.ContainsFunc(s.Fields(), isBadName))
 	}
-	if Quotable(column) && !datatype.Contains(t, hasBadField) {
+	if Quotable(column) && !datatype.Contains(t, isBadStruct) {
 		return nil
 	}
-	return diag.Errorf(diag.Unsupported, "SQL cannot express the name of column %q or of one of its fields", column).
-		WithHint("rename it: a name must be UTF-8 without a NUL character, and cannot be empty")
+	return diag.Errorf(diag.Unsupported, "SQL cannot express the name or the fields of column %q", column).
+		WithHint("a name must be non-empty UTF-8 without a NUL character, and a struct needs at least one field")
 }

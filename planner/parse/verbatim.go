@@ -15,15 +15,27 @@ func Protect(d dialect.Dialect, sql string) string {
 	tokens, _ := lex(d, sql, false) // Parse has reported the errors
 	var b strings.Builder
 	done := 0
-	for _, t := range tokens {
+	for i, t := range tokens {
 		if t.kind != kString {
 			continue
 		}
 		text := sql[t.start:t.end]
-		opening, closing := text[:strings.IndexAny(text, `'"`)+1], text[len(text)-1:] // it can open with U&'
+		quote := text[len(text)-1:]
+		protected := "$" + quote + " " + quote + "{"
+		if strings.EqualFold(sql[max(0, t.start-2):t.start], "u&") { // such a string cannot be continued
+			protected = escapeOf(tokens[i+1:]) + "0024{"
+		}
 		b.WriteString(sql[done:t.start])
-		b.WriteString(strings.NewReplacer("${run.", "${run.", "${", "$"+closing+" "+opening+"{").Replace(text))
+		b.WriteString(strings.NewReplacer("${run.", "${run.", "${", protected).Replace(text))
 		done = t.end
 	}
 	return b.String() + sql[done:]
+}
+
+// escapeOf returns the escape character of the U&'…' that the given tokens follow.
+func escapeOf(after []token) string {
+	if after[0].is("uescape") {
+		return after[1].text
+	}
+	return `\`
 }

@@ -9,8 +9,10 @@ import (
 )
 
 func TestProtect(t *testing.T) {
-	const sql = `select '${env:A}', 'it''s ${a${b}}', '${run.date}' from t where s like '%${c}'`
-	for _, d := range []dialect.Dialect{dialect.Hive, dialect.Athena} {
+	for d, sql := range map[dialect.Dialect]string{
+		dialect.Hive:   `select '${env:A}', "it's ${a${b}}", '${run.date}' from t where s like '%${c}'`,
+		dialect.Athena: `select 'it''s ${a${b}}', '${run.date}', U&'${c}\0041', U&'${d}#0041' uescape '#'`,
+	} {
 		want, err := One(d, sql)
 		if err != nil {
 			t.Fatal(err)
