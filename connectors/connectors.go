@@ -68,11 +68,15 @@ type Object struct {
 type Archive uint8
 
 const (
-	Readable Archive = iota // not archived, or the session reads it anyway
+	Readable Archive = iota // not archived, or restored and wanted by the session
 	Skipped                 // archived, and the session skips it
 	Archived                // archived, and the session has no setting for archived objects
 	Restored                // like Archived, but a restored copy can be read
+	Tried                   // archived and perhaps restored, and the session reads it anyway
 )
+
+// Opens reports whether the listing shows that an object with this status can be read.
+func (a Archive) Opens() bool { return a == Readable || a == Restored }
 
 // LeftOut reports whether readers should skip an object with this archive status. The argument usual is the default for settings.Archived, which applies
 // if the session has not set it.

@@ -2,6 +2,7 @@ package filesource
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
@@ -44,4 +45,19 @@ func (a *archived) tell(warn warning.Func) {
 		warn(warning.ArchivedFiles.Newf("%d archived objects were skipped; the first is %s", a.count, a.first).
 			Counting(int64(a.count)))
 	}
+}
+
+func isArchived(o connectors.Object) bool { return !o.Archive.Opens() }
+
+func withoutArchived(files []connectors.Object) []connectors.Object {
+	return slices.DeleteFunc(slices.Clone(files), isArchived)
+}
+
+// ToSample returns the files from which a sample should be drawn: those that are not archived. If all are, it returns
+// them all, so that opening one reports the cause.
+func ToSample(files []connectors.Object) []connectors.Object {
+	if readable := withoutArchived(files); len(readable) > 0 {
+		return readable
+	}
+	return files
 }

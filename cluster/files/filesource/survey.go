@@ -25,11 +25,14 @@ const (
 	likeOthers   = 16   // or in other numbers, such as accounts, which may hold different things
 	branchListed = 10_000
 	branchFiles  = 200 // files that are kept of one listing
+
+	besideArchived = 8 // further files that are kept of a shape with archived ones, because they can be read
 )
 
 // Survey returns files that show what a tree holds, sorted by path. These are all its data files if complete is true.
 // Otherwise they come from both ends and the middle of each differently named part of the tree, at a cost that does
-// not grow with the age of an archive.
+// not grow with the age of an archive. Archived objects are among them (see ToSample); if it meets nothing else, it
+// lists the tree until it finds files that can be read.
 func Survey(ctx context.Context, set *connectors.Set, sel Selection) (files []connectors.Object, complete bool, err error) {
 	sel.everyName = true // a link must not hide the folder that its file is in
 	err = Each(ctx, set, sel, func(o connectors.Object) error {
@@ -45,12 +48,46 @@ func Survey(ctx context.Context, set *connectors.Set, sel Selection) (files []co
 	complete = err == nil
 	if errors.Is(err, ErrStop) {
 		files, err = surveyLevels(ctx, set, sel, thin(files))
+		if err == nil && lacksReadable(files) {
+			files, err = appendReadable(ctx, set, sel, files)
+		}
 	}
 	return sortedOnce(files, func(o connectors.Object) string { return o.Path }), complete, err
 }
 
 func isData(o connectors.Object) bool {
 	return o.Size > 0 && !o.Archive.LeftOut(settings.ReadAll) && !strings.HasSuffix(o.Path, "/")
+}
+
+// lacksReadable reports whether files are all archived, apart from lone ones such as a README.
+func lacksReadable(files []connectors.Object) bool {
+	byPath := func(o connectors.Object) string { return o.Path }
+	for _, group := range ByShape(sortedOnce(slices.Clone(files), byPath), byPath) {
+		if len(group) > 1 && len(withoutArchived(group)) > 0 {
+			return false
+		}
+	}
+	return slices.ContainsFunc(files, isArchived)
+}
+
+// appendReadable appends the first files of the tree that are not archived.
+func appendReadable(
+	ctx context.Context, set *connectors.Set, sel Selection, files []connectors.Object,
+) ([]connectors.Object, error) {
+	enough := len(files) + branchFiles
+	err := Each(ctx, set, sel, func(o connectors.Object) error {
+		if isData(o) && !isArchived(o) {
+			files = append(files, o)
+		}
+		if len(files) == enough {
+			return ErrStop
+		}
+		return nil
+	})
+	if errors.Is(err, ErrStop) {
+		return files, nil
+	}
+	return files, err
 }
 
 // surveyLevels appends files from some branches of each level.
@@ -119,6 +156,9 @@ func thin(files []connectors.Object) (kept []connectors.Object) {
 	}
 	for _, group := range Spread(ByShape(files, func(o connectors.Object) string { return o.Path }), branchFiles) {
 		kept = append(kept, Spread(group, 1+branchFiles*len(group)/len(files))...)
+		if slices.ContainsFunc(group, isArchived) {
+			kept = append(kept, Spread(withoutArchived(group), besideArchived)...)
+		}
 	}
 	return append(kept, slices.MaxFunc(files, func(a, b connectors.Object) int {
 		return cmp.Or(a.ModTime.Compare(b.ModTime), cmp.Compare(a.Path, b.Path))

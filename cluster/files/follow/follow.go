@@ -112,7 +112,8 @@ func (t *Table) Skip(ctx context.Context) error {
 	for _, f := range files {
 		s := &stream{cold: true, file: f, live: !f.rotated, grew: true, read: f.ModTime}
 		t.note(f, s)
-		if room == 0 || t.format == nil || textfile.HasCompressedName(f.Path) {
+		finished := textfile.HasCompressedName(f.Path) || !f.Archive.Opens()
+		if room == 0 || t.format == nil || finished {
 			continue
 		}
 		room--

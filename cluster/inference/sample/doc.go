@@ -9,7 +9,8 @@
 //  1. filesource.Survey lists the files, or a part of a large tree.
 //  2. A sorter groups them by the shapes of their paths, looks at a few of each group, and merges groups that look
 //     alike into kinds. A single table reads one kind, and a warning names the others.
-//  3. spread chooses maxOpened files, and the newest. They are sampled at the start, the middle and the end.
+//  3. spread chooses maxOpened files, and the newest. They are sampled at the start, the middle and the end. Archived
+//     objects belong to the table, but this step and the last open one only if there is no other to choose.
 //  4. infer.Infer makes the definition.
 //
 // If a file changes between steps 1 and 3, inference starts again, within maxListings. An outage is an error, because a

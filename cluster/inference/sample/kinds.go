@@ -139,9 +139,13 @@ func (s *sorter) sort(ctx context.Context, t *tree) error {
 		s.few = 2
 	}
 	looks := map[string]look{}
-	if isPlain := len(data) < 2 || t.isLarge() && s.areAlike(ctx, groups, looks); !isPlain {
+	readable := make([][]connectors.Object, len(groups))
+	for i, g := range groups {
+		readable[i] = filesource.ToSample(g)
+	}
+	if isPlain := len(data) < 2 || t.isLarge() && s.areAlike(ctx, readable, looks); !isPlain {
 		clear(looks)
-		if err := s.lookAtGroups(ctx, groups, t.complete, looks); err != nil {
+		if err := s.lookAtGroups(ctx, readable, t.complete, looks); err != nil {
 			return err
 		}
 	}
@@ -207,7 +211,10 @@ func namedAsNoData(o connectors.Object) bool {
 // file stay together.
 func (s *sorter) divide(group []connectors.Object, looks map[string]look) []*kind {
 	whole := s.kindOf(group, looks)
-	unseen := slices.ContainsFunc(group, func(o connectors.Object) bool { _, seen := looks[o.Path]; return !seen })
+	unseen := slices.ContainsFunc(filesource.ToSample(group), func(o connectors.Object) bool {
+		_, seen := looks[o.Path]
+		return !seen
+	})
 	if whole.class == workbookFile {
 		return s.kindsOf(groupsOf(group, func(p string) string { return p }), map[string]look{}, whole.look)
 	}

@@ -135,7 +135,7 @@ func tableOf(
 	ctx context.Context, set *connectors.Set, store connectors.Store, found *tree, o infer.Options, e effort,
 ) (*Table, error) {
 	sel, files, leftOut := found.firstKind()
-	head, err := headOf(ctx, store, files)
+	head, err := headOf(ctx, store, filesource.ToSample(files))
 	if err != nil {
 		return nil, err
 	}
@@ -375,8 +375,10 @@ func (t *Table) add(ctx context.Context, found []evidence) (changed bool, err er
 
 func (t *Table) definition() string { return t.watchingUnseen().DDL("t", t.Location, false) }
 
-// spread selects the files to sample: the first, the last, some evenly spaced between them, and the newest.
+// spread selects the files to sample: of those that can be read, the first, the last, some evenly spaced between them,
+// and the newest.
 func spread(files []connectors.Object) []connectors.Object {
+	files = filesource.ToSample(files)
 	n := min(maxOpened, len(files))
 	out := make([]connectors.Object, n)
 	for i := range out {

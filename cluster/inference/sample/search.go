@@ -21,7 +21,6 @@ import (
 	"github.com/winnowdb/winnow/exec/text/textsearch"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -128,12 +127,18 @@ func (t *Table) search(ctx context.Context, bound *catalog.Table, n needle, limi
 	slices.SortFunc(files, func(a, b connectors.Object) int {
 		return cmp.Or(b.ModTime.Compare(a.ModTime), cmp.Compare(b.Path, a.Path))
 	})
+	refused := false // an archived object was not restored, so the others are not tried
 	for _, o := range files {
+		if refused && !o.Archive.Opens() {
+			continue
+		}
 		if s.left <= 0 || s.size >= mostEvidence || len(s.found) >= mostFiles && n.matches != nil {
 			return s.found, false, nil
 		}
 		if err := s.file(ctx, t.store, o); ctx.Err() != nil {
 			return nil, false, context.Cause(ctx)
+		} else if !o.Archive.Opens() && diag.KindOf(err) == diag.Denied {
+			refused = true
 		} else if damaged := new(*textfile.DamagedError); err != nil && diag.KindOf(err) != diag.BadFile && !errors.As(err, damaged) { // the scan reports these
 			return nil, false, err
 		}
@@ -141,13 +146,13 @@ func (t *Table) search(ctx context.Context, bound *catalog.Table, n needle, limi
 	return s.found, all && s.left > 0, nil
 }
 
-// searchable returns the files of t, up to searchedFiles, and reports whether these are all.
+// searchable returns the files of t that may be readable, up to searchedFiles, and reports whether these are all.
 func (t *Table) searchable(ctx context.Context) (files []connectors.Object, all bool, err error) {
 	err = filesource.Each(ctx, t.set, t.Selection, func(o connectors.Object) error {
 		if len(files) == searchedFiles {
 			return filesource.ErrStop
 		}
-		if o.Size > 0 && !o.Archive.LeftOut(settings.ReadAll) {
+		if mayOpen := o.Archive.Opens() || o.Archive == connectors.Tried; o.Size > 0 && mayOpen {
 			files = append(files, o)
 		}
 		return nil

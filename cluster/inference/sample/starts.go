@@ -43,7 +43,7 @@ func IsColumnar(ctx context.Context, set *connectors.Set, location string) (all 
 		return false
 	}
 	opened := 0
-	err = filesource.Each(ctx, set, filesource.Selection{Location: location}, func(o connectors.Object) error {
+	err = eachToSample(ctx, set, filesource.Selection{Location: location}, func(o connectors.Object) error {
 		head, err := headOf(ctx, store, []connectors.Object{o})
 		all = err == nil && serde.Recognize(head) != nil
 		opened++
@@ -64,7 +64,8 @@ func (n Named) IsIndentedJSON(ctx context.Context, set *connectors.Set) bool {
 	return slices.ContainsFunc(slices.Collect(starts(ctx, set, files, 1)), openLine().Match)
 }
 
-// starts yields the start of the text of each of the first files, or nil for one that cannot be read.
+// starts yields the start of the text of each of the first files that are not archived, or nil for one that cannot be
+// read.
 func starts(ctx context.Context, set *connectors.Set, sel filesource.Selection, most int) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		var err error
@@ -77,7 +78,7 @@ func starts(ctx context.Context, set *connectors.Set, sel filesource.Selection, 
 		if err != nil {
 			return
 		}
-		err = filesource.Each(ctx, set, sel, func(o connectors.Object) error {
+		err = eachToSample(ctx, set, sel, func(o connectors.Object) error {
 			s, err := sampleFile(ctx, store, o, "", extent{start: quick.each.start})
 			most--
 			if err == nil && (!yield(s.Text) || most == 0) {
@@ -89,4 +90,31 @@ func starts(ctx context.Context, set *connectors.Set, sel filesource.Selection, 
 			yield(nil)
 		}
 	}
+}
+
+// eachToSample is like filesource.Each up to the first archived object. Years of those may follow, so it goes on with
+// the readable files of a survey, which may repeat earlier ones.
+func eachToSample(
+	ctx context.Context, set *connectors.Set, sel filesource.Selection, each func(connectors.Object) error,
+) error {
+	archived := false
+	err := filesource.Each(ctx, set, sel, func(o connectors.Object) error {
+		if archived = !o.Archive.Opens(); archived {
+			return filesource.ErrStop
+		}
+		return each(o)
+	})
+	if !archived {
+		return err
+	}
+	files, _, err := filesource.Survey(ctx, set, sel)
+	if err != nil {
+		return err
+	}
+	for _, o := range filesource.ToSample(files) {
+		if err := each(o); err != nil {
+			return err
+		}
+	}
+	return nil
 }

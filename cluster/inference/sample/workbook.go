@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/sheet/xlsx"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -86,7 +87,7 @@ func workbookAmong(ctx context.Context, store connectors.Store, files []connecto
 	if len(files) == 0 {
 		return nil, nil
 	}
-	first := files[0]
+	first := filesource.ToSample(files)[0]
 	is, err := isWorkbook(ctx, store, first, head)
 	if err != nil || !is && len(files) == 1 {
 		return nil, err

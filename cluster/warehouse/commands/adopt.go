@@ -41,7 +41,7 @@ func (s *Statement) hasTextAt(ctx context.Context, t *catalog.Table, location st
 	if len(files) == 0 {
 		return false
 	}
-	text, err := s.textFor(ctx, t, filesource.Spread(files, 2))
+	text, err := s.textFor(ctx, t, filesource.Spread(filesource.ToSample(files), 2))
 	return err == nil && text != nil
 }
 

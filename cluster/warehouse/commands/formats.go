@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/doctor"
+	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/planner/bind"
@@ -64,6 +65,7 @@ func (s *Statement) checkFormatChange(ctx context.Context, c catalog.ReplaceTabl
 		return err
 	}
 	files = slices.DeleteFunc(files, func(o connectors.Object) bool { return o.Size == 0 })
+	files = filesource.ToSample(files)
 	why, err := s.misfit(ctx, t, files[:min(len(files), 1)], warning.Discard) // the files of a table that could be read are all of one kind
 	if why == "" {
 		return err

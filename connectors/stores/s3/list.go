@@ -268,6 +268,8 @@ func (p *pager) archiveOf(o *types.Object) connectors.Archive {
 		return connectors.Archived
 	case p.archive == settings.SkipArchived, p.archive == settings.ReadRestored && !restored:
 		return connectors.Skipped
+	case !restored:
+		return connectors.Tried
 	}
 	return connectors.Readable
 }
