@@ -99,6 +99,9 @@ type Table struct {
 	// Enriched is the definition that was inferred for a temporary table, if its files also have a plain form.
 	Enriched *Table `json:"-"`
 
+	// AskedPaths restricts $path for the same query as Asked. A listing may leave out the other paths.
+	AskedPaths Prefixes `json:"-"`
+
 	Asked   []KeyCondition `json:"-"` // conditions of the query for which Source.Partitions is called; nil in definitions
 	ByPath  bool           `json:"-"` // it was inferred for one query, which names its location
 	Guessed bool           `json:"-"` // with ByPath: the query restarts if the files do not match

@@ -189,21 +189,24 @@ func (s *Selector) Starts(folder string) (starts []string, narrows bool) {
 		starts = append(starts, segments[0].start())
 		narrows = narrows || narrowing(segments)
 	}
-	slices.Sort(starts)
-	if len(starts) > mostStarts {
-		common, last := starts[0], starts[len(starts)-1]
-		for !strings.HasPrefix(last, common) {
-			common = common[:len(common)-1]
-		}
-		return []string{strings.ToValidUTF8(common, "")}, narrows
-	}
-	var shortest []string
-	for _, start := range starts {
+	return FewStarts(starts, mostStarts), narrows
+}
+
+// FewStarts returns at most limit texts such that each of starts begins with exactly one of them.
+func FewStarts(starts []string, limit int) (shortest []string) {
+	for _, start := range slices.Sorted(slices.Values(starts)) {
 		if len(shortest) == 0 || !strings.HasPrefix(start, shortest[len(shortest)-1]) {
 			shortest = append(shortest, start)
 		}
 	}
-	return shortest, narrows
+	if len(shortest) <= limit {
+		return shortest
+	}
+	common, last := shortest[0], shortest[len(shortest)-1]
+	for !strings.HasPrefix(last, common) {
+		common = common[:len(common)-1]
+	}
+	return []string{strings.ToValidUTF8(common, "")}
 }
 
 // narrowing reports whether segments select among folders, or among the files of the first folder. A pattern for the

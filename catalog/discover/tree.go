@@ -124,8 +124,15 @@ func folderTree(set *connectors.Set, t *catalog.Table, prune catalog.Pruner) (*T
 	return tree, err
 }
 
-// Prune returns the nodes that the Pruner of the tree keeps.
+// Prune returns the nodes that the Pruner of the tree keeps, and that can hold the paths that the query asks for.
 func (tr *Tree) Prune(ctx context.Context, nodes []Node) (kept []Node, err error) {
+	if tr.t != nil && tr.t.AskedPaths != nil {
+		nodes = slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool {
+			folder, _ := connectors.Glob(n.Location)
+			mayHaveManifests := n.Own != ""
+			return !mayHaveManifests && !tr.t.AskedPaths.Some(strings.TrimSuffix(folder, "/")+"/")
+		})
+	}
 	if tr.prune == nil {
 		return nodes, nil
 	}

@@ -113,6 +113,12 @@ func (p *likePattern) required() (literals *textsearch.Set, sufficient bool) {
 	return textsearch.NewSet([]textsearch.Literal{textsearch.Exact(string(longest))}), len(longest) == len(p.text)
 }
 
+// LikePrefix returns the text of a LIKE pattern before its first % wildcard, with hole in place of each _ wildcard.
+func LikePrefix(pattern string, escape rune, hole string) string {
+	first := new(likePattern).compile([]byte(pattern), escape).segments[0]
+	return string(bytes.Join(first.pieces(), []byte(hole)))
+}
+
 // LikeRegex returns a regular expression for RLIKE that matches the same values as a LIKE pattern. The pattern must be valid UTF-8.
 func LikeRegex(pattern string, escape rune) string {
 	segments := new(likePattern).compile([]byte(pattern), escape).segments

@@ -21,7 +21,6 @@ type FileFilter struct {
 	Time     *timecolumn.Column // how partitions and paths relate to the times of rows; nil: that is not known
 	// Times reports for each range whether a row with such a time can be wanted; nil: any can. Calls must not overlap.
 	Times func(ctx context.Context, rows []timecolumn.Range) ([]bool, error)
-	Paths []string // the only values of $path that can be wanted, sorted; nil: any can
 	// Files holds the only files to read, by the location of their partition, if planning has chosen them.
 	Files map[string][]catalog.Object
 }

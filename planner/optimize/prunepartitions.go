@@ -103,7 +103,7 @@ func (k *keyFilter) unlisted() *logical.Scan {
 	c.Pruned = &logical.Pruned{Total: -1, Conditions: k.conds, Columns: c.Columns, Unlisted: true}
 	c.Pruned.Filter = logical.FileFilter{Asked: cmp.Or(k.table, c.Table), Partitions: k.keep, Time: k.time}
 	c.Pruned.Filter.ByValues, c.Pruned.Filter.Misfits = k.byValues, &k.misfits
-	c.Pruned.Filter.Paths = namedPaths(&c)
+	narrowPaths(&c)
 	if k.timed != nil {
 		c.Pruned.Time, c.Pruned.Filter.Times = k.timed[0].time.Name, k.keepTimes
 	}

@@ -66,7 +66,7 @@ func New(set *connectors.Set, visible *visibility.Filter, r Request, warn warnin
 
 // Selective reports whether a partition can have files of which none is wanted.
 func (s *Source) Selective() bool {
-	return s.times != nil || s.shared != nil || (s.selector != nil && s.selector.Filters())
+	return s.times != nil || s.paths() != nil || s.shared != nil || (s.selector != nil && s.selector.Filters())
 }
 
 // Selector returns the Selector for the files of the partition at location.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/layout"
 	"github.com/winnowdb/winnow/connectors"
 )
@@ -46,6 +47,7 @@ func (l *level) add(o connectors.Object) {
 type names struct {
 	store    connectors.Store
 	selector *connectors.Selector
+	paths    catalog.Prefixes
 	times    *timeFilter
 	most     int // files after which the listing of a level may stop; 0: no limit
 }
@@ -56,7 +58,7 @@ func (n names) list(ctx context.Context, b branch) (l level, whole bool, err err
 	starts := []string{""}
 	if byName, ok := n.store.(connectors.NameLister); ok {
 		if b.example == "" {
-			starts, _ = n.selector.Starts(b.prefix)
+			starts = n.starts(b.prefix)
 		}
 		for i := 0; i < len(starts) && err == nil; i++ {
 			err = n.listPrefix(ctx, byName, b.prefix+starts[i], &l)

@@ -1,16 +1,33 @@
 package filesource
 
 import (
-	"slices"
 	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors"
 )
 
-// leadsToPath reports whether one of the paths that the query names begins with prefix.
-func (w *walk) leadsToPath(prefix string) bool {
-	paths := w.Filter.Paths
-	i, _ := slices.BinarySearch(paths, prefix)
-	return i < len(paths) && strings.HasPrefix(paths[i], prefix)
+// mostPathStarts limits the listings of one folder. It is low because a list of paths often names most files of a
+// folder that a single request would list.
+const mostPathStarts = 4
+
+// paths returns the prefixes to which the query restricts $path.
+func (r Request) paths() catalog.Prefixes {
+	if r.Filter.Asked == nil || r.Links {
+		return nil
+	}
+	return r.Filter.Asked.AskedPaths
 }
 
-// followsPaths reports whether the walk enters only the folders of the paths that the query names.
-func (w *walk) followsPaths() bool { return !w.Links && w.descends() && w.leadsToPath(w.top+"/") }
+// starts returns the texts with which the names in folder must begin to satisfy both the location and the query.
+func (n names) starts(folder string) (both []string) {
+	ofLocation, _ := n.selector.Starts(folder)
+	for _, a := range connectors.FewStarts(n.paths.Starts(folder), mostPathStarts) {
+		for _, b := range ofLocation {
+			if strings.HasPrefix(a, b) || strings.HasPrefix(b, a) {
+				both = append(both, max(a, b))
+			}
+		}
+	}
+	return both
+}

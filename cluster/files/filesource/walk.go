@@ -80,6 +80,7 @@ func (s *Source) partition(location string) (*walk, error) {
 func (s *Source) walk(selector *connectors.Selector, top string) (*walk, error) {
 	store, err := s.set.Lister(top)
 	w := &walk{Source: s, names: names{store: store, selector: selector, times: s.times}, top: top, watch: s.guard.Watch(top)}
+	w.names.paths = s.paths()
 	w.left.archived.table = s.Table
 	return w, err
 }
@@ -165,7 +166,7 @@ func (w *walk) listAhead(ctx context.Context, branches []branch) ([]*level, erro
 
 // narrows reports whether b is better listed by itself than with everything below it.
 func (w *walk) narrows(ctx context.Context, b branch) (bool, error) {
-	if b.example != "" || w.followsPaths() {
+	if b.example != "" || !w.names.paths.All(b.prefix) {
 		return true, nil
 	}
 	if _, narrows := w.names.selector.Starts(b.prefix); narrows {
@@ -193,6 +194,9 @@ func (w *walk) isFolder() bool {
 
 // oneLevel returns the visible files and the wanted branches directly in b. It returns nil if b may be a file.
 func (w *walk) oneLevel(ctx context.Context, b branch) (*level, error) {
+	if !w.names.paths.Some(b.prefix) {
+		return &level{}, nil
+	}
 	l, whole, err := w.names.list(ctx, b)
 	mayBeFile := whole && len(l.files)+len(l.branches) == 0 && b.prefix == w.top+"/"
 	if err != nil || mayBeFile {
@@ -260,11 +264,11 @@ func (w *walk) markers(ctx context.Context, b branch, l level, whole bool) ([]co
 func (w *walk) wanted(ctx context.Context, branches []branch) ([]branch, error) {
 	branches = slices.DeleteFunc(branches, func(b branch) bool {
 		switch {
+		case !w.names.paths.Some(b.prefix):
+			return true
 		case b.folder() == w.top+"/":
 			return false
 		case w.visible != nil && connectors.Hidden(path.Base(b.prefix)):
-			return true
-		case w.followsPaths() && !w.leadsToPath(b.folder()):
 			return true
 		case !w.descends():
 			w.left.folders.Add(1)
