@@ -32,19 +32,20 @@ func (e *extremes) add(c *colbuf.Column, from, to int) {
 	}
 	var step [stepValues]number
 	for ; from < to; from += stepValues {
-		numbers := appendNumbers(step[:0], c, from, min(to, from+stepValues))
-		if e.values == 0 && len(numbers) > 0 {
-			e.low, e.high = numbers[0], numbers[0]
+		for _, n := range appendNumbers(step[:0], c, from, min(to, from+stepValues)) {
+			e.include(n)
 		}
-		for _, n := range numbers {
-			if n.less(e.low) {
-				e.low = n
-			} else if e.high.less(n) {
-				e.high = n
-			}
-		}
-		e.values += int64(len(numbers))
 	}
+}
+
+func (e *extremes) include(n number) {
+	if n.less(e.low) || e.values == 0 {
+		e.low = n
+	}
+	if e.high.less(n) || e.values == 0 {
+		e.high = n
+	}
+	e.values++
 }
 
 func (e *extremes) addTexts(c *colbuf.Column, from, to int) {

@@ -139,31 +139,24 @@ func (c *Column) reserve(n int) {
 func spare(n int) int { return n + n/8 }
 
 // values returns the bytes of the values of a fixed-width column, and replaces the column's slice with a new, empty one.
-func (c *Column) values() (b []byte) {
+func (c *Column) values() []byte {
+	b := c.fixedBytes()
 	switch c.Kind {
 	case KindBool:
-		b = c.bits[:(c.N+7)/8]
 		c.bits = fresh[byte](c.Mem, spare(len(b)))
 	case KindInt8:
-		b = arrow.Int8Traits.CastToBytes(c.i8)
 		c.i8 = fresh[int8](c.Mem, spare(len(c.i8)))
 	case KindInt16:
-		b = arrow.Int16Traits.CastToBytes(c.i16)
 		c.i16 = fresh[int16](c.Mem, spare(len(c.i16)))
 	case KindInt32, KindDate, KindYearMonth:
-		b = arrow.Int32Traits.CastToBytes(c.Int32s)
 		c.Int32s = fresh[int32](c.Mem, spare(len(c.Int32s)))
 	case KindInt64:
-		b = arrow.Int64Traits.CastToBytes(c.Int64s)
 		c.Int64s = fresh[int64](c.Mem, spare(len(c.Int64s)))
 	case KindFloat32:
-		b = arrow.Float32Traits.CastToBytes(c.Float32s)
 		c.Float32s = fresh[float32](c.Mem, spare(len(c.Float32s)))
 	case KindFloat64:
-		b = arrow.Float64Traits.CastToBytes(c.Float64s)
 		c.Float64s = fresh[float64](c.Mem, spare(len(c.Float64s)))
 	case KindDecimal, KindTimestamp, KindZoned, KindDayTime:
-		b = arrow.Decimal128Traits.CastToBytes(c.Decimals)
 		c.Decimals = fresh[decimal128.Num](c.Mem, spare(len(c.Decimals)))
 	}
 	return b

@@ -1,0 +1,95 @@
+package summary
+
+import (
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/decimal128"
+	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"github.com/winnowdb/winnow/exec/values/colbuf"
+	"github.com/winnowdb/winnow/exec/values/datatype"
+)
+
+// This file builds the summary for bounds.Range from Arrow arrays, and reads that of timestamps.
+
+// AddArray is like Add for the values of the summarized field. It reports whether it can summarize them.
+func (b *Builder) AddArray(a arrow.Array) bool {
+	e, ok := b.of.(*extremes)
+	if !ok {
+		return false
+	}
+	if texts, ok := a.(*array.String); ok {
+		e.add(copyTexts(texts), 0, a.Len())
+		return true
+	}
+	e.rows += int64(a.Len())
+	if wide, ok := a.(*array.Decimal128); ok && a.NullN() == 0 {
+		for _, v := range wide.Values() {
+			e.include(wideNumber(v))
+		}
+		return true
+	}
+	for i := range a.Len() {
+		n, ok := numberAt(a, i)
+		if !ok {
+			return false
+		}
+		if a.IsValid(i) {
+			e.include(n)
+		}
+	}
+	return true
+}
+
+func copyTexts(a *array.String) *colbuf.Column {
+	c := colbuf.NewColumn(datatype.String, memory.DefaultAllocator)
+	var text []byte
+	for i := range a.Len() {
+		if a.IsNull(i) {
+			c.AppendNull()
+			continue
+		}
+		text = append(text[:0], a.Value(i)...)
+		c.AppendBytes(text)
+	}
+	return c
+}
+
+// AddBounds adds rows of which only two bounds and the number of NULLs are known. It adds nothing and returns false
+// if those say less than the values would: bounds do not show whether strings are times, and leave out NaN.
+func (b *Builder) AddBounds(least, largest arrow.Array, rows, nulls int64) bool {
+	e, isRange := b.of.(*extremes)
+	known := least != nil && largest != nil && nulls >= 0 && nulls < rows
+	if !isRange || !known || datatype.IsFloating(least.DataType()) {
+		return false
+	}
+	low, ok := numberAt(least, 0)
+	if !ok {
+		return false
+	}
+	high, _ := numberAt(largest, 0)
+	values := e.values + rows - nulls
+	e.include(low)
+	e.include(high)
+	e.rows, e.values = e.rows+rows, values
+	return true
+}
+
+// Times is the summary for bounds.Range of timestamps.
+type Times struct {
+	First, Last  int64 // in seconds since 1970, if there are values
+	Rows, Values int64
+}
+
+// DecodeTimes reads the summary for bounds.Range of timestamps.
+func DecodeTimes(summary []byte) (_ Times, ok bool) {
+	e, ok := decodeExtent(summary)
+	second := func(bound []byte) int64 {
+		n, valid := decodeNumber(bound)
+		ok = ok && (valid || e.values == 0)
+		sec, _ := datatype.SplitTimestamp(decimal128.New(n.high, n.low))
+		return sec
+	}
+	t := Times{First: second(e.least), Last: second(e.largest), Rows: int64(e.rows), Values: int64(e.values)}
+	return t, ok
+}
