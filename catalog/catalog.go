@@ -96,6 +96,8 @@ type Table struct {
 	// Version is set in the copy that a statement reads, if the table's own metadata lists its files.
 	Version Version `json:"-"`
 
+	// LikeFile is set for a temporary table whose definition was inferred from its files.
+	LikeFile bool `json:"-"`
 	// Enriched is the definition that was inferred for a temporary table, if its files also have a plain form.
 	Enriched *Table `json:"-"`
 

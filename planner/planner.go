@@ -89,7 +89,7 @@ func Plan(ctx context.Context, n logical.Node, session *funcs.Session, cfg Confi
 	mergeDistinct := cfg.Local && cfg.Slots > 2 && !slices.Contains(cfg.RulesOff, "distinct")
 	writers, writerBytes := chooseWriters(ctx, n, cfg)
 	plan, err := fragment.Cut(n, fragment.Config{
-		Upgrading: cfg.Upgrading, Meter: env.Meter,
+		Upgrading: cfg.Upgrading, Meter: env.Meter, Session: session,
 		Partitions: max(1, cfg.Partitions), MergeDistinct: mergeDistinct, Writers: writers,
 	})
 	if err != nil {

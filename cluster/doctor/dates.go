@@ -25,8 +25,8 @@ import (
 //
 // Names alone prove nothing: digits may be an ID, the day of an export, or a clock in another zone. So the times in a
 // few files are compared with their names. A constant difference is a zone, and the rest is the lag of the delivery,
-// for which the slack allows twice over. A sample cannot rule out later rows elsewhere, which is why a result that
-// relies on it says so.
+// for which the slack allows twice over. A sample cannot rule out later rows elsewhere, so it serves only for
+// exploring, and a result that relies on it says so.
 
 const (
 	// mostLag covers any zone, and files that are named on the day after their rows. More is a contradiction.
@@ -57,11 +57,15 @@ func SurveyDates(ctx context.Context, set *connectors.Set, t *catalog.Table, rec
 	if t.Handler != "" || t.Format.Links() {
 		return nil, nil
 	}
-	selector := discover.Selector(t)
 	files, complete, err := filesource.Survey(ctx, set, filesource.SelectionOf(t))
 	if err != nil {
 		return nil, err
 	}
+	return datesOf(t, files, complete, recursive)
+}
+
+func datesOf(t *catalog.Table, files []connectors.Object, complete, recursive bool) (_ *Dates, err error) {
+	selector := discover.Selector(t)
 	descends := recursive || selector.HasPattern() || t.IsPartitioned() || property.Layout.Get(t.Props) != ""
 	d := &Dates{Complete: complete, t: t}
 	var paths []string
@@ -114,24 +118,6 @@ func (d *Dates) worthwhile() bool {
 	return several && (!d.Complete || len(d.files) >= leastFiles || bytes >= leastBytes)
 }
 
-// InferTime returns the time column by which queries prune a table that declares none, or nil. cache may be nil.
-func InferTime(
-	ctx context.Context, set *connectors.Set, t *catalog.Table, recursive bool, cache *ExtentCache,
-) (*timecolumn.Column, error) {
-	if t.Kind != catalog.External || eventtime.Of(t) == nil { // winnow's own names say only when files were written
-		return nil, nil
-	}
-	dates, err := SurveyDates(ctx, set, t, recursive)
-	if dates == nil || !dates.worthwhile() {
-		return nil, err
-	}
-	props, err := dates.Check(ctx, set, cache)
-	if err != nil {
-		return nil, err
-	}
-	return timecolumn.Of(withProps(t, props))
-}
-
 // Contradiction is the error that says why the dates in the paths of a table must not prune.
 type Contradiction string
 
@@ -145,7 +131,11 @@ func (d *Dates) Check(ctx context.Context, set *connectors.Set, cache *ExtentCac
 	if err != nil {
 		return nil, err
 	}
-	sample := d.sample()
+	readable := d.readable()
+	if readable == nil {
+		return nil, Contradiction("all files with a date are archived")
+	}
+	sample := readable.sample()
 	extents, failures := make([]extent, len(sample)), make([]error, len(sample))
 	var g errgroup.Group
 	g.SetLimit(8)
@@ -160,7 +150,7 @@ func (d *Dates) Check(ctx context.Context, set *connectors.Set, cache *ExtentCac
 	}
 	var lags []lag
 	for i, f := range sample {
-		if failures[i] == nil && extents[i].timed { // old files may be archived, and any may be damaged
+		if failures[i] == nil && extents[i].timed { // any file may be damaged
 			lags = append(lags, d.lagOf(f, extents[i]))
 		}
 	}
@@ -174,6 +164,18 @@ func (d *Dates) Check(ctx context.Context, set *connectors.Set, cache *ExtentCac
 	}
 	return props, err
 }
+
+// readable returns d without the archived files, or nil if none remains.
+func (d *Dates) readable() *Dates {
+	readable := *d
+	readable.files = slices.DeleteFunc(slices.Clone(d.files), datedFile.isArchived)
+	if len(readable.files) == 0 {
+		return nil
+	}
+	return &readable
+}
+
+func (f datedFile) isArchived() bool { return !f.Archive.Opens() }
 
 // sample chooses the files to read. Their number grows with the table, up to a limit.
 func (d *Dates) sample() []datedFile {
@@ -189,7 +191,7 @@ func (d *Dates) sample() []datedFile {
 	if len(day) > 1 {
 		sample = append(sample, day[0], day[len(day)-1])
 	}
-	sample = slices.Concat(sample, filesource.Spread(d.newestOfWriters(), 2*n), d.outliers())
+	sample = slices.Concat(sample, filesource.Spread(d.newestOfWriters(), 2*n))
 	if at := slices.IndexFunc(d.files, func(f datedFile) bool { return !f.consistent }); at >= 0 {
 		sample = append(sample, d.files[at])
 	}
@@ -207,22 +209,6 @@ func (d *Dates) newestOfWriters() (newest []datedFile) {
 		newest = append(newest, files[len(files)-1])
 	}
 	return newest
-}
-
-// outliers returns the files that are most likely to go on beyond their dates: one that is far larger than usual, and
-// one that was written far later.
-func (d *Dates) outliers() (odd []datedFile) {
-	for _, measure := range []func(datedFile) int64{
-		func(f datedFile) int64 { return f.Size },
-		func(f datedFile) int64 { return int64(max(time.Hour, f.ModTime.Sub(f.period.To))) },
-	} {
-		sorted := slices.Clone(d.files)
-		slices.SortStableFunc(sorted, func(a, b datedFile) int { return cmp.Compare(measure(a), measure(b)) })
-		if top := sorted[len(sorted)-1]; measure(top)/2 > measure(sorted[len(sorted)/2]) {
-			odd = append(odd, top)
-		}
-	}
-	return odd
 }
 
 // lag compares the rows of a file with its name.
@@ -299,12 +285,7 @@ func twice(lag time.Duration) time.Duration { return max(time.Hour, lag+min(lag,
 // those on $time then do too.
 func (d *Dates) addColumn(props map[string]string, lags []lag) {
 	props[property.TimeColumn.Key] = eventtime.Name
-	e := eventtime.Of(d.t)
-	converted := e.Regex != "" || (e.Zone != "" && e.Zone != "UTC")
-	if len(e.Sources[0]) > 1 || converted {
-		return
-	}
-	t, name := withProps(d.t, props), e.Sources[0][0].Name()
+	t, name := withProps(d.t, props), plainField(eventtime.Of(d.t))
 	column := timecolumn.Try(t, name, "")
 	if column == nil || slices.ContainsFunc(lags, func(l lag) bool { return l.example == "" }) {
 		return

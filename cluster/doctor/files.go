@@ -39,7 +39,7 @@ type Table struct {
 	Set    *connectors.Set
 	Source catalog.Source
 	Splits splits.Config
-	Disk   *diskcache.Cache // remembers the files with late rows; may be nil
+	Disk   *diskcache.Cache // has the index of the times in its files; may be nil
 }
 
 // File is a data file of a table.

@@ -1,38 +1,28 @@
 package doctor
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/cluster/inference/sample"
+	"github.com/winnowdb/winnow/cluster/files/timeindex"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/sys"
-	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/exec/prune/timerange"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/planner/ast"
-	"github.com/winnowdb/winnow/planner/bind"
-	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/planner/eventtime"
-	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/settings"
-	"github.com/winnowdb/winnow/proto/settings/property"
-	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -42,18 +32,10 @@ import (
 // to cover all such rows.
 func (d *doctor) times(ctx context.Context, files []File) error {
 	declared, err := timecolumn.Of(d.t.Table)
-	if err != nil {
+	if declared == nil {
 		return err
 	}
-	var inferred *timecolumn.Column
-	if declared == nil {
-		// If inference fails, queries read all files and miss nothing.
-		inferred, _ = InferTime(ctx, d.t.Set, d.t.Table, property.Recursive.Get(d.t.Props), nil)
-		if inferred == nil {
-			return context.Cause(ctx)
-		}
-	}
-	found := &winnowpb.Stats{}
+	var found strays
 	var unchecked []string
 	for _, f := range files {
 		t, err := f.spec.Defined(d.t.Table)
@@ -61,14 +43,11 @@ func (d *doctor) times(ctx context.Context, files []File) error {
 			return err
 		}
 		time, err := timecolumn.Of(t)
-		if inferred != nil && inferred.Fits(t) {
-			time = inferred
-		}
 		if err == nil && time != nil {
 			column, rng := time.Proto(d.name), fileRange(f.Object, time.RangeProto(f.spec.Values, f.Path))
 			check := timerange.New(column)
 			err = readTimes(ctx, d.t.Set, t, time, f.Object, 0, func(times arrow.Array) {
-				op.MergeStats(found, &winnowpb.Stats{Strays: check.Rows(times, 0, times.Len(), rng)})
+				found.add(check.Rows(times, 0, times.Len(), rng), f.spec.Values)
 			})
 		}
 		if kind := diag.KindOf(err); err != nil && kind != diag.BadFile && kind != diag.Unsupported && kind != diag.BadValue && kind != diag.Config {
@@ -77,12 +56,10 @@ func (d *doctor) times(ctx context.Context, files []File) error {
 			unchecked = append(unchecked, err.Error())
 		}
 	}
-	d.t.NoteLate(found.Strays, specsOf(files))
-	for _, s := range found.Strays {
+	timeindex.Of(d.t.Disk, d.t.Table).Add(found.files)
+	for _, s := range found.worst {
 		if s.SlackSeconds > 0 {
 			d.find(s.Mend, "%s; no row needs a larger slack", s.What)
-		} else if inferred != nil {
-			d.find("", "%s: set %s=false for queries that need it", s.What, settings.InferTime.Key)
 		} else {
 			d.find(s.Mend, "%s", s.What)
 		}
@@ -93,6 +70,27 @@ func (d *doctor) times(ctx context.Context, files []File) error {
 	return nil
 }
 
+// strays collects the rows that are outside the times of their folders.
+type strays struct {
+	worst []*winnowpb.Stray
+	files []timeindex.Record // so that queries find these rows
+}
+
+// add adds the strays of a batch. values are those of its partition.
+func (s *strays) add(found []*winnowpb.Stray, values []catalog.Value) {
+	for _, stray := range found {
+		for path, times := range stray.Files {
+			if len(s.files) == 0 || s.files[len(s.files)-1].Path != path {
+				// The offset keeps these few rows from replacing the record of all rows.
+				s.files = append(s.files, timeindex.Record{File: timecolumn.File{Path: path, Values: values}, Offset: -1})
+			}
+			last := &s.files[len(s.files)-1]
+			last.Extent = last.Union(timecolumn.Extent{Rows: timecolumn.Seconds(times.First, times.Last)})
+		}
+	}
+	s.worst = timerange.Worst(append(s.worst, found...))
+}
+
 // sampledRows is the number of rows read from each file to decide whether to propose a column as the time column.
 const sampledRows = 5000
 
@@ -100,73 +98,6 @@ const sampledRows = 5000
 type candidate struct {
 	time    *timecolumn.Column
 	refuted bool
-}
-
-// ProposeTime declares in the properties of an inferred table how the dates in its paths prune, if a sample agrees
-// with them. Queries no longer warn about a declaration, so it is for a definition that a person reviews.
-func ProposeTime(ctx context.Context, set *connectors.Set, found *sample.Table) error {
-	if err := proposeTime(ctx, set, found); err != nil { // the rest of the definition is still of use
-		found.Notes = append(found.Notes, warning.Inferred.New("no time column is proposed: "+err.Error()))
-	}
-	return context.Cause(ctx)
-}
-
-func proposeTime(ctx context.Context, set *connectors.Set, found *sample.Table) error {
-	if found.Handler != "" {
-		return nil
-	}
-	t, err := inferredTable(found)
-	if err != nil {
-		return err
-	}
-	dates, err := SurveyDates(ctx, set, t, true)
-	if dates == nil {
-		return err
-	}
-	var props map[string]string
-	if e := eventtime.Of(t); e == nil {
-		props = agreeingField(ctx, set, *dates)
-	} else if props, err = dates.Check(ctx, set, nil); err != nil {
-		return err
-	} else if !slices.Equal(e.Fields(), eventtime.Of(withProps(t, props)).Fields()) {
-		props[property.TimeColumn.Key] = eventtime.Name // naming one field would take the time from the others
-		delete(props, property.TimeExample.Key)
-	}
-	if props == nil {
-		return nil
-	}
-	for _, key := range slices.Sorted(maps.Keys(props)) {
-		if t.Props[key] == "" {
-			found.Table = append(found.Table, infer.Prop{Key: key, Value: props[key]})
-		}
-	}
-	found.Notes = append(found.Notes,
-		warning.Inferred.Newf("%s agrees with the folders in the sample, so setting %s lets filters on it prune partitions",
-			ast.HiveName(props[property.TimeColumn.Key]), property.TimeColumn.Key),
-		warning.Inferred.Newf("such filters may miss rows that are more than %s off; winnow doctor finds these rows",
-			cmp.Or(props[property.TimeSlack.Key], "an hour")))
-	return nil
-}
-
-// agreeingField is Dates.Check for a table without an event time. It tries the numbers, whose names say nothing.
-func agreeingField(ctx context.Context, set *connectors.Set, dates Dates) map[string]string {
-	const mostTried = 16
-	t, tried := dates.t, 0
-	for fields := slices.Clone(t.Columns); len(fields) > 0 && tried < mostTried; fields = fields[1:] {
-		c := fields[0]
-		if s, ok := c.Type.(*arrow.StructType); ok {
-			for _, f := range s.Fields() {
-				fields = append(fields, catalog.Column{Name: c.Name + "." + f.Name, Type: f.Type})
-			}
-		} else if datatype.IsNumeric(c.Type) {
-			tried++
-			dates.t = withProps(t, map[string]string{property.TimeColumn.Key: c.Name})
-			if props, err := dates.Check(ctx, set, nil); err == nil && props[property.TimeColumn.Key] != eventtime.Name {
-				return props
-			}
-		}
-	}
-	return nil
 }
 
 // test checks the candidate's values in column against the time range of the file f, and marks c as refuted if they do not match. It reports whether
@@ -190,19 +121,6 @@ func (c *candidate) test(t *catalog.Table, column arrow.Array, f *winnowpb.FileR
 	}
 	c.refuted = timerange.New(c.time.Proto(ast.QuoteName(t.Name))).Rows(column, 0, column.Len(), f) != nil
 	return true
-}
-
-// inferredTable returns the catalog table that an inferred definition would create.
-func inferredTable(found *sample.Table) (*catalog.Table, error) {
-	st, err := found.Create()
-	if err != nil {
-		return nil, err
-	}
-	env := &ddl.Env{
-		Bind:  &bind.Env{Snapshot: catalog.Empty(""), Session: &funcs.Session{Database: catalog.DefaultDatabase}},
-		Check: Check, Absolute: connectors.Absolute, Warn: warning.Discard, // creating the table gives these warnings
-	}
-	return env.CreateTable(st, nil)
 }
 
 func fileRange(o connectors.Object, time *winnowpb.TimeRange) *winnowpb.FileRange {

@@ -12,7 +12,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/filesource"
-	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/cluster/files/timeindex"
 	"github.com/winnowdb/winnow/exec/prune/timerange"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -40,6 +40,7 @@ func (t Table) endFiles(ctx context.Context) ([]File, error) {
 		if err != nil {
 			return nil, err
 		}
+		files = slices.DeleteFunc(files, func(f File) bool { return !f.Archive.Opens() })
 		if len(files) == 0 && more {
 			continue
 		}
@@ -57,7 +58,7 @@ func (t Table) datedEnds(ctx context.Context) (files []File, err error) {
 	if dates == nil {
 		return nil, cmp.Or(err, fmt.Errorf("no file has a path like %s", property.Layout.Get(t.Props)))
 	}
-	for _, f := range filesource.Spread(dates.files, 2) {
+	for _, f := range filesource.Spread(cmp.Or(dates.readable(), dates).files, 2) {
 		files = append(files, File{Object: f.Object})
 	}
 	return files, nil
@@ -80,7 +81,7 @@ func (t Table) SampleEnds(ctx context.Context, column *timecolumn.Column) (*Time
 		}
 	}
 	sample := s.result()
-	if len(files) > 0 && len(s.timed) == 0 {
+	if len(files) > 0 && !s.timed {
 		sample.Timeless = files[0].Partition
 	}
 	return sample, nil
@@ -131,8 +132,8 @@ type timeSampler struct {
 	column *timecolumn.Column
 	check  *timerange.Check
 	form   candidate
-	found  winnowpb.Stats
-	timed  []catalog.PartitionSpec // the partitions that had a time
+	found  strays
+	timed  bool // a partition had a time
 }
 
 func (t Table) timeSampler(column *timecolumn.Column) *timeSampler {
@@ -145,7 +146,7 @@ func (s *timeSampler) add(ctx context.Context, f File, shown string, limit int64
 	if rng.Time == nil {
 		return nil
 	}
-	s.timed = append(s.timed, f.spec)
+	s.timed = true
 	defined, err := f.spec.Defined(s.t.Table)
 	if err != nil {
 		return err
@@ -155,15 +156,14 @@ func (s *timeSampler) add(ctx context.Context, f File, shown string, limit int64
 		return nil
 	}
 	return readTimes(ctx, s.t.Set, defined, own, f.Object, limit, func(times arrow.Array) {
-		strays := s.check.Rows(times, 0, times.Len(), &winnowpb.FileRange{Path: shown, Time: rng.Time})
-		op.MergeStats(&s.found, &winnowpb.Stats{Strays: strays})
+		s.found.add(s.check.Rows(times, 0, times.Len(), &winnowpb.FileRange{Path: shown, Time: rng.Time}), f.spec.Values)
 		s.form.test(s.t.Table, times, rng)
 	})
 }
 
 func (s *timeSampler) result() *TimeSample {
-	s.t.NoteLate(s.found.Strays, s.timed)
-	sample := &TimeSample{Strays: s.found.Strays}
+	timeindex.Of(s.t.Disk, s.t.Table).Add(s.found.files)
+	sample := &TimeSample{Strays: s.found.worst}
 	if s.column.Vague() && !s.form.refuted && !s.form.time.Vague() {
 		sample.Example = s.form.time.Typical()
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -69,31 +70,31 @@ func (a *timedArchive) warns(conn *coord.Conn, sql, want string) *winnowpb.Stats
 
 const coveringSlack = "set tblproperties ('winnow.time.slack' = '3d')"
 
-// TestStraysFromCaches gets the same warning from the files and from each cache, and none through a view or with a slack that is large enough.
-func TestStraysFromCaches(t *testing.T) {
-	a := newTimedArchive(t)
-	a.run(a.root, "alter table logs set tblproperties ('winnow.time.column' = 'late')")
-	var files, columns, fragments int64
-	for i, what := range []string{"max(late)", "min(late)", "count(late)", "count(late) + 1", "count(late) + 1"} {
-		stats := a.warns(a.root, "select "+what+" from logs", coveringSlack)
-		if files, columns, fragments = files+stats.Files, columns+stats.FilesCached, fragments+stats.FilesReused; i == 3 && files*columns*fragments == 0 {
-			t.Errorf("%d files were read, %d came from the column cache, and %d from the fragment cache", files, columns, fragments)
+// TestLateRowsAreReportedOnce tells the first query that relies on the slack and meets a late row, unless its user may
+// not see all rows. Either way, later queries find the row.
+func TestLateRowsAreReportedOnce(t *testing.T) {
+	for user, advice := range map[string]string{"root": coveringSlack, "bob": ""} {
+		a := newTimedArchive(t)
+		a.run(a.root, "alter table logs set tblproperties ('winnow.time.column' = 'ts')")
+		a.run(a.root, "create view part as select ts from logs where n = 1")
+		a.run(a.root, "grant select on part to user bob")
+		late := txtar.File{Name: "logs/dt=2031-05-12/b.json", Data: []byte(`{"ts":"2031-05-09 11:00:00","n":1}`)}
+		enginetest.Write(t, a.dir, late)
+		conn := a.engine.Coord.Connect(user)
+		a.warns(conn, "select count(*) from part where ts > '2031-05-12'", advice)
+		a.warns(conn, "select count(*) + 1 from part where ts > '2031-05-12'", "")
+		if got := enginetest.SortedRows(t, conn, "select count(*) from part where to_date(ts) = '2031-05-09'"); got != "2\n" {
+			t.Errorf("%s counts %q rows, want 2", user, got)
 		}
 	}
-	a.run(a.root, "create view part as select late from logs where dt = '2031-05-22' and n = 1")
-	a.run(a.root, "grant select on part to user bob")
-	a.warns(a.root, "select max(late) from part", coveringSlack)
-	a.warns(a.bob, "select max(late) from part", "")
-	a.run(a.root, "alter table logs "+coveringSlack)
-	a.warns(a.root, "select count(late) + 1 from logs", "")
 }
 
-// TestStraysInParquet finds a row by the bounds of its row group, and among texts whose dictionary no row passes. doctor finds it too.
+// TestStraysInParquet finds a row by the bounds of its row group, and among texts. doctor finds it too.
 func TestStraysInParquet(t *testing.T) {
 	a := newTimedArchive(t)
 	a.run(a.root, "create table packed (late timestamp, text string) partitioned by (dt string) stored as parquet")
 	a.run(a.root, "insert into packed select late, cast(late as string), dt from logs where dt > '2031-05-20'")
-	for column, filter := range map[string]string{"late": "late > '2031-05-22'", "text": "text like '%x'"} {
+	for column, filter := range map[string]string{"late": "late > '2031-05-22'", "text": "text > '2031' and text like '%x'"} {
 		a.run(a.root, "alter table packed set tblproperties ('winnow.time.column' = '"+column+"')")
 		a.warns(a.root, "select count(*) from packed where "+filter, coveringSlack)
 		found, err := a.root.Browser().Doctor(t.Context(), "packed")
@@ -103,7 +104,6 @@ func TestStraysInParquet(t *testing.T) {
 	}
 }
 
-// TestTimeHint gives the hint only to who may alter the table, and only while the files are really read.
 // TestTimeIsCheckedByCommands gets warnings from the statements that declare a time column and that write rows.
 func TestTimeIsCheckedByCommands(t *testing.T) {
 	a := newTimedArchive(t)
@@ -130,6 +130,7 @@ func TestTimeCheckShowsNoClosedFiles(t *testing.T) {
 	}
 }
 
+// TestTimeHint gives the hint only to who may alter the table, and only while the files are really read.
 func TestTimeHint(t *testing.T) {
 	a := newTimedArchive(t)
 	a.run(a.root, "grant select on logs to user bob")
@@ -142,8 +143,8 @@ func TestTimeHint(t *testing.T) {
 	}
 }
 
-// TestProposeTime infers tables of two days. $ stands for the day of the folder.
-func TestProposeTime(t *testing.T) {
+// TestOfferTime infers tables of two days. $ stands for the day of the folder.
+func TestOfferTime(t *testing.T) {
 	a := newTimedArchive(t)
 	for i, c := range []struct{ row, want string }{
 		{`{"born":"2001-05-0$ 10:00:00","day":"2031-05-0$","ts":"2031-05-0$ 10:00:00"}`, "ts"},
@@ -155,17 +156,16 @@ func TestProposeTime(t *testing.T) {
 			enginetest.Write(t, a.dir, txtar.File{Name: fmt.Sprintf("%d/dt=2031-05-0%s/a.json", i, day), Data: []byte(strings.ReplaceAll(c.row, "$", day) + "\n")})
 		}
 		found, err := sample.Infer(t.Context(), a.engine.Set, filepath.Join(a.dir, fmt.Sprint(i)), infer.Options{})
-		if err == nil {
-			err = doctor.ProposeTime(t.Context(), a.engine.Set, found)
+		if err != nil {
+			t.Fatal(err)
 		}
+		offer, err := doctor.OfferTime(t.Context(), a.engine.Set, found, "t")
 		if err != nil {
 			t.Fatal(err)
 		}
 		var got []string
-		for _, p := range found.Table {
-			if strings.HasPrefix(p.Key, "winnow.time.") {
-				got = append(got, p.Value)
-			}
+		for _, groups := range regexp.MustCompile(`'winnow\.time\.\w+' = '(.*?)'`).FindAllStringSubmatch(offer, -1) {
+			got = append(got, groups[1])
 		}
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s: got %q, want %q", c.row, got, c.want)

@@ -23,11 +23,7 @@ type outcome struct {
 
 	Skipped, Cached, Reused int64 // bytes of files
 	Kept                    bool  // it came from the result cache
-	Remembered              bool  // it failed because of late rows that only a cache knows of
 }
-
-// missedLateRows is the one warning that depends on earlier queries.
-const missedLateRows = "MISSED_LATE_ROWS"
 
 // outcome runs q in a new session and returns what the user observes. If the query fails, its error is recorded in o and not returned as err.
 func (w *world) outcome(q life.Query, root string) (o outcome, err error) {
@@ -47,8 +43,6 @@ func (w *world) outcome(q life.Query, root string) (o outcome, err error) {
 	}
 	if failure != nil {
 		o.Rows, o.Findings, o.Error, o.Kind = nil, nil, fmt.Sprintf("%q", failure), diag.KindOf(failure)
-		refused, _ := warning.Refused(failure)
-		o.Remembered = refused.Code == missedLateRows
 	}
 	if !q.Ordered {
 		slices.Sort(o.Rows)
@@ -80,7 +74,7 @@ func (o *outcome) read(ctx context.Context, res *coord.Result) error {
 		o.Findings = append(o.Findings, fmt.Sprintf("%d texts not UTF-8 in %s", n, file))
 	}
 	for _, w := range s.WarningList() {
-		if w.Code != missedLateRows {
+		if w.Code != warning.LateRows && w.Code != warning.TimeColumn { // this advice is about files that are new to the cache
 			o.Findings = append(o.Findings, fmt.Sprintf("%q", w.Text))
 		}
 	}
@@ -97,12 +91,18 @@ func (o outcome) comparable(want outcome, q life.Query) bool {
 // raced reports whether timing can explain why o and want have different errors. A query with a LIMIT or a join may finish before it reaches bad data,
 // and any of several concurrent tasks can be the first to fail.
 func (o outcome) raced(want outcome, q life.Query, parallel bool) bool {
-	ofData := func(o outcome) bool { return o.Kind == diag.BadFile || o.Kind == diag.BadValue }
 	if o.Error == "" || want.Error == "" {
-		return q.Partial && (ofData(o) || ofData(want))
+		return q.Partial && (o.failedOnData() || want.failedOnData())
 	}
-	return (parallel || q.Partial) && o.Error != want.Error && ofData(o) && ofData(want)
+	return (parallel || q.Partial) && o.Error != want.Error && o.failedOnData() && want.failedOnData()
 }
+
+// spared reports whether strict mode has failed on a file without a cache, which it may have skipped by its times.
+func (o outcome) spared(want outcome, q life.Query) bool {
+	return slices.Contains(q.Settings, life.Strict) && want.failedOnData() && (o.Skipped > 0 || o.failedOnData())
+}
+
+func (o outcome) failedOnData() bool { return o.Kind == diag.BadFile || o.Kind == diag.BadValue }
 
 // differs compares o with want, which is the outcome of the same query without a cache. It returns an error that describes the first difference, or nil.
 func (o outcome) differs(want outcome, q life.Query) error {

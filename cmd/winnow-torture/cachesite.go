@@ -265,7 +265,7 @@ func (s *cacheSite) check(q life.Query, got outcome) error {
 	if err != nil {
 		return err
 	}
-	if got.Remembered || got.raced(want, q, s.Slots > 1 || s.Workers > 0) {
+	if got.spared(want, q) || got.raced(want, q, s.Slots > 1 || s.Workers > 0) {
 		s.counts[undecided]++
 		return nil
 	}

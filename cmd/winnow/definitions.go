@@ -30,7 +30,8 @@ func inferCommand() *cobra.Command {
 		Use:   "infer PATH",
 		Short: "infer the schema of a file or folder and print its CREATE TABLE statement",
 		Long: "infer samples the first bytes of some files and prints a CREATE TABLE statement for them: format, delimiter, header, column\n" +
-			"names, types, partition folders and time column. Comments show how certain each column is and which lines do not fit.",
+			"names, types and partition folders. Comments show how certain each column is and which lines do not fit, and offer\n" +
+			"a time column if the paths have dates.",
 		Example: "  winnow infer /var/log/nginx\n" +
 			"  winnow infer s3://archive/logs/ --name logs > logs.sql && winnow sql -f logs.sql",
 		Args: func(_ *cobra.Command, args []string) error {
@@ -52,13 +53,14 @@ func inferCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := doctor.ProposeTime(cmd.Context(), e.Set, t); err != nil {
-				return err
-			}
 			if name == "" {
 				name = ast.QuoteName(t.Name)
 			}
-			_, err = fmt.Fprint(cmd.OutOrStdout(), t.DDL(name, t.Location, true))
+			offer, err := doctor.OfferTime(cmd.Context(), e.Set, t, name)
+			if err != nil {
+				return err
+			}
+			_, err = fmt.Fprint(cmd.OutOrStdout(), t.DDL(name, t.Location, true), offer)
 			return err
 		},
 	}

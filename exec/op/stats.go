@@ -2,7 +2,6 @@ package op
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"sync"
 
@@ -118,62 +117,9 @@ func MergeStats(dst, src *winnowpb.Stats) {
 	for _, h := range src.Headers {
 		mergeHeader(dst, h)
 	}
-	for _, s := range src.Strays {
-		mergeStray(dst, s)
-	}
-	for column, n := range src.FilesRuledOut {
-		if dst.FilesRuledOut == nil {
-			dst.FilesRuledOut = map[string]int64{}
-		}
-		dst.FilesRuledOut[column] += n
-	}
 	for _, n := range src.Nodes {
 		mergeNode(dst, n)
 	}
-}
-
-// mergeStray adds s, a report of rows with an out-of-range time, to dst. If dst already has a report of the same kind for the same column, it keeps only
-// the more severe one. The result does not depend on the order of the calls.
-func mergeStray(dst *winnowpb.Stats, s *winnowpb.Stray) {
-	at := slices.IndexFunc(dst.Strays, func(have *winnowpb.Stray) bool {
-		return have.Column == s.Column && (have.SlackSeconds == 0) == (s.SlackSeconds == 0)
-	})
-	if at < 0 {
-		dst.Strays = append(dst.Strays, s)
-		return
-	}
-	other := dst.Strays[at]
-	order := cmp.Or(cmp.Compare(other.SlackSeconds, s.SlackSeconds),
-		cmp.Compare(s.File, other.File), cmp.Compare(s.Value, other.Value))
-	if order > 0 {
-		s, other = other, s
-	}
-	dst.Strays[at] = &winnowpb.Stray{
-		Column: s.Column, SlackSeconds: s.SlackSeconds, File: s.File, Value: s.Value, What: s.What, Mend: s.Mend,
-		Files: mergeStrayFiles(s.Files, other.Files),
-	}
-}
-
-// MostStrayFiles bounds the files of a winnowpb.Stray.
-const MostStrayFiles = 256
-
-// mergeStrayFiles returns the union of two values of winnowpb.Stray.Files. Of too many paths it keeps the last ones,
-// which usually are the newest.
-func mergeStrayFiles(a, b map[string]*winnowpb.TimeRange) map[string]*winnowpb.TimeRange {
-	all := make(map[string]*winnowpb.TimeRange, len(a)+len(b))
-	maps.Copy(all, a)
-	for file, times := range b {
-		if other := all[file]; other != nil {
-			times = &winnowpb.TimeRange{First: min(times.First, other.First), Last: max(times.Last, other.Last)}
-		}
-		all[file] = times
-	}
-	if excess := len(all) - MostStrayFiles; excess > 0 {
-		for _, file := range slices.Sorted(maps.Keys(all))[:excess] {
-			delete(all, file)
-		}
-	}
-	return all
 }
 
 func mergeBad(dst *winnowpb.Stats, b *winnowpb.BadValues) {

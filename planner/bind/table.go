@@ -198,6 +198,7 @@ var hiddenColumns = [...]struct {
 func (b *binder) scan(t *catalog.Table, alias string, at diag.Span) relation {
 	t = b.asSet(t)
 	n := &logical.Scan{Table: t, Alias: alias, ID: b.id(), At: at, Recursive: b.recursive(t), Strict: b.strict(t)}
+	n.InView = len(b.views) > 0
 	add := func(name string, typ arrow.DataType, source logical.ColumnSource, index int) {
 		f := b.field(alias, name, typ)
 		f.Hidden, b.partitionKeys[f.ID] = source > logical.PartitionKey, source == logical.PartitionKey

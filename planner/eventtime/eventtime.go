@@ -55,6 +55,20 @@ func Of(t *catalog.Table) *Time {
 	return byDefault(t)
 }
 
+// Recorded returns the time whose range scans record for each file of t, or nil. That is the event time, unless the
+// table declares another field as its time column.
+func Recorded(t *catalog.Table) *Time {
+	if t.Handler != "" || t.Version != nil {
+		return nil
+	}
+	e := Of(t)
+	f, declared := find(t, strings.TrimSpace(property.TimeColumn.Get(t.Props)))
+	if declared && canHoldTime(f.Type) && (e == nil || e.Sources[0][0].Name() != f.Name()) {
+		return timeOf(t, Source{f})
+	}
+	return e
+}
+
 // Fields returns the dotted names of the fields that the time is read from.
 func (e *Time) Fields() (names []string) {
 	for _, f := range slices.Concat(e.Sources...) {

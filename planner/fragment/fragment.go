@@ -7,6 +7,7 @@ package fragment
 
 import (
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/effort"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -20,8 +21,9 @@ type Config struct {
 	// MergeDistinct allows two phases for DISTINCT calls without keys.
 	MergeDistinct bool
 	Writers       Writers
-	Upgrading     bool          // some workers have the previous protocol
-	Meter         *effort.Meter // may be nil
+	Upgrading     bool           // some workers have the previous protocol
+	Meter         *effort.Meter  // may be nil
+	Session       *funcs.Session // nil: scans record no times
 }
 
 // MaxNodes is the maximum number of operators in a plan.

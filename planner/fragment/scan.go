@@ -1,16 +1,13 @@
 package fragment
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/values/datatype"
-	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
-	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/diag/redact"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -42,13 +39,8 @@ func (c *cutter) scan(n *logical.Scan) (*stageBuilder, error) {
 			Source: winnowpb.ScanColumn_Source(col.Source), Index: uint32(col.Index), Path: col.Path,
 		})
 	}
-	time := checkedTime(n)
-	if time != nil {
-		s.Time = time.Proto(ast.QuoteTable(n.Table.Database, n.Table.Name))
-		s.Time.Proposed = time == n.Pruned.Proposed
-		if time.Notice != "" { // no property of the table would help against stray rows
-			s.Time.Table = ""
-		}
+	if err := c.addTimes(n, s); err != nil {
+		return nil, err
 	}
 	node := c.node(fields)
 	node.Op = &winnowpb.Node_Scan{Scan: s}
@@ -62,27 +54,8 @@ func (c *cutter) scan(n *logical.Scan) (*stageBuilder, error) {
 	return p, nil
 }
 
-// checkedTime returns the table's declared time column, or else the time column that pruning has proposed. It returns nil if there is neither, or if the
-// scan does not read the column.
-func checkedTime(n *logical.Scan) *timecolumn.Column {
-	if n.Pruned == nil || n.Pruned.Listed != nil {
-		return nil
-	}
-	// Pruning has reported the errors of the table. The only remaining cause is a partition whose own definition lacks the column.
-	time, _ := timecolumn.Of(n.Table)
-	time = cmp.Or(time, n.Pruned.Proposed)
-	if inferred := n.Pruned.Filter.Time; time == nil && inferred != nil && inferred.Fits(n.Table) {
-		time = inferred
-	}
-	if time == nil || !slices.ContainsFunc(n.Columns, func(c logical.ScanColumn) bool { return c.Source == logical.Data && c.Index == time.Index }) {
-		return nil
-	}
-	return time
-}
-
 // Source returns the partitions of n as a message.
 func Source(n *logical.Scan) *winnowpb.ScanSource {
-	time := checkedTime(n)
 	src := &winnowpb.ScanSource{
 		ScanId: n.ID, Table: n.Table.FullName(), Splittable: true,
 		Recursive: n.Recursive, Links: n.Table.Format.Links(),
@@ -106,11 +79,6 @@ func Source(n *logical.Scan) *winnowpb.ScanSource {
 				values[v] = value
 			}
 			dir.Values = append(dir.Values, value)
-		}
-		if time != nil {
-			if dir.Time = time.RangeProto(part.Values, part.Location); dir.Time != nil {
-				dir.Time.RuledOut = part.RuledOut
-			}
 		}
 		src.Partitions = append(src.Partitions, dir)
 	}

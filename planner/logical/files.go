@@ -13,12 +13,10 @@ import (
 
 // FileFilter holds the conditions of a scan in the form in which a listing applies them. The zero value keeps all.
 type FileFilter struct {
-	Asked      *catalog.Table // the table, with the conditions that its catalog or projection needs
-	Partitions catalog.Pruner // nil: all are kept
-	// ByValues is like Partitions, but ignores the time of rows and notes no Misfits; nil: all are kept.
-	ByValues catalog.Pruner
-	Misfits  *warning.List      // about invalid partition values that conditions were tested on; may be nil
-	Time     *timecolumn.Column // how partitions and paths relate to the times of rows; nil: that is not known
+	Asked      *catalog.Table     // the table, with the conditions that its catalog or projection needs
+	Partitions catalog.Pruner     // nil: all are kept
+	Misfits    *warning.List      // about invalid partition values that conditions were tested on; may be nil
+	Time       *timecolumn.Column // how partitions and paths relate to the times of rows; nil: that is not known
 	// Times reports for each range whether a row with such a time can be wanted; nil: any can. Calls must not overlap.
 	Times func(ctx context.Context, rows []timecolumn.Range) ([]bool, error)
 	// Files holds the only files to read, by the location of their partition, if planning has chosen them.

@@ -5,6 +5,7 @@
 package logical
 
 import (
+	"context"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -121,6 +122,11 @@ type Scan struct {
 	Recursive bool
 	// Strict is set if the first value or record that does not fit the table fails the query.
 	Strict bool
+	// InView is set if the scan belongs to the definition of a view.
+	InView bool
+	// IfDeclared is set if the query wants only some event times, and no time column prunes by them. It returns what
+	// FileFilter.Times would if the table declared the given one.
+	IfDeclared func(ctx context.Context, time *timecolumn.Column, rows []timecolumn.Range) ([]bool, error)
 	// ColocateBy holds the IDs of partition columns. All partitions with equal values in these columns form a group. One task reads a whole group, so
 	// rows with equal values need no exchange. The partitions are sorted by group, and groups are numbered from 1. If ColocateBy is nil, there are no
 	// groups.
@@ -149,8 +155,6 @@ type Pruned struct {
 	Unlisted   bool       // the partitions are yet to be found with Filter
 	// Listed holds the files that remain of a table with a Version, whose only partition is its location.
 	Listed *catalog.FileList
-	// Proposed is a column by which the scan filters, and which the table could declare as its time column, or nil if there is none.
-	Proposed *timecolumn.Column
 }
 
 // Partition is one folder to read.
@@ -160,7 +164,6 @@ type Partition struct {
 	Values   []catalog.Value
 	Own      catalog.Own // definition of its own, or ""
 	Group    int         // see Scan.ColocateBy and Scan.Limit
-	RuledOut bool        // it would be pruned if the table declared Pruned.Proposed
 }
 
 // Sample is TABLESAMPLE.

@@ -25,7 +25,13 @@ func (endless) Partitions(context.Context, *logical.Scan) iter.Seq2[*catalog.Par
 	}
 }
 
-func (endless) InferTime(context.Context, *logical.Scan) (*timecolumn.Column, error) { return nil, nil }
+func (endless) InferTime(context.Context, *logical.Scan, bool) (*timecolumn.Column, error) {
+	return nil, nil
+}
+
+func (endless) Known(*logical.Scan, timecolumn.Wanted) ([]timecolumn.File, error) { return nil, nil }
+
+func (endless) Explores(*logical.Scan) bool { return true }
 
 func (endless) Deferred(*catalog.Table) bool { return false }
 

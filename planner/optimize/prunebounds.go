@@ -141,17 +141,8 @@ func (r *rowFilter) restricts(e expr.Expr, negated bool) bool {
 	return found && len(expr.Columns(e)) == 1
 }
 
-// narrow sets keep[i] to false for each partition i in which no row can satisfy the conditions. keys is the record that is passed to a catalog.Pruner,
-// and typed holds its partition columns cast to their declared types.
-func (r *rowFilter) narrow(ctx context.Context, keys, typed arrow.Record, keep []bool) error {
-	var rows []timecolumn.Range
-	if r.timeID != 0 {
-		rows = r.times(keys, int(typed.NumCols()))
-	}
-	return r.test(ctx, typed.Columns(), rows, keep)
-}
-
-// test is like narrow for partitions or files with the given leading partition columns and times.
+// test sets keep[i] to false for each partition or file i in which no row can satisfy the conditions, given its leading
+// partition columns and its times.
 func (r *rowFilter) test(ctx context.Context, typed []arrow.Array, rows []timecolumn.Range, keep []bool) error {
 	if len(r.conds) == 0 {
 		return nil

@@ -50,6 +50,9 @@ func listPartitions(ctx context.Context, env *Env, n logical.Node, prune bool) (
 		if err != nil {
 			return nil, err
 		}
+		if err := k.relyOnConditions(ctx); err != nil {
+			return nil, err
+		}
 		c := k.unlisted()
 		if env.Files != nil && env.Files.Deferred(s.Table) {
 			return c, nil
@@ -90,6 +93,9 @@ func newKeyFilter(ctx context.Context, env *Env, s *logical.Scan, outer []expr.E
 	if k.table, err = k.asked(ctx, k.table); err != nil {
 		return nil, err
 	}
+	if time != nil {
+		return k, k.overrule(ctx)
+	}
 	return k, k.inferTime(ctx, nil)
 }
 
@@ -102,10 +108,13 @@ func (k *keyFilter) unlisted() *logical.Scan {
 	})
 	c.Pruned = &logical.Pruned{Total: -1, Conditions: k.conds, Columns: c.Columns, Unlisted: true}
 	c.Pruned.Filter = logical.FileFilter{Asked: cmp.Or(k.table, c.Table), Partitions: k.keep, Time: k.time}
-	c.Pruned.Filter.ByValues, c.Pruned.Filter.Misfits = k.byValues, &k.misfits
+	c.Pruned.Filter.Misfits = &k.misfits
 	narrowPaths(&c)
 	if k.timed != nil {
 		c.Pruned.Time, c.Pruned.Filter.Times = k.timed[0].time.Name, k.keepTimes
+	}
+	if k.time == nil && k.byEventTime {
+		c.IfDeclared = k.ifDeclared
 	}
 	return &c
 }
@@ -130,7 +139,9 @@ type keyFilter struct {
 	time  *timecolumn.Column // declared or inferred; nil: there is none
 	timed []*rowFilter       // the other conditions, once for each column of that time that they use
 
-	misfits warning.List // as in logical.FileFilter
+	detours     detours
+	byEventTime bool         // the query wants only some event times, and the table declares no time column
+	misfits     warning.List // as in logical.FileFilter
 }
 
 // takes reports whether e reads at least one partition column and no other columns.
@@ -179,10 +190,6 @@ func (k *keyFilter) list(ctx context.Context, s *logical.Scan) error {
 	s.Filters = slices.DeleteFunc(s.Filters, func(f expr.Expr) bool {
 		return slices.Contains(k.conds, f) && k.holdsForKept(ctx, f, rec, keep)
 	})
-	var ruledOut []bool
-	if out.Proposed, ruledOut, err = k.proposeTime(ctx, rec); err != nil {
-		return err
-	}
 	loc := rec.Column(len(t.Partition)).(*array.String)
 	var own *array.String // nil: the source has none
 	if last := len(t.Partition) + 1; last < int(rec.NumCols()) {
@@ -191,7 +198,6 @@ func (k *keyFilter) list(ctx context.Context, s *logical.Scan) error {
 	for i, ok := range keep {
 		if ok {
 			p := partition(t, rec, i, loc.Value(i))
-			p.RuledOut = ruledOut != nil && ruledOut[i]
 			if own != nil && !own.IsNull(i) {
 				p.Own = catalog.Own(strings.Clone(own.Value(i)))
 			}
@@ -241,26 +247,9 @@ func (k *keyFilter) keep(ctx context.Context, keys arrow.Record) ([]bool, error)
 		return nil, err
 	}
 	if k.rows != nil {
-		err = k.rows.narrow(ctx, keys, typed, keep)
+		err = k.rows.test(ctx, typed.Columns(), nil, keep)
 	}
-	byValues := slices.Clone(keep)
-	for _, r := range k.timed {
-		err = cmp.Or(err, r.narrow(ctx, keys, typed, keep))
-	}
-	if !slices.Equal(keep, byValues) {
-		k.relied()
-	}
-	return keep, err
-}
-
-// byValues implements logical.FileFilter.ByValues.
-func (k *keyFilter) byValues(ctx context.Context, keys arrow.Record) ([]bool, error) {
-	typed, err := k.typed(ctx, keys)
-	if err != nil {
-		return nil, err
-	}
-	defer typed.Release()
-	return k.satisfy(ctx, k.conds, keys, typed)
+	return keep, cmp.Or(err, k.narrowByTime(ctx, keys, typed, keep))
 }
 
 func (k *keyFilter) typed(ctx context.Context, keys arrow.Record) (arrow.Record, error) {

@@ -4,11 +4,10 @@ import (
 	"context"
 	"slices"
 
-	"github.com/winnowdb/winnow/exec/expr"
-	"github.com/winnowdb/winnow/planner/eventtime"
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
-	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // This file is the part of prunePartitions that relates conditions on times to the dates of partitions and paths.
@@ -44,53 +43,51 @@ func (k *keyFilter) useTime(time *timecolumn.Column) (restricted bool) {
 	return restricted
 }
 
-// eventColumns returns stand-ins for the columns that hold the event time. They serve to recognize uses of that time
-// before anything is spent on inferring how it relates to the paths.
-func eventColumns(s *logical.Scan) []*timecolumn.Column {
-	e := eventtime.Of(s.Table)
-	if e == nil {
-		return nil
+// overrule finds the files whose rows meet the conditions although their paths do not.
+func (k *keyFilter) overrule(ctx context.Context) (err error) {
+	if k.timed != nil {
+		k.detours, err = k.findDetours(ctx, k.meetConditions, false)
 	}
-	columns := []*timecolumn.Column{{Name: eventtime.Name, Index: -1}, {Name: eventtime.UTCName, Index: -1}}
-	first := e.Sources[0][0]
-	for i, c := range s.Table.Columns {
-		if c.Name == first.Column {
-			columns = append(columns, &timecolumn.Column{Name: first.Name(), Index: i, Path: first.Path})
-		}
-	}
-	return columns
-}
-
-// inferTime looks for a time column that the table does not declare, if the conditions restrict the event time or if
-// the rows are wanted in its order. key is the expression of that order, or nil.
-func (k *keyFilter) inferTime(ctx context.Context, key expr.Expr) error {
-	unconditional := key == nil && len(k.scan.Filters)+len(k.outer) == 0
-	if k.time != nil || k.env.Files == nil || unconditional {
-		return nil
-	}
-	used := slices.ContainsFunc(eventColumns(k.scan), func(c *timecolumn.Column) bool {
-		r, restricts := k.rowsOn(c)
-		return (restricts && r.timeID != 0) || r.readsTime(key, c.Path)
-	})
-	if !used || k.choosesDays() {
-		return nil
-	}
-	time, err := k.env.Files.InferTime(ctx, k.scan)
-	k.useTime(time)
 	return err
-}
-
-// choosesDays reports whether the query selects days by partition columns. Its author then knows the folders, and may
-// include some on purpose, for their late rows.
-func (k *keyFilter) choosesDays() bool {
-	days := timecolumn.DayColumns(k.scan.Table)
-	return slices.ContainsFunc(k.conds, func(cond expr.Expr) bool {
-		return slices.ContainsFunc(expr.Columns(cond), func(id uint32) bool { return slices.Contains(days, k.key(id)) })
-	})
 }
 
 // keepTimes implements logical.FileFilter.Times.
 func (k *keyFilter) keepTimes(ctx context.Context, rows []timecolumn.Range) ([]bool, error) {
+	return keepAny(k.meetConditions, k.detours.keep)(ctx, rows)
+}
+
+// relyOnConditions is relyOn for a scan that is pruned by its conditions alone.
+func (k *keyFilter) relyOnConditions(ctx context.Context) error {
+	if k.timed == nil {
+		return nil
+	}
+	saves, err := k.relyOn(ctx, k.keepTimes)
+	if !saves {
+		k.timed = nil
+	}
+	return err
+}
+
+// narrowByTime sets keep[i] to false for each partition i that its time rules out. keys is the record that is
+// passed to a catalog.Pruner, and typed holds its partition columns cast to their declared types.
+func (k *keyFilter) narrowByTime(ctx context.Context, keys, typed arrow.Record, keep []bool) error {
+	if k.timed == nil {
+		return nil
+	}
+	rows, inTime := k.timed[0].times(keys, int(typed.NumCols())), slices.Clone(keep)
+	for _, r := range k.timed {
+		if err := r.test(ctx, typed.Columns(), rows, inTime); err != nil {
+			return err
+		}
+	}
+	for i := range keep {
+		keep[i] = inTime[i] || (keep[i] && k.detours.through(rows[i]))
+	}
+	return nil
+}
+
+// meetConditions is the keepFunc of the conditions.
+func (k *keyFilter) meetConditions(ctx context.Context, rows []timecolumn.Range) ([]bool, error) {
 	keep := slices.Repeat([]bool{true}, len(rows))
 	for _, r := range k.timed {
 		if err := r.test(ctx, nil, rows, keep); err != nil {
@@ -116,15 +113,5 @@ func (k *keyFilter) byLocation(ctx context.Context, parts []logical.Partition) (
 			kept = append(kept, parts[i])
 		}
 	}
-	if len(kept) < len(parts) {
-		k.relied()
-	}
 	return kept, err
-}
-
-// relied tells the user that files were skipped by their dates, unless the table declares that this is safe.
-func (k *keyFilter) relied() {
-	if k.time.Notice != "" {
-		k.env.Warn(warning.PrunedByPath.New(k.time.Notice))
-	}
 }

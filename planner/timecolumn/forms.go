@@ -89,6 +89,16 @@ func (c *Column) Vague() bool {
 	return len(c.forms) > 2
 }
 
+// Forms returns c once for each form that its values may have.
+func (c *Column) Forms() (each []*Column) {
+	for i := range c.forms {
+		one := *c
+		one.forms = c.forms[i : i+1]
+		each = append(each, &one)
+	}
+	return each
+}
+
 // Typical returns an example value in the same format as c.Example that reveals no data from the table. c must have an example.
 func (c *Column) Typical() string {
 	t := time.Unix(1e9, 0).UTC()

@@ -5,14 +5,13 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// This file gives scans the data that they need to verify the time column declaration, and evaluates candidate columns that a table does not declare.
+// This file gives package timerange the data that it needs to verify the time column declaration, and evaluates candidate columns that a table does not declare.
 
-// Proto returns c as a protobuf message for the plan of a scan. table is the name of its table as it would be written in a statement.
+// Proto returns c as a protobuf message. table is the name of its table as it would be written in a statement.
 func (c *Column) Proto(table string) *winnowpb.TimeColumn {
 	out := &winnowpb.TimeColumn{
 		Column: uint32(c.Index), Path: c.Path, Name: c.Name, Table: table, SlackSeconds: int64((c.Slack + time.Second - 1) / time.Second),
@@ -57,10 +56,4 @@ func Try(t *catalog.Table, name, example string) *Column {
 		return nil
 	}
 	return c
-}
-
-// Fits reports whether c is a data column of t, which may be the definition of a single partition.
-func (c *Column) Fits(t *catalog.Table) bool {
-	own := &Column{Name: c.Name}
-	return own.find(t) == nil && own.Index == c.Index && datatype.Equal(own.Type, c.Type)
 }

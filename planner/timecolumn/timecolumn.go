@@ -34,8 +34,8 @@ type Column struct {
 	Slack   time.Duration
 	Example string         // of its values; "": there is none
 	Layout  *layout.Layout // of the dates in the paths; nil: only partition values have dates
-	// Notice is set if the table does not declare the column. It is for a user whose result relies on the inference.
-	Notice string
+	Lag     time.Duration  // by which rows may precede their path, if that is more than Slack
+	Guess   *Guess         // nil: the table declares the column
 
 	top     string         // the folder of the table, with its slash
 	keyed   *catalog.Table // the table, if the values of its partitions are those in their paths
@@ -208,7 +208,7 @@ func (c *Column) widened(r Range) Range {
 	if !r.Known() {
 		return r
 	}
-	return Range{From: r.From.Add(-c.Slack), To: r.To.Add(c.Slack)}
+	return Range{From: r.From.Add(-max(c.Slack, c.Lag)), To: r.To.Add(c.Slack)}
 }
 
 // instants returns the first and last instant at which the wall-clock time in zone equals clock. They differ if that wall-clock time occurs twice or is

@@ -139,8 +139,9 @@ var (
 		"the target size of the files written to a table or folder: a file that has reached it is closed")
 	PruneNullTimes = Bool("winnow.time.prune.nulls", "false",
 		"a time range OR time IS NULL prunes like the range alone, and so finds NULL only in the files of that range")
-	InferTime = Bool("winnow.time.infer", "true",
-		"skip files by the dates in their paths if a sample of their rows agrees, in tables that declare no time column")
+	InferTime = Bool("winnow.time.infer", "",
+		"guess from the dates in their paths which files to skip, if a table declares no time column; "+
+			"unset: only while a path is explored")
 	Strict   = Bool("winnow.strict", "false", "fail a statement whose result would lack rows or have changed values")
 	Attempts = Int("winnow.task.attempts", 50, 1, Unbounded, "the maximum number of attempts to run a task when its workers are lost")
 )

@@ -213,7 +213,7 @@ func replayed(split *winnowpb.Split, stats *winnowpb.Stats) *winnowpb.Stats {
 		FilesReused: stats.Files + stats.FilesCached, BytesReused: splits.StoredBytes(split), Splits: stats.Splits,
 		BytesDecoded: stats.BytesDecoded, RowsRead: stats.RowsRead, RowsOut: stats.RowsOut,
 		BadRows: stats.BadRows, BadValues: stats.BadValues, ExtraFields: stats.ExtraFields, LongLines: stats.LongLines, BadUtf8: stats.BadUtf8,
-		Bad: stats.Bad, BadTexts: stats.BadTexts, CodedWarnings: stats.CodedWarnings, Strays: stats.Strays,
+		Bad: stats.Bad, BadTexts: stats.BadTexts, CodedWarnings: stats.CodedWarnings,
 		Headers: stats.Headers,
 	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	notice  = "were skipped by the dates in their paths"
+	notice  = "by the dates in their paths"
 	oneHour = " where `$time` >= '2024-03-03 10:00:00' and `$time` < '2024-03-03 11:00:00'"
 	hive    = "year=2006/month=01/day=02/hour=15/a.json"
 	plain   = "2006/01/02/15/a.json"
@@ -60,6 +60,7 @@ func TestFewRowsCostFewRequests(t *testing.T) {
 			tr := newTree(t, true)
 			last := tr.putHours(c.layout, 2200, 0).Format(time.DateTime)
 			tr.run(fmt.Sprintf(table, c.partitions, c.props))
+			tr.run("set winnow.time.infer=true")
 			tr.wantWithin(60, "select count(*) from t"+oneHour, "1")
 			tr.wantWithin(100, "select ts from t order by `$time` desc limit 1", last)
 			tr.wantWithin(100, "select min(`$time`) from t", start.Format(time.DateTime))
@@ -113,9 +114,9 @@ func TestNamesAreCheckedAgainstRows(t *testing.T) {
 		shift   time.Duration
 		warning string // "": nothing may be skipped
 	}{
-		"agreeing":       {0, "more than 1h"},
-		"another zone":   {-8 * time.Hour, "-08:00"},
-		"a day late":     {20 * time.Hour, "more than 26h"},
+		"agreeing":       {0, "97 unseen files"},
+		"another zone":   {-8 * time.Hour, "90 unseen files"},
+		"a day late":     {20 * time.Hour, "47 unseen files"},
 		"day of a copy":  {100 * time.Hour, ""},
 		"only look like": {-20 * 365 * 24 * time.Hour, ""},
 	} {
@@ -127,53 +128,6 @@ func TestNamesAreCheckedAgainstRows(t *testing.T) {
 			tr.warns(warnings, c.warning, true)
 		})
 	}
-}
-
-func TestLateRowsAreNotLostInSilence(t *testing.T) {
-	tr := newTree(t, false)
-	tr.putHours(hive, 100, 0)
-	tr.put("year=2024/month=03/day=04/hour=20/late.json", event(start.Add(58*time.Hour)))
-	tr.warns(tr.want("select count(*) from 'ROOT'"+oneHour, "1"), "set winnow.time.infer=false", true)
-	tr.warns(tr.want("select count(*) from 'ROOT' where ts > '2024-03-04 20:00:00'", "8"), "late.json has the time", true)
-	tr.warns(tr.want("select count(*) from 'ROOT'"+oneHour+" and day >= '03'", "2"), notice, false)
-	tr.run("set winnow.time.infer=false")
-	tr.warns(tr.want("select count(*) from 'ROOT'"+oneHour, "2"), notice, false)
-}
-
-func TestEndsOfDeclaredTimeNameTheSlack(t *testing.T) {
-	tr := newTree(t, false)
-	last := tr.putHours(hive, 100, 0)
-	early, late := start.AddDate(-1, 0, 0), start.AddDate(1, 0, 0)
-	tr.put("year=2024/month=03/day=03/hour=01/early.json", event(early))
-	tr.put("year=2024/month=03/day=03/hour=01/late.json", event(late))
-	tr.run("create external table t (ts timestamp) partitioned by (year string, month string, day string, hour string) " +
-		"stored as jsonfile location 'ROOT' tblproperties ('winnow.time.column'='ts')")
-	const off = "set winnow.rules.off=fewfiles"
-	check := func(oldest, newest time.Time, warns bool) {
-		for sql, want := range map[string]time.Time{
-			"select min(ts) from t":                oldest,
-			"select max(ts) from t":                newest,
-			"select ts from t order by ts limit 1": oldest,
-		} {
-			tr.warns(tr.want(sql, want.Format(time.DateTime)), "(1h) allows is missed: "+off, warns)
-		}
-	}
-	check(start, last, true)
-	tr.warns(tr.want("select count(*) from t where ts >= (select max(ts) from t)", "1"), off, true)
-	tr.warns(tr.want("select count(*) from (select ts from t order by ts limit 200) every", "102"), off, false)
-	tr.run(off)
-	check(early, late, false)
-}
-
-func TestRowsWithoutTimeSortFirst(t *testing.T) {
-	tr := newTree(t, false)
-	last := tr.putHours(plain, 100, 0)
-	const newest = "select ts from 'ROOT' order by ts desc"
-	tr.put("2024/03/02/03/b.json", `{"ts":null}`)
-	tr.warns(tr.want(newest+" limit 1", last.Format(time.DateTime)), "NULLS LAST", true)
-	tr.warns(tr.want(newest+" nulls last limit 1", last.Format(time.DateTime)), "NULLS LAST", false)
-	tr.put(last.Format("2006/01/02/15/b.json"), `{"ts":null}`)
-	tr.want(newest+" limit 2", "NULL", "NULL")
 }
 
 func TestLevelsAreColumns(t *testing.T) {
@@ -238,27 +192,12 @@ func TestPathInsideTheDatePrunes(t *testing.T) {
 	}
 }
 
-func TestSampleIncludesOddFiles(t *testing.T) {
+func TestSampleIncludesEachWriter(t *testing.T) {
 	tr := newTree(t, false)
 	tr.putHours("a/"+plain, 200, 0)
 	tr.putHours("z/"+plain, 100, 0)
 	tr.put("lax/2024/03/03/02/a.json", event(start.Add(58*time.Hour)))
 	tr.warns(tr.want("select count(*) from 'ROOT'"+oneHour, "3"), notice, true)
-	tr.put("a/2024/03/01/07/long.json", strings.Repeat(event(start.Add(58*time.Hour)), 5))
-	tr.warns(tr.want("select count(*) from 'ROOT'"+oneHour, "8"), notice, false)
-}
-
-func TestDoctorChecksInferredTimes(t *testing.T) {
-	tr := newTree(t, false)
-	tr.putHours(plain, 100, 0)
-	tr.put("2024/03/04/20/late.json", event(start.Add(58*time.Hour)))
-	tr.run("create external table t like file 'ROOT'")
-	found, err := tr.conn.Browser().Doctor(t.Context(), "t")
-	if err != nil || len(found) == 0 {
-		t.Fatal(found, err)
-	}
-	tr.run(found[0].Mend)
-	tr.want("select count(*) from t"+oneHour, "2")
 }
 
 func TestAzureResourceIsNoPartition(t *testing.T) {

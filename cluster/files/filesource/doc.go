@@ -32,9 +32,8 @@
 // may or may not come out. If a listed file is replaced, reading it fails with connectors.ErrChanged, and the
 // coordinator starts the statement again if it still can.
 //
-// Pruning by time believes the dates in paths, widened by the table's slack, so it misses a row that is further from
-// its path. Package doctor checks samples against the paths, and pruning by inferred dates comes with a warning. A
-// survey can miss a rare kind of file.
+// Pruning by time believes the filter about the dates in paths. The planner decides when those can be trusted, and
+// widens the filter for files that are known to contradict them. A survey can miss a rare kind of file.
 //
 // TestFilesAreThoseThatThePatternNames and TestPruningChangesNoResult compare random trees with a model.
 // TestMarkersApplyToNarrowListings guards the markers, and TestFewRowsCostFewRequests the cost.

@@ -52,7 +52,7 @@ type Source struct {
 
 // New returns the Source for r. It calls warn, from several goroutines, about files that it leaves out.
 func New(set *connectors.Set, visible *visibility.Filter, r Request, warn warning.Func) *Source {
-	s := &Source{Request: r, set: set, visible: visible, warn: warn, times: newTimeFilter(r.Filter, warn)}
+	s := &Source{Request: r, set: set, visible: visible, warn: warn, times: newTimeFilter(r.Filter)}
 	if r.Table != nil {
 		s.selector, s.guard = discover.Selector(r.Table), guardOf(set, r.Table)
 		s.Recursive = r.Recursive || strings.Contains(property.Layout.Get(r.Table.Props), "/")

@@ -10,27 +10,21 @@ import (
 	"github.com/winnowdb/winnow/catalog/layout"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
-	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // timeFilter applies the conditions of a query to the dates in paths. A nil timeFilter keeps everything.
 type timeFilter struct {
 	logical.FileFilter
-	skipped func() // is called when something is ruled out
 
 	mu       sync.Mutex
 	verdicts map[layout.Period]bool
 }
 
-func newTimeFilter(f logical.FileFilter, warn warning.Func) *timeFilter {
+func newTimeFilter(f logical.FileFilter) *timeFilter {
 	if f.Times == nil || f.Time.Layout == nil {
 		return nil
 	}
-	return &timeFilter{FileFilter: f, verdicts: map[layout.Period]bool{{}: true}, skipped: sync.OnceFunc(func() {
-		if f.Time.Notice != "" {
-			warn(warning.PrunedByPath.New(f.Time.Notice))
-		}
-	})}
+	return &timeFilter{FileFilter: f, verdicts: map[layout.Period]bool{{}: true}}
 }
 
 // keeps reports for each period whether the files that are named after it can have wanted rows.
@@ -78,8 +72,6 @@ func keepInTime[T any](ctx context.Context, f *timeFilter, items []T, dated func
 	for i, item := range items {
 		if keep[i] {
 			kept = append(kept, item)
-		} else {
-			f.skipped()
 		}
 	}
 	return kept, nil
@@ -130,6 +122,5 @@ func (f *timeFilter) seek(ctx context.Context, at string) (string, error) {
 	if free.Sub(p.From) > farthest*time.Hour || to <= at {
 		return "", nil
 	}
-	f.skipped()
 	return to, nil
 }

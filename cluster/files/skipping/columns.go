@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
-	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/exec/prune/bounds"
+	"github.com/winnowdb/winnow/exec/prune/scantimes"
 	"github.com/winnowdb/winnow/exec/prune/summary"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 	"github.com/winnowdb/winnow/exec/values/datatype"
@@ -22,7 +22,7 @@ import (
 // kinds lists the kinds of column summaries (the statistics that are cached for each file range).
 var kinds = [...]bounds.Need{bounds.Range, bounds.Values, bounds.Words}
 
-// column is an output column of a scan, or a field of a struct column.
+// column is an output column of a scan, a field of a struct column, or a computed time.
 type column struct {
 	output int
 	fields []uint32 // the positions that lead to the field
@@ -30,6 +30,10 @@ type column struct {
 	// parts are the paths that the scan reads below c. They change the value of a JSON string.
 	parts []string
 	t     arrow.DataType
+
+	ofTime  bool      // it is an event time, or holds one
+	formula string    // identifies a computed time; "": the column is decoded
+	value   expr.Expr // of a computed time, as filters have it; nil: they do not
 
 	used   bounds.Need // the summaries that are looked up
 	wanted bounds.Need // those of them that tasks build if they are missing
@@ -59,6 +63,9 @@ func (c *column) ofFile() bool {
 
 // possible returns the kinds of summaries that c can have. The column with the raw record text is too varied for any kind except the word summary.
 func (c *column) possible() bounds.Need {
+	if c.formula != "" {
+		return bounds.Range
+	}
 	switch c.source.Source {
 	case winnowpb.ScanColumn_DATA:
 		return summary.Possible(c.t)
@@ -88,10 +95,11 @@ func (c *column) identify(spec *winnowpb.Scan) {
 			path = c.parts
 		}
 	}
-	records := scan.Identity(spec)
+	records := scan.ValuesIdentity(spec)
 	c.sums = map[bounds.Need][sha256.Size]byte{}
 	for _, need := range kinds {
-		c.sums[need] = sha256.Sum256(fmt.Appendf(records[:], " %d %d %q %d %q %d", c.source.Source, c.source.Index, path, c.fields, datatype.Name(c.t), need))
+		c.sums[need] = sha256.Sum256(fmt.Appendf(records[:], " %d %d %q %d %q %q %d",
+			c.source.Source, c.source.Index, path, c.fields, c.formula, datatype.Name(c.t), need))
 	}
 }
 
@@ -113,29 +121,13 @@ func (s *Scan) field(parent, k int) int {
 	return len(s.columns) - 1
 }
 
-// fieldAsColumn rewrites e to a reference into s.columns if e accesses a field of a struct column. Otherwise it returns e unchanged.
-func (s *Scan) fieldAsColumn(e expr.Expr) expr.Expr {
-	call, ok := e.(*expr.Call)
-	if !ok || call.Name != "getfield" {
-		return e
+// columnOf returns the index of a field in s.columns.
+func (s *Scan) columnOf(f scantimes.Field) int {
+	i := f.Column
+	for _, k := range f.Path {
+		i = s.field(i, int(k))
 	}
-	col, isColumn := call.Args[0].(*expr.Column)
-	literal, isLiteral := call.Args[1].(*expr.Literal)
-	if !isColumn || !isLiteral {
-		return e
-	}
-	t, isStruct := s.columns[col.Index].t.(*arrow.StructType)
-	name, isText := literal.Value.(*array.String)
-	if !isStruct || !isText {
-		return e
-	}
-	wanted := strings.ToLower(name.Value(0))
-	k := slices.IndexFunc(t.Fields(), func(f arrow.Field) bool { return strings.ToLower(f.Name) == wanted })
-	if k < 0 {
-		return e
-	}
-	i := s.field(col.Index, k)
-	return &expr.Column{ID: uint32(i), Index: i, T: call.T}
+	return i
 }
 
 // wantAll requests every possible summary of every column and struct field.

@@ -5,14 +5,16 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/prune/bounds"
 	"github.com/winnowdb/winnow/exec/prune/summary"
+	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// firstRows describes an ORDER BY with a LIMIT directly above a scan without filters. If the statistics show that enough rows sort at or before some
+// firstRows describes an ORDER BY with a LIMIT, or min or max of a time, directly above a scan without filters. If the statistics show that enough rows sort at or before some
 // value, a file range whose rows all sort after that value can be skipped.
 type firstRows struct {
 	column                 *column // the first key
@@ -29,36 +31,81 @@ type bound struct {
 
 func (b bound) known() bool { return b.values != nil && !vec.IsNull(b.values, b.at) }
 
-// findFirstRows sets s.first if the plan tree n has an ORDER BY with a LIMIT that needs only the first rows of the scan.
+// findFirstRows sets s.first if the plan tree n needs only the first rows of the scan.
 func (s *Scan) findFirstRows(n *winnowpb.Node) error {
 	for _, in := range n.Inputs {
 		if err := s.findFirstRows(in); err != nil {
 			return err
 		}
 	}
-	sort := n.GetSort()
-	if sort.GetLimit() <= 0 || len(sort.Keys) == 0 {
-		return nil
+	keys, count := firstKeys(n)
+	var all []*firstRows
+	for _, key := range keys {
+		c, err := s.columnBelow(n, key.Expr)
+		if c == nil {
+			return err
+		}
+		isOtherAggregate := n.GetAggregate() != nil && (!c.ofTime || datatype.IsFloating(c.t)) // dialects differ on NaN
+		if isOtherAggregate || s.use(c, bounds.Range) == 0 {
+			return nil
+		}
+		all = append(all, &firstRows{column: c, count: count, descending: key.Descending, nullsFirst: key.NullsFirst})
 	}
-	key := sort.Keys[0].Expr
+	s.first = append(s.first, all...)
+	return nil
+}
+
+// firstKeys returns orders such that the first count rows in each decide the output of n.
+func firstKeys(n *winnowpb.Node) (keys []*winnowpb.SortKey, count int64) {
+	if sort := n.GetSort(); sort.GetLimit() > 0 && len(sort.Keys) > 0 {
+		return sort.Keys[:1], sort.Limit
+	}
+	for _, call := range n.GetAggregate().GetCalls() {
+		name := dialect.PlainName(call.Name)
+		isExtreme := (name == "min" || name == "max") && len(call.Args) == 1
+		if !isExtreme || call.Filter != nil || len(n.GetAggregate().Keys) > 0 {
+			return nil, 0
+		}
+		keys = append(keys, &winnowpb.SortKey{Expr: call.Args[0], Descending: name == "max"})
+	}
+	return keys, 1
+}
+
+// columnBelow returns the column of the scan that an expression of n reads, if only projections lie between them.
+func (s *Scan) columnBelow(n *winnowpb.Node, key *winnowpb.Expr) (*column, error) {
 	for n = n.Inputs[0]; n.GetProject() != nil; n = n.Inputs[0] {
 		col, ok := key.Kind.(*winnowpb.Expr_Column)
 		if !ok {
-			return nil
+			return nil, nil
 		}
 		key = n.GetProject().Exprs[col.Column]
 	}
 	if n.GetScan() != s.spec {
-		return nil
+		return nil, nil
 	}
 	e, err := expr.FromProto(key)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if col, ok := expr.Rewrite(e, s.fieldAsColumn).(*expr.Column); ok && s.columns[col.Index].use(bounds.Range) != 0 {
-		s.first = &firstRows{column: s.columns[col.Index], count: sort.Limit, descending: sort.Keys[0].Descending, nullsFirst: sort.Keys[0].NullsFirst}
+	if col, ok := s.overColumns(e).(*expr.Column); ok {
+		return s.columns[col.Index], nil
 	}
-	return nil
+	return nil, nil
+}
+
+// excludeBeyondFirst marks the file ranges that have none of the first rows in any of the orders.
+func (z *zones) excludeBeyondFirst() {
+	if z.s.first == nil {
+		return
+	}
+	beyond := slices.Repeat([]bool{true}, len(z.files))
+	for _, f := range z.s.first {
+		c := z.summarized(f.column)
+		for i := range z.files {
+			beyond[i] = beyond[i] && f.excludes(c, i) && z.vouchesFor(i)
+		}
+	}
+	z.excluded = beyond
 }
 
 // compare orders two known values as the sort does.
@@ -91,12 +138,15 @@ func (s *Scan) NeedsAll() bool { return s.first != nil }
 
 // Foresee examines the statistics of all splits of the scan, so that Apply can skip the file ranges that an ORDER BY with a LIMIT does not need.
 func (s *Scan) Foresee(splits []*winnowpb.Split) {
-	f := s.first
-	if f == nil {
-		return
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	for _, f := range s.first {
+		s.findLast(f, splits)
+	}
+}
+
+// findLast sets f.last, if the statistics know of enough rows.
+func (s *Scan) findLast(f *firstRows, splits []*winnowpb.Split) {
 	type rows struct {
 		count int64
 		last  bound

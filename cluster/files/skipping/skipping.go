@@ -14,6 +14,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/winnowdb/winnow/cluster/files/timeindex"
 	"github.com/winnowdb/winnow/cluster/node/worker"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/expr"
@@ -22,6 +23,8 @@ import (
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/exec/prune/bounds"
+	"github.com/winnowdb/winnow/exec/prune/scantimes"
+	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -33,8 +36,10 @@ type Config struct {
 	QueryID string // differs from that of every other query, also of other processes
 	// Analyze makes scans read only the ranges that lack a summary of one of their columns, and build all summaries.
 	Analyze bool
-	// Hidden turns statistics off. They cover the rows and values that filters and masks hide, and the cost of a query would show the hidden data.
+	// Hidden keeps statistics from skipping. They cover the rows and values that filters and masks hide, and the cost of a query would show the hidden data.
 	Hidden bool
+	// Times receives the times that are seen in files, by the ID of the scan. It may be nil.
+	Times map[uint32]*timeindex.Recorder
 }
 
 // Scan decides which file ranges one scan of a query reads. It is safe for concurrent use.
@@ -44,15 +49,30 @@ type Scan struct {
 	analyze bool
 	spec    *winnowpb.Scan
 	funcs   *funcs.Ctx
-	columns []*column  // the output columns, and then the fields of structs
-	filters []filter   // those that may be decided, the cheapest first
-	first   *firstRows // nil: all rows that pass the filters are needed
+	columns []*column    // the output columns, and then the fields of structs and the computed times
+	filters []filter     // those that may be decided, the cheapest first
+	first   []*firstRows // one for each order; nil: all rows that pass the filters are needed
+	trusted trust
+
+	recorded *column // the time for the index; nil: the scan does not decode it
+	recorder *timeindex.Recorder
 
 	storing     [16]sync.Mutex // by pack: the halves of a split update the same entries
 	mu          sync.Mutex     // kernels are not made for several goroutines
 	again       *bool          // Caching.again; nil until a split needs it
 	filterBytes int64          // of the Bloom filters that were read
 }
+
+// trust says by which statistics a scan may skip files.
+type trust uint8
+
+const (
+	noStatistics trust = iota
+	// onlyTimes is for columnar files, which have their own statistics, and for a strict session, which looks for
+	// errors in all files of the times that it asks for.
+	onlyTimes
+	allStatistics
+)
 
 // filter is a condition of the scan.
 type filter struct {
@@ -64,12 +84,19 @@ type filter struct {
 
 // New returns the Scan for the files of src, which the node n of a stage reads.
 func New(ctx context.Context, cfg Config, stage *winnowpb.Stage, src *winnowpb.ScanSource, n *winnowpb.Node) (*Scan, error) {
-	s := &Scan{queryID: cfg.QueryID, analyze: cfg.Analyze, spec: n.GetScan()}
-	if scan.Cached(s.spec) && serde.HasRecords(s.spec.Format) && len(s.spec.FieldIds) == 0 {
+	s := &Scan{queryID: cfg.QueryID, analyze: cfg.Analyze, spec: n.GetScan(), recorder: cfg.Times[src.ScanId]}
+	hasRecords := serde.HasRecords(s.spec.Format)
+	if scan.Cached(s.spec) && len(s.spec.FieldIds) == 0 && (hasRecords || scantimes.Has(s.spec)) {
 		s.cache = cfg.Cache
 	}
-	statistics := cfg.Cache != nil && !cfg.Hidden && src.SampleBytes == 0 && WhyNoStatistics(s.spec) == ""
-	if len(s.spec.Filters) == 0 && !statistics {
+	switch readsAll := cfg.Hidden || src.SampleBytes > 0 || property.Strict.Get(s.spec.Properties); {
+	case s.cache == nil || readsAll:
+	case s.spec.Strict || !hasRecords:
+		s.trusted = onlyTimes
+	default:
+		s.trusted = allStatistics
+	}
+	if len(s.spec.Filters) == 0 && s.cache == nil && s.spec.Time == nil {
 		return s, nil
 	}
 	session, err := worker.Session(cfg.Session)
@@ -80,17 +107,20 @@ func New(ctx context.Context, cfg Config, stage *winnowpb.Stage, src *winnowpb.S
 	if s.columns, err = outputColumns(n); err != nil {
 		return nil, err
 	}
+	if err := s.addTimes(); err != nil {
+		return nil, err
+	}
 	conds, err := expr.AllFromProto(s.spec.Filters)
 	if err != nil {
 		return nil, err
 	}
 	for i, cond := range conds {
-		s.addFilter(i, cond, statistics)
+		s.addFilter(i, cond)
 	}
 	slices.SortStableFunc(s.filters, func(a, b filter) int { return int(a.needs) - int(b.needs) })
-	if cfg.Analyze && statistics {
+	if cfg.Analyze && s.cache != nil && serde.HasRecords(s.spec.Format) {
 		s.wantAll()
-	} else if statistics && len(conds) == 0 {
+	} else if !cfg.Analyze && len(conds) == 0 {
 		if err := s.findFirstRows(stage.Root); err != nil {
 			return nil, err
 		}
@@ -104,11 +134,11 @@ func New(ctx context.Context, cfg Config, stage *winnowpb.Stage, src *winnowpb.S
 // WhyNoStatistics returns the reason why the files of a scan cannot have statistics, or "" if they can.
 func WhyNoStatistics(spec *winnowpb.Scan) string {
 	switch format := serde.Columnar(spec.Format); {
-	case format != nil:
+	case format != nil && !scantimes.Has(spec):
 		return format.Title + " files have their own statistics"
 	case len(spec.FieldIds) > 0:
 		return "the metadata of the table has its own statistics"
-	case spec.Strict:
+	case property.Strict.Get(spec.Properties) && !scantimes.Has(spec):
 		return "a strict table is read completely, so that its errors are found"
 	case !scan.Cached(spec):
 		return "its property winnow.cache is false"
@@ -118,11 +148,9 @@ func WhyNoStatistics(spec *winnowpb.Scan) string {
 
 // addFilter registers a filter condition and the summaries that it needs. It ignores a condition that neither the file listing nor any summary could
 // decide.
-func (s *Scan) addFilter(index int, cond expr.Expr, statistics bool) {
-	f := filter{index: index, cond: expr.Rewrite(cond, s.fieldAsColumn)}
-	if statistics {
-		bounds.Needs(f.cond, func(col *expr.Column, need bounds.Need) { f.needs |= s.columns[col.Index].use(need) })
-	}
+func (s *Scan) addFilter(index int, cond expr.Expr) {
+	f := filter{index: index, cond: s.overColumns(cond)}
+	bounds.Needs(f.cond, func(col *expr.Column, need bounds.Need) { f.needs |= s.use(s.columns[col.Index], need) })
 	expr.Walk(f.cond, func(e expr.Expr) bool {
 		if col, ok := e.(*expr.Column); ok && s.columns[col.Index].ofFile() {
 			f.listed = true
@@ -132,6 +160,17 @@ func (s *Scan) addFilter(index int, cond expr.Expr, statistics bool) {
 	if f.listed || f.needs != 0 {
 		s.filters = append(s.filters, f)
 	}
+}
+
+// use is like column.use for the summaries that the scan trusts.
+func (s *Scan) use(c *column, need bounds.Need) bounds.Need {
+	switch {
+	case s.trusted == allStatistics:
+		return c.use(need)
+	case s.trusted == onlyTimes && c.ofTime:
+		return c.use(need & bounds.Range)
+	}
+	return 0
 }
 
 // Skipped counts the files and bytes that are not read. A file that is divided into ranges is counted in Files only if its first range is skipped.
@@ -150,7 +189,7 @@ func (k *Skipped) add(f *winnowpb.FileRange) {
 // Apply returns the part of split that a task must read, together with the cache information that the task needs. It returns nil if all ranges are
 // skipped. It does not modify split.
 func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
-	if s.cache == nil && len(s.filters) == 0 && !s.analyze {
+	if s.cache == nil && len(s.filters) == 0 && s.spec.Time == nil {
 		return split, Skipped{}, nil
 	}
 	s.mu.Lock()
@@ -163,6 +202,7 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 	var skipped Skipped
 	out, caching := &winnowpb.Split{ScanId: split.ScanId}, &winnowpb.Caching{Analyze: s.analyze}
 	for i, f := range split.Files {
+		z.recordAgain(i)
 		switch {
 		case z.excluded[i]:
 			skipped.add(f)
@@ -171,26 +211,31 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 				skipped.Warnings.AddNew(known.warning(s.spec.Table, f.Path))
 			}
 		case z.request(i, caching):
-			out.Files = append(out.Files, marked(f))
-		case s.analyze:
-			skipped.add(f)
-		default:
+			out.Files = append(out.Files, s.marked(f))
+		case !s.analyze:
 			out.Files = append(out.Files, f)
+		case f.Pack != 0: // it has its statistics already
+			skipped.add(f)
 		}
 	}
 	if len(out.Files) == 0 {
 		return nil, skipped, nil
 	}
-	if s.cache != nil {
-		out.Caching, caching.Again = caching, !s.analyze && s.readBefore(out.Files)
+	cachesColumns := s.cache != nil && serde.HasRecords(s.spec.Format)
+	if cachesColumns || slices.ContainsFunc(out.Files, (*winnowpb.FileRange).GetSummarize) {
+		out.Caching = caching
 	}
+	caching.Again = cachesColumns && !s.analyze && s.readBefore(out.Files)
 	return out, skipped, nil
 }
 
 // marked returns a copy of f that asks the task to build summaries of that range.
-func marked(f *winnowpb.FileRange) *winnowpb.FileRange {
+func (s *Scan) marked(f *winnowpb.FileRange) *winnowpb.FileRange {
 	f = proto.CloneOf(f)
 	f.Summarize = true
+	if s.cache == nil {
+		f.Pack = 0 // or the task would cache its columns
+	}
 	return f
 }
 

@@ -29,8 +29,14 @@ func (s *Scan) Store(split *winnowpb.Split, summaries []*winnowpb.FileSummary) {
 	for _, sum := range summaries {
 		f := asked[place{sum.Path, sum.Offset}]
 		i := slices.IndexFunc(s.columns, func(c *column) bool { return c.is(sum.Of) })
-		if need := bounds.Need(sum.Of.GetNeed()); sum.ScanId == split.ScanId && f != nil && i >= 0 && s.columns[i].wanted&need != 0 {
-			k := entryKey{s.columns[i], need, f.Pack}
+		need := bounds.Need(sum.Of.GetNeed())
+		if sum.ScanId != split.ScanId || f == nil || i < 0 || s.columns[i].wanted&need == 0 {
+			continue
+		}
+		if s.columns[i] == s.recorded && need == bounds.Range {
+			s.record(f, sum.Data)
+		}
+		if k := (entryKey{s.columns[i], need, f.Pack}); f.Pack != 0 {
 			entries[k] = append(entries[k], sum)
 		}
 	}

@@ -60,12 +60,7 @@ func (z *zones) close() {
 
 // exclude marks the file ranges that can be skipped, either because no row in them passes a filter or because all their rows fall beyond the LIMIT.
 func (z *zones) exclude() error {
-	if f := z.s.first; f != nil && f.last.known() {
-		c := z.summarized(f.column)
-		for i := range z.files {
-			z.excluded[i] = f.excludes(c, i)
-		}
-	}
+	z.excludeBeyondFirst()
 	for _, f := range z.s.filters {
 		if !slices.Contains(z.excluded, false) {
 			break
@@ -76,10 +71,16 @@ func (z *zones) exclude() error {
 		}
 		for i, v := range verdicts {
 			// A condition such as "x not in (null)" needs no summary. It must not hide a damaged file that a scan without a cache reports.
-			z.excluded[i] = z.excluded[i] || v == bounds.None && (f.listed || z.readable[i])
+			z.excluded[i] = z.excluded[i] || (v == bounds.None && (f.listed || z.vouchesFor(i)))
 		}
 	}
 	return nil
+}
+
+// vouchesFor reports whether the summaries of file range i may stand in for reading it. A strict scan reads a file
+// with flaws, to report the first.
+func (z *zones) vouchesFor(i int) bool {
+	return z.readable[i] && !(z.s.spec.Strict && len(z.flaws[i]) > 0)
 }
 
 // test evaluates cond against the statistics. It returns one verdict per file range, which says whether rows in that range can satisfy cond.
@@ -100,7 +101,7 @@ func (z *zones) describe(c *column) (*bounds.Column, error) {
 	case c.ofFile():
 		values, err := scan.FileValues(c.source, z.files, c.t)
 		return &bounds.Column{Value: values}, err
-	case c.used == 0:
+	case c.used == 0 || z.s.trusted == noStatistics:
 		return nil, nil
 	}
 	return z.summarized(c), nil
@@ -145,7 +146,7 @@ func (z *zones) load(c *column, need bounds.Need, i int) []byte {
 // request adds a request to the caching argument for each summary that the scan wants but file range i does not have. It reports whether any summary was
 // missing.
 func (z *zones) request(i int, caching *winnowpb.Caching) (lacks bool) {
-	if z.files[i].Pack == 0 {
+	if !z.s.summarizes(z.files[i]) {
 		return false
 	}
 	member := scan.Member(z.files[i])
@@ -155,7 +156,8 @@ func (z *zones) request(i int, caching *winnowpb.Caching) (lacks bool) {
 				continue
 			}
 			lacks = true
-			if !slices.ContainsFunc(caching.Summaries, func(w *winnowpb.WantedSummary) bool { return c.is(w) && w.Need == uint32(need) }) {
+			isRequest := func(w *winnowpb.WantedSummary) bool { return c.is(w) && w.Need == uint32(need) }
+			if c.formula == "" && !slices.ContainsFunc(caching.Summaries, isRequest) { // tasks add the computed times
 				caching.Summaries = append(caching.Summaries, &winnowpb.WantedSummary{Column: uint32(c.output), Fields: c.fields, Need: uint32(need)})
 			}
 		}

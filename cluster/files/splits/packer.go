@@ -197,13 +197,10 @@ func (p *packer) divide(dir *winnowpb.PartitionDir, o connectors.Object) error {
 func (p *packer) put(dir *winnowpb.PartitionDir, o connectors.Object, offset, length int64) {
 	f := &winnowpb.FileRange{
 		Path: o.Path, Size: o.Size, Etag: o.ETag, ModTimeUnixNanos: o.ModTime.UnixNano(),
-		Offset: offset, Length: length, Values: dir.Values, Partition: dir.Name, Time: dir.Time,
+		Offset: offset, Length: length, Values: dir.Values, Partition: dir.Name,
 	}
 	if o.Listed != nil {
 		f.Listed, f.ModTimeUnixNanos = o.Listed, 0
-	}
-	if time := p.cfg.Requests[p.src.ScanId].Filter.Time; time != nil && time.Layout != nil && p.scan.GetTime() != nil {
-		f.Time = time.RangeProto(nil, o.Path)
 	}
 	if !p.cfg.Begun.IsZero() && IsSettled(p.set, o, p.cfg.Begun) {
 		if f.Pack = p.anchor | 1; length >= packBytes {

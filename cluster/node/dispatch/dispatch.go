@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/winnowdb/winnow/cluster/files/splits"
+	"github.com/winnowdb/winnow/cluster/files/timeindex"
 	"github.com/winnowdb/winnow/cluster/node/exchange"
 	"github.com/winnowdb/winnow/cluster/node/member"
 	"github.com/winnowdb/winnow/cluster/node/worker"
@@ -61,6 +62,8 @@ type Config struct {
 	Strict bool
 	// Analyze means that the query runs only to build the statistics of the columns that it reads.
 	Analyze bool
+	// Times receives the times that the scans see in files, by their IDs. It may be nil.
+	Times map[uint32]*timeindex.Recorder
 	// Listed holds, by ID, the listings of the scans that were listed before the query. The others are listed while they are read.
 	Listed map[uint32]*splits.Listing
 }
@@ -237,11 +240,6 @@ func (q *Query) Progress() Progress {
 // warnOfTotals adds the warnings whose texts depend on what all tasks have found.
 func warnOfTotals(stats *winnowpb.Stats) {
 	var found warning.List
-	for _, s := range stats.Strays {
-		if proposed := s.What == ""; !proposed {
-			found.Add(warning.LateRows.New(s.What + ": " + s.Mend).OfColumn(s.Column))
-		}
-	}
 	for _, file := range slices.Sorted(maps.Keys(stats.BadTexts)) {
 		n, what := stats.BadTexts[file], "1 string in "+file+" is"
 		if n != 1 {
@@ -265,6 +263,7 @@ func (q *Query) note(f func(*Progress)) {
 	f(&q.progress)
 }
 
-func (q *Query) warn(w warning.Warning) {
+// Warn adds a warning to the result.
+func (q *Query) Warn(w warning.Warning) {
 	q.note(func(p *Progress) { p.Stats.Warn(w) })
 }

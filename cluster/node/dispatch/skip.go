@@ -20,7 +20,10 @@ func ScanNode(s *winnowpb.Stage, src *winnowpb.ScanSource) (found *winnowpb.Node
 
 // skipper returns the skipping.Scan that decides which ranges of src are read.
 func (q *Query) skipper(ctx context.Context, s *winnowpb.Stage, src *winnowpb.ScanSource) (*skipping.Scan, error) {
-	cfg := skipping.Config{Cache: q.cfg.Cache, Session: q.plan.Session, QueryID: q.cfg.QueryID, Analyze: q.cfg.Analyze, Hidden: q.cfg.Hidden}
+	cfg := skipping.Config{
+		Cache: q.cfg.Cache, Session: q.plan.Session, QueryID: q.cfg.QueryID, Analyze: q.cfg.Analyze, Hidden: q.cfg.Hidden,
+		Times: q.cfg.Times,
+	}
 	return skipping.New(ctx, cfg, s, src, ScanNode(s, src))
 }
 

@@ -99,7 +99,7 @@ func (q *Query) readsAll(s *stageState, scan *winnowpb.Scan) bool {
 func (q *Query) list(ctx context.Context, src *winnowpb.ScanSource, scan *winnowpb.Scan, warn warning.Func, out chan<- *winnowpb.Split) error {
 	both := func(w warning.Warning) {
 		warn(w)
-		q.warn(w)
+		q.Warn(w)
 	}
 	known := q.cfg.Listed[src.ScanId]
 	if known == nil {

@@ -149,6 +149,8 @@ func (s *statement) bindQueryOf(ctx context.Context, st ast.Statement) (logical.
 	if err != nil {
 		return nil, err
 	}
+	_, isQuery := st.(*ast.Query)
+	s.Stores = !isQuery
 	switch q := st.(type) {
 	case *ast.Query:
 		return bind.Query(env, q)

@@ -33,6 +33,7 @@ func (n *Conn) newStatement(tracked *tracker.Statement, params []expr.Expr) *sta
 	s := &statement{conn: n, params: params}
 	s.Statement = n.coord.executor.NewStatement(execution.Request{
 		Session: n.Session.ForStatement(), Source: n.source, Tracked: tracked, Policy: n.coord.cfg.Rights, OnScan: s.noteRead,
+		Once: n.Session.Once,
 	})
 	return s
 }
@@ -90,6 +91,7 @@ func (s *statement) run(ctx context.Context, text string, st ast.Statement) (*Re
 	case *ast.MultiInsert:
 		defer s.PinPartitions()()
 	}
+	s.Stores = true
 	s.commands().WarnRedacted(text)
 	return s.commandResult(s.commands().Run(ctx, st))
 }

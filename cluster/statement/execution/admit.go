@@ -52,11 +52,7 @@ func (s *Statement) admit(ctx context.Context, p *planner.Planned) error {
 	limit := settings.MaxPartitions.Get(s.Session.Settings)
 	for _, scan := range optimize.Partitions(p.Logical) {
 		if scan.Pruned != nil && limit > 0 && int64(len(scan.Pruned.Partitions)) > limit {
-			if s.hidden { // their number is a hidden statistic
-				return diag.Errorf(diag.Limit, "the query would read more partitions than %s allows", settings.MaxPartitions.Key)
-			}
-			return diag.Errorf(diag.Limit, "the query would read %d partitions of %s; the limit is %d", len(scan.Pruned.Partitions), scan.Table.FullName(), limit).
-				WithHint("add a filter on %s, or raise %s", scan.Table.Partition[0].Name, settings.MaxPartitions.Key)
+			return s.tooManyPartitions(scan, limit)
 		}
 		if scan.Pruned != nil {
 			if err := budget.FromContext(ctx).Take(partitionBytes * int64(len(scan.Pruned.Partitions))); err != nil {
@@ -99,6 +95,15 @@ func (s *Statement) admit(ctx context.Context, p *planner.Planned) error {
 		return err
 	}
 	return s.Tracked.WaitForSlot(ctx)
+}
+
+func (s *Statement) tooManyPartitions(scan *logical.Scan, limit int64) error {
+	if s.hidden { // their number is a hidden statistic
+		return diag.Errorf(diag.Limit, "the query would read more partitions than %s allows", settings.MaxPartitions.Key)
+	}
+	err := diag.Errorf(diag.Limit, "the query would read %d partitions of %s; the limit is %d", len(scan.Pruned.Partitions), scan.Table.FullName(), limit).
+		WithHint("add a filter on %s, or raise %s", scan.Table.Partition[0].Name, settings.MaxPartitions.Key)
+	return withTimeRemedies(err, scan)
 }
 
 // checkQuota refuses a statement whose user has reached a quota.

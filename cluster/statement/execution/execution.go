@@ -112,6 +112,8 @@ type Request struct {
 	Policy func() *privileges.Policy
 	// OnScan is called with each scan of a plan that is about to run.
 	OnScan func(*logical.Scan)
+	// Once reports whether the session has not yet been advised on a topic, which it then has.
+	Once func(topic string) bool
 }
 
 // Statement plans and runs the queries of one statement, on one snapshot of the catalog.
@@ -120,6 +122,7 @@ type Statement struct {
 	Warnings warning.List    // for the user
 	Stats    *winnowpb.Stats // metrics of the plans that have run to their end, such as those of an INSERT
 	Guesses  sample.Guesses  // the tables that were inferred for its paths
+	Stores   bool            // it writes the rows of its queries, or explains such a statement
 	// LocalOnly names an input that no other engine has: a file, or a table such as sys.queries. The binder sets it.
 	LocalOnly string
 
@@ -132,7 +135,7 @@ type Statement struct {
 	versions versions.Pins     // of the tables whose metadata lists their files
 	files    *estimator.Lister // of the last plan
 
-	times    map[string]*timecolumn.Column // those that were inferred, by tableKey
+	times    map[string]*timecolumn.Column // those that were inferred, by the definitions of their tables
 	archives map[string]archive            // the tables of a TAIL, by archiveKey
 
 	spooled    *budget.Budget // of its spools; nil before the first

@@ -2,18 +2,13 @@ package execution
 
 import (
 	"context"
-	"fmt"
 	"iter"
-	"strings"
 	"sync"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/discover"
-	"github.com/winnowdb/winnow/cluster/doctor"
 	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/planner/logical"
-	"github.com/winnowdb/winnow/planner/timecolumn"
-	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -66,43 +61,4 @@ func (l lazyFiles) ByTime(ctx context.Context, scan *logical.Scan, newest bool) 
 // Deferred implements optimize.Files.
 func (l lazyFiles) Deferred(t *catalog.Table) bool {
 	return t.PathPartitioned() && l.s.archives[archiveKey(t)].large
-}
-
-// tableKey is the same for definitions that read the same rows from the same files.
-func tableKey(t *catalog.Table) string {
-	return fmt.Sprint(t.FullName(), t.Location, t.Format.Reader(), t.Properties(), t.Columns, t.Partition)
-}
-
-// InferTime implements optimize.Files. A user who sees no warnings could not be told of the inference.
-func (l lazyFiles) InferTime(ctx context.Context, scan *logical.Scan) (*timecolumn.Column, error) {
-	s := l.s
-	if s.hidden || !settings.InferTime.Get(s.Session.Settings) {
-		return nil, nil
-	}
-	key := tableKey(scan.Table)
-	if _, ok := s.times[key]; !ok {
-		// After an error all files are read, and the query reports it if it concerns them.
-		s.times[key], _ = s.inferTime(ctx, scan)
-	}
-	return s.times[key], context.Cause(ctx)
-}
-
-func (s *Statement) inferTime(ctx context.Context, scan *logical.Scan) (*timecolumn.Column, error) {
-	t := scan.Table
-	var cache *doctor.ExtentCache
-	if settings.Cache.Get(s.Session.Settings) {
-		cache = &s.executor.extents
-	}
-	time, err := doctor.InferTime(ctx, s.stores, t, scan.Recursive, cache)
-	if time == nil {
-		return nil, err
-	}
-	zone := ""
-	if time.Zone.String() != "UTC" {
-		zone = " in the zone " + time.Zone.String()
-	}
-	time.Notice = fmt.Sprintf("files of %s were skipped by the dates in their paths%s, as inferred from a sample, "+
-		"so a row that is more than %s early or late for its path is missed: set %s=false to read all files",
-		t.Name, zone, strings.TrimSuffix(time.Slack.String(), "0m0s"), settings.InferTime.Key)
-	return time, nil
 }

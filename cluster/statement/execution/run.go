@@ -122,19 +122,20 @@ func (s *Statement) execute(ctx context.Context, n logical.Node) (*Output, error
 // start runs p. listed contains the scans whose files are already listed.
 func (s *Statement) start(ctx context.Context, p *planner.Planned, listed map[uint32]*splits.Listing) *Output {
 	r := &runningRows{s: s, plan: p, schema: Schema(p.Logical), rows: make(chan batch, buffered), ended: make(chan error, 1)}
-	r.proposals, r.before = s.timeProposals(p), s.warningsWith(nil)
+	r.times, r.before = s.watchTimes(p), s.warningsWith(nil)
 	s.Tracked.SetWarnings(r.before)
 	r.continues, r.remote = s.continues, s.remote
-	r.query.Store(s.newQuery(p, s.stores, listed))
+	cfg := s.queryConfig(p, s.stores, listed)
+	cfg.Times = r.times.recorders
+	r.query.Store(s.newQuery(p, cfg))
 	ctx, r.cancel = context.WithCancelCause(ctx)
 	go r.run(ctx)
 	return &Output{Rows: r, Schema: r.schema, Running: true, Plan: p, Remote: s.remote}
 }
 
-// newQuery returns a dispatch.Query that runs p. listed holds the file listings that already exist. The files of the other scans are listed through the
-// stores in set.
-func (s *Statement) newQuery(p *planner.Planned, set *connectors.Set, listed map[uint32]*splits.Listing) *dispatch.Query {
-	q := dispatch.New(p.Plan, s.queryConfig(p, set, listed))
+// newQuery returns a dispatch.Query that runs p.
+func (s *Statement) newQuery(p *planner.Planned, cfg dispatch.Config) *dispatch.Query {
+	q := dispatch.New(p.Plan, cfg)
 	remote := s.remote
 	s.Tracked.SetPlan(&tracker.Plan{
 		Planned: p, Query: q, Engine: remote.Identity, Preliminary: s.preliminary || s.isPart,
@@ -143,6 +144,8 @@ func (s *Statement) newQuery(p *planner.Planned, set *connectors.Set, listed map
 	return q
 }
 
+// queryConfig returns the configuration for a run of p. listed holds the file listings that already exist. The files
+// of the other scans are listed through the stores in set.
 func (s *Statement) queryConfig(p *planner.Planned, set *connectors.Set, listed map[uint32]*splits.Listing) dispatch.Config {
 	cfg := dispatch.Config{
 		QueryID: s.Tracked.NextPlanID(), MemoryBytes: s.executor.MemoryBytes, Memory: s.Tracked.Memory, AllowTransform: s.executor.AllowTransform,

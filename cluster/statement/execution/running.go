@@ -48,8 +48,7 @@ type runningRows struct {
 	// These are copies, because a restart changes the statement while Progress may be called.
 	continues bool
 	remote    *offload.RemoteQuery
-	// proposals are candidate time columns. The user gets a hint about each one that would have reduced the data read.
-	proposals []timeProposal
+	times     *timeWatch // nil for a TAIL
 }
 
 func (r *runningRows) run(ctx context.Context) {
@@ -66,7 +65,7 @@ func (r *runningRows) run(ctx context.Context) {
 	if err == nil {
 		err = r.refusal()
 	}
-	r.noteLateRows()
+	err = withTimeRemedies(r.keepTimes(ctx, err), r.times.scans...)
 	if r.remote != nil { // The bytes that another engine has read count towards the quota. Exceeding it refuses only the next query.
 		r.s.Tracked.CountRead(r.remote.Count(r.query.Load().Progress()).Stats.BytesRead)
 	}
@@ -315,7 +314,6 @@ func (r *runningRows) end() {
 // Progress implements Rows. The planner's warnings come before those of the run.
 func (r *runningRows) Progress() dispatch.Progress {
 	p := withParts(r.plan, r.remote.Count(r.query.Load().Progress()))
-	p.Stats.Warn(timeHints(r.proposals, p)...)
 	if !r.continues { // otherwise the statement collects them
 		p.Stats.SetWarnings(r.warningsWith(p.Stats))
 	}

@@ -53,7 +53,7 @@ func (s *Statement) BuildStatistics(ctx context.Context, t *catalog.Table, query
 	if err := s.filterEveryLine(ctx, t, p, query); err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("analyzed %s; %d already had statistics", countOfFiles(stats.Files+stats.FilesCached), stats.FilesSkipped-tooNew), nil
+	return fmt.Sprintf("analyzed %s; %d already had statistics", countOfFiles(stats.Files+stats.FilesCached), stats.FilesSkipped), nil
 }
 
 // filterEveryLine builds the word filters for winnow grep on the path of t, if the plan done has built those of t.

@@ -27,7 +27,7 @@ type archive struct {
 // findArchives surveys the tables of n. This happens once, so that all rounds agree on which files are old.
 func (t *tail) findArchives(ctx context.Context, n logical.Node) error {
 	t.s.archives = map[string]archive{}
-	if !settings.InferTime.Get(t.s.Session.Settings) {
+	if infers, ok := settings.InferTime.Lookup(t.s.Session.Settings); ok && !infers {
 		return nil
 	}
 	for _, scan := range optimize.Partitions(n) {
@@ -43,10 +43,11 @@ func (t *tail) findArchives(ctx context.Context, n logical.Node) error {
 		if order == nil && t.s.hidden { // this user would not get the warning
 			continue
 		}
+		watchesAll := t.Follow && order == nil && !t.s.mayGuess(scan)
 		if order == nil {
 			order = dates.Order()
 		}
-		t.s.archives[archiveKey(scan.Table)] = archive{order, !dates.Complete}
+		t.s.archives[archiveKey(scan.Table)] = archive{order, !dates.Complete && !watchesAll}
 	}
 	return context.Cause(ctx)
 }

@@ -1,69 +1,118 @@
 package execution
 
 import (
+	"context"
+	"errors"
 	"slices"
+	"strings"
 
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/doctor"
 	"github.com/winnowdb/winnow/cluster/node/dispatch"
-	"github.com/winnowdb/winnow/exec/prune/timerange"
-	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/ast"
-	"github.com/winnowdb/winnow/planner/privileges"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/timecolumn"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
-	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// timeProposal is a column that a table could declare as its time column.
-type timeProposal struct{ table, column, example string }
+// This file tells users how a query for some times could have read fewer files.
 
-// timeProposals returns the columns that p filters as if they were time columns. It only considers catalog tables that the user may alter, so it ignores
-// files that are queried by path.
-func (s *Statement) timeProposals(p *planner.Planned) (out []timeProposal) {
-	if s.hidden || s.snap == nil || s.Scheduled || s.isPart {
-		return nil
+// mayDeclareTime reports whether scanned is a table of the catalog that the user may alter, and sees advice about.
+func (s *Statement) mayDeclareTime(scanned *catalog.Table) bool {
+	if s.snap == nil || s.Scheduled || s.isPart || standsForPath(scanned) {
+		return false
 	}
-	for _, scan := range p.Scans() {
-		if scan.Pruned == nil || scan.Pruned.Proposed == nil {
-			continue
-		}
-		t := s.snap.Table(scan.Table.Database, scan.Table.Name)
-		if t == nil || t.ID != scan.Table.ID || !t.Created.Equal(scan.Table.Created) {
-			continue
-		}
-		proposal := timeProposal{ast.QuoteTable(t.Database, t.Name), scan.Pruned.Proposed.Name, scan.Pruned.Proposed.Example}
-		var r *privileges.Set
-		if s.Policy != nil {
-			r = s.Policy().Of(s.Session.User, s.snap)
-		}
-		if (r == nil || r.Owns(t) && r.SeesAll(t)) && !slices.Contains(out, proposal) {
-			out = append(out, proposal)
-		}
+	t := s.snap.Table(scanned.Database, scanned.Name)
+	if t == nil || t.ID != scanned.ID || !t.Created.Equal(scanned.Created) {
+		return false
 	}
-	return out
+	if s.Policy == nil {
+		return true
+	}
+	r := s.Policy().Of(s.Session.User, s.snap)
+	return r.Owns(t) && r.SeesAll(t)
 }
 
-// manyFiles is the threshold for suggesting a time column: a query must have read at least this many files unnecessarily.
+// manyFiles is the number of needlessly read files from which a time column is suggested.
 const manyFiles = 20
 
-// timeHints returns hints that suggest declaring a time column. A proposed column gets a hint if declaring it would have let the finished query skip
-// many files. It gets none if the query found a row outside the time range of its folder.
-func timeHints(proposals []timeProposal, p dispatch.Progress) (hints warning.List) {
-	if p.Listing || p.SplitsDone < p.SplitsTotal {
+// adviseColumn suggests a time column, if that would have spared the finished query q most of the files of a scan.
+func (w *timeWatch) adviseColumn(ctx context.Context, scan *logical.Scan, q *dispatch.Query) error {
+	progress, listing := q.Progress(), q.Listed()[scan.ID]
+	if listing == nil || progress.SplitsDone < progress.SplitsTotal || progress.Stats.Files < manyFiles {
 		return nil
 	}
-	for _, c := range proposals {
-		key := timerange.Key(c.table, c.column)
-		files := p.Stats.FilesRuledOut[key]
-		if files < manyFiles || slices.ContainsFunc(p.Stats.Strays, func(s *winnowpb.Stray) bool { return s.Column == key }) {
-			continue
+	var listed []timecolumn.File
+	for _, split := range listing.Splits {
+		for _, f := range split.Files {
+			if f.Offset == 0 {
+				listed = append(listed, timecolumn.FileOf(f))
+			}
 		}
-		props := ast.Quote(property.TimeColumn.Key) + " = " + ast.Quote(c.column)
-		if c.example != "" {
-			props += ", " + ast.Quote(property.TimeExample.Key) + " = " + ast.Quote(c.example)
-		}
-		hints.Add(warning.TimeColumn.Newf("%d files were read in folders outside the time range of the query. "+
-			"If rows are partitioned by %s, this statement lets queries skip them: "+
-			"alter table %s set tblproperties (%s)", files, c.column, c.table, props))
 	}
-	return hints
+	unread := len(listed) - min(len(listed), int(progress.Stats.Files))
+	if 2*unread > len(listed) {
+		return nil
+	}
+	var seen []timecolumn.File
+	for _, r := range w.recorders[scan.ID].Records() {
+		seen = append(seen, r.File)
+	}
+	t := scan.Table
+	column, props := doctor.DeclarationFor(t, listed, seen)
+	if column == nil {
+		return nil
+	}
+	spared, err := sparedFiles(ctx, scan, column, listed)
+	spared -= unread
+	if spared >= max(manyFiles, len(listed)/2) && w.once("the time column of "+t.FullName()) {
+		q.Warn(warning.TimeColumn.Newf("%d files were read although their paths have other dates. "+
+			"If no row arrives later than the slack, this statement lets queries skip them: %s",
+			spared, props.Statement(ast.QuoteTable(t.Database, t.Name))).OnTable(t.FullName()))
+	}
+	return err
+}
+
+// sparedFiles returns how many files a scan would not read if its table declared a column.
+func sparedFiles(ctx context.Context, scan *logical.Scan, column *timecolumn.Column, files []timecolumn.File) (int, error) {
+	named := make([]timecolumn.Range, len(files))
+	for i, f := range files {
+		named[i] = column.Named(f)
+	}
+	most := 0
+	// Declaring the column finds out the form of its values. In a wrong form, no file matches or all do.
+	for _, form := range column.Forms() {
+		keep, err := scan.IfDeclared(ctx, form, named)
+		if err != nil {
+			return 0, err
+		}
+		if spared := len(slices.DeleteFunc(keep, func(isKept bool) bool { return isKept })); spared < len(files) {
+			most = max(most, spared)
+		}
+	}
+	return most, nil
+}
+
+// withTimeRemedies adds to the hint of an error that scans might have avoided by pruning by time: they have exceeded a
+// limit, or met an archived file.
+func withTimeRemedies(err error, scans ...*logical.Scan) error {
+	var d *diag.Error
+	at := slices.IndexFunc(scans, func(scan *logical.Scan) bool { return scan.IfDeclared != nil })
+	if at < 0 || !errors.As(err, &d) {
+		return err
+	}
+	isNamed := func(key string) bool { return strings.Contains(d.Hint, key) }
+	if !slices.ContainsFunc([]string{settings.MaxPartitions.Key, settings.MaxScanBytes.Key, settings.Archived.Key}, isNamed) {
+		return err
+	}
+	out := *d
+	out.Hint += "; to skip files by the dates in their paths, declare the table property " +
+		property.TimeColumn.Key + ", or set " + settings.InferTime.Key + "=true"
+	if scans[at].Strict {
+		out.Hint += " outside strict mode"
+	}
+	return &out
 }

@@ -32,7 +32,6 @@ func (s *Statement) warnUnread(ctx context.Context, scan *logical.Scan) error {
 	}
 	s.warnUnregistered(ctx, scan)
 	s.warnAhead(ctx, scan)
-	s.warnLateRows(ctx, scan)
 	return cmp.Or(err, context.Cause(ctx))
 }
 
@@ -115,29 +114,18 @@ func (s *Statement) partitionsOf(ctx context.Context, t *catalog.Table, prune ca
 // lastWithFiles returns the folder of the last partition that has a file for scan, or "".
 func (s *Statement) lastWithFiles(ctx context.Context, scan *logical.Scan, parts []catalog.PartitionSpec) string {
 	for _, p := range slices.Backward(parts) {
-		if s.findFile(ctx, scan, p.Location, func(connectors.Object) bool { return true }) != nil {
+		if s.hasFiles(ctx, scan, p.Location) {
 			return p.Location
 		}
 	}
 	return ""
 }
 
-// findFile returns the first matching data file of the partition at location, whatever the conditions of scan, or nil.
-func (s *Statement) findFile(
-	ctx context.Context, scan *logical.Scan, location string, matches func(connectors.Object) bool,
-) (found *connectors.Object) {
+// hasFiles reports whether the partition at location has a data file, whatever the conditions of scan.
+func (s *Statement) hasFiles(ctx context.Context, scan *logical.Scan, location string) bool {
 	r := filesource.RequestOf(scan)
 	r.Filter = logical.FileFilter{}
 	source := filesource.New(s.stores, s.Splits().Visible, r, warning.Discard)
-	err := source.List(ctx, location, func(files []connectors.Object) error {
-		if i := slices.IndexFunc(files, matches); i >= 0 {
-			found = &files[i]
-			return filesource.ErrStop
-		}
-		return nil
-	})
-	if !errors.Is(err, filesource.ErrStop) {
-		return nil
-	}
-	return found
+	err := source.List(ctx, location, func([]connectors.Object) error { return filesource.ErrStop })
+	return errors.Is(err, filesource.ErrStop)
 }

@@ -54,6 +54,7 @@ type Session struct {
 	inserts  int                 // number of INSERTs of the run into tables with a handler
 
 	inTransaction bool
+	advised       sync.Map // the topics of Once
 }
 
 // New returns a session in the default database.
@@ -169,4 +170,10 @@ func (s *Session) TakeWarnings() warning.List {
 	pending := slices.Clip(s.pending)
 	s.pending = nil
 	return pending
+}
+
+// Once reports whether this is the first call for a topic of advice.
+func (s *Session) Once(topic string) bool {
+	_, repeated := s.advised.LoadOrStore(topic, true)
+	return !repeated
 }

@@ -80,6 +80,7 @@ func (s *Statement) createTable(ctx context.Context, st *ast.CreateTable) error 
 	if err := s.checkDeclared(ctx, st, t); err != nil {
 		return err
 	}
+	t.LikeFile = s.inferred && t.Temporary
 	if s.enriched != nil {
 		if t.Enriched, err = s.env.CreateTable(s.enriched, nil); err != nil {
 			return err

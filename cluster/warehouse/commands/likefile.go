@@ -44,7 +44,7 @@ func (s *Statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.Cre
 		return nil, err
 	}
 	out.Pos, out.Name, out.IfNotExists, out.Comment = st.Pos, st.Name, st.IfNotExists, st.Comment
-	out.Temporary = st.Temporary
+	out.Temporary, s.inferred = st.Temporary, true
 	if st.Location != "" {
 		out.Location = st.Location
 		out.Props = slices.DeleteFunc(out.Props, excludes) // they describe the sampled folder

@@ -83,7 +83,7 @@ func newSession(d dice) Query {
 		{6, "set hive.query.results.cache.nontransactional.tables.enabled=false"},
 		{12, "set hive.lazysimple.extended_boolean_literal=true"},
 		{12, "set hive.default.nulls.last=false"},
-		{20, "set winnow.strict=true"},
+		{20, Strict},
 		{40, CacheOff},
 		{6, athena},
 	} {
@@ -93,6 +93,9 @@ func newSession(d dice) Query {
 	}
 	return q
 }
+
+// Strict is the setting for strict mode.
+const Strict = "set winnow.strict=true"
 
 // CacheOff is the setting of a query that must not use the cache.
 const CacheOff = "set winnow.cache=false"

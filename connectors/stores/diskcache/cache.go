@@ -65,6 +65,8 @@ type Cache struct {
 	limitTill  atomic.Int64 // limit is valid before this time, in nanoseconds
 	buffers    sync.Pool    // of *[]byte
 
+	revising sync.Mutex
+
 	mu    sync.Mutex // held while the ledger is locked
 	swept time.Time  // when this process last looked for drafts of killed processes
 }

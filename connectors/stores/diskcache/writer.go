@@ -37,6 +37,16 @@ func (c *Cache) Update(k Key) *Writer {
 	return &Writer{draft: draft{c: c, name: name}, table: k.Table, seed: nameSeed(name)}
 }
 
+// Revise updates an entry with members that depend on its old ones. The revisions of one process take turns.
+func (c *Cache) Revise(k Key, change func(old *Entry, w *Writer)) {
+	c.revising.Lock()
+	defer c.revising.Unlock()
+	old, w := c.Entry(k), c.Update(k)
+	defer old.Close()
+	change(old, w)
+	w.Commit()
+}
+
 // Active reports whether the writer still stores the blocks that it is given. If not, the caller need not prepare more blocks.
 func (w *Writer) Active() bool { return w != nil && !w.draft.ended }
 

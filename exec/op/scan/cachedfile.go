@@ -31,7 +31,7 @@ func (s *scan) openCached(f *openFile) bool {
 		p := &s.unfiltered.parts[i]
 		p.at, p.rows = 0, 0
 	}
-	f.cached, f.summarize = c, f.rng.Summarize
+	f.cached, f.summarize = c, s.summaries.begin(f.rng, everySummary)
 	s.file = f
 	return true
 }

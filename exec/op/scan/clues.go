@@ -169,7 +169,7 @@ func (s *scan) sourceOf(e expr.Expr) (from serde.Sought, ok bool) {
 			return serde.Sought{Column: serde.WholeRecord}, true
 		}
 		from.Column = int(c.Index)
-		return from, c.Source == winnowpb.ScanColumn_DATA && !s.times.mustSee(from.Column)
+		return from, c.Source == winnowpb.ScanColumn_DATA && !s.prunesBy(from.Column)
 	}
 	call, isCall := e.(*expr.Call)
 	if !isCall || len(call.Args) == 0 {

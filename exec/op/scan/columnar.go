@@ -52,8 +52,7 @@ type columnarRange struct {
 	groups []int // that have not been begun
 	group  int   // that is being read
 	rows   columnar.Reader
-	batch  int  // the rows of its batch
-	timed  bool // the times of the row group's rows are to be checked
+	batch  int // the rows of its batch
 	stats  *winnowpb.Stats
 	stop   context.CancelFunc
 
@@ -61,6 +60,9 @@ type columnarRange struct {
 	total, skipped int64        // rows of all its row groups, and of those that were left out
 
 	ruledOut map[int]bool // the row groups in which no row meets the conditions
+
+	byRows []*summarizer // the summaries that need the rows of the group
+	flawed bool          // it has caused a warning
 }
 
 func newColumnarScan(s *scan, kind *columnar.Format) (op.Operator, error) {
@@ -103,6 +105,11 @@ func newColumnarScan(s *scan, kind *columnar.Format) (op.Operator, error) {
 		p.all = append(p.all, i)
 	}
 	p.data = make([]arrow.Array, len(p.want))
+	if p.caching != nil {
+		if err := p.summaries.open(s); err != nil {
+			return nil, err
+		}
+	}
 	if p.env.Plain {
 		return p, nil
 	}
@@ -143,8 +150,10 @@ func (p *columnarScan) Next(ctx context.Context) (arrow.Record, error) {
 		p.reportProgress()
 		switch {
 		case errors.Is(err, columnar.ErrTooLong):
+			p.summaries.reset() // the rows of the batch come again
 			err = nil
 		case errors.Is(err, io.EOF):
+			p.finishSummaries()
 			err = p.closeRange()
 		case err != nil:
 			err = p.failed(rng, err, "the rows before it are kept")
@@ -201,7 +210,7 @@ func (p *columnarScan) firstRows(n int) []int32 {
 
 // filtered returns the rows of the reader's current batch that pass the row filters, or nil if no row passes.
 func (p *columnarScan) filtered() (arrow.Record, error) {
-	if err := p.checkBatchTimes(); err != nil {
+	if err := p.summarizeBatch(); err != nil {
 		return nil, err
 	}
 	rows := p.liveRows()
@@ -245,8 +254,10 @@ func (p *columnarScan) nextGroup() error {
 	r := p.open
 	for len(r.groups) > 0 {
 		g := r.groups[0]
-		r.timed = p.checkGroupTimes(g)
-		if r.groups = r.groups[1:]; !p.mayHave(r.file, g) {
+		r.groups = r.groups[1:]
+		isRead := p.mayHave(r.file, g)
+		p.summarizeGroup(g, isRead)
+		if !isRead {
 			r.skipped += r.file.GroupRows(g)
 			continue
 		}
@@ -396,6 +407,7 @@ func (p *columnarScan) openRange(ctx context.Context, rng *winnowpb.FileRange) e
 	}
 	p.open = &columnarRange{rng: rng, file: f, groups: groups, deleted: deleted, rows: rows, stats: stats, stop: stop}
 	p.open.ruledOut = p.ruledOut(f, groups)
+	p.summaries.begin(rng, everySummary)
 	for _, g := range p.open.groups {
 		p.open.total += f.GroupRows(g)
 	}
@@ -438,7 +450,12 @@ func (p *columnarScan) warnOfNames(names []string, path string) {
 	}
 }
 
-func (p *columnarScan) warn(w warning.Warning) { p.env.Counters.Warn(w.OnTable(p.spec.Table)) }
+func (p *columnarScan) warn(w warning.Warning) {
+	if p.open != nil {
+		p.open.flawed = true
+	}
+	p.env.Counters.Warn(w.OnTable(p.spec.Table))
+}
 
 // slowSource wraps a columnar source so that the task releases its execution slot while it waits for I/O.
 type slowSource struct {
@@ -475,7 +492,6 @@ func (p *columnarScan) closeRange() error {
 	p.memory.Release()
 	r.stop()
 	r.stats.BytesRead = r.rows.BytesRead()
-	p.times.count(r.rng, r.stats)
 	p.env.Counters.Add(r.stats)
 	p.env.Counters.RangeDone(r.rng.Length)
 	return err

@@ -219,7 +219,7 @@ func (p *columnarScan) applyToCodes(f *rowFilter, rows []int32) (kept []int32, o
 		return nil, false, nil
 	}
 	reader, column := p.open.rows, p.columns.from[f.columns[0]].decoded
-	if p.open.timed && p.times.mustSee(p.columns.need.Columns[column]) { // SkipCoded would hide rows from the check
+	if len(p.open.byRows) > 0 { // SkipCoded would hide rows from the summaries
 		return nil, false, nil
 	}
 	coded, err := reader.Codes(column, rows)

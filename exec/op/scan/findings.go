@@ -26,7 +26,6 @@ func (s *scan) reportFile(f *openFile) {
 		st.BadUtf8 += found.BadBytes
 	}
 	st.BadRows, st.ExtraFields, st.LongLines = found.BadRows, found.ExtraFields, found.LongLines
-	s.times.count(f.rng, st)
 	if found.BadRows > 0 {
 		st.Bad = slices.Insert(st.Bad, 0, &winnowpb.BadValues{Table: s.spec.Table, File: path, Count: found.BadRows})
 	}

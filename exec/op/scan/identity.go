@@ -18,8 +18,13 @@ import (
 
 // Identity returns a digest of everything that determines how the bytes of files become records and values. The settings that affect decoders are
 // included in the properties of the scan.
-func Identity(spec *winnowpb.Scan) [sha256.Size]byte {
-	b := strconv.AppendBool(make([]byte, 0, 4<<10), spec.Strict)
+func Identity(spec *winnowpb.Scan) [sha256.Size]byte { return identity(spec, spec.Strict) }
+
+// ValuesIdentity is like Identity, but the same for a strict scan, which gets the same values unless it fails.
+func ValuesIdentity(spec *winnowpb.Scan) [sha256.Size]byte { return identity(spec, false) }
+
+func identity(spec *winnowpb.Scan, strict bool) [sha256.Size]byte {
+	b := strconv.AppendBool(make([]byte, 0, 4<<10), strict)
 	add := func(texts ...string) {
 		for _, text := range texts {
 			b = append(binary.AppendUvarint(b, uint64(len(text))), text...)
@@ -44,6 +49,8 @@ func Identity(spec *winnowpb.Scan) [sha256.Size]byte {
 func onlyPlans(key string) bool {
 	switch key {
 	case "comment", "transient_lastddltime", "last_modified_time", "last_modified_by", "numfiles", "numrows", "totalsize", "rawdatasize":
+		return true
+	case property.Layout.Key:
 		return true
 	}
 	return strings.HasPrefix(key, property.TimePrefix) || strings.HasPrefix(key, "projection.")

@@ -91,7 +91,7 @@ func copiesLocal(spec *winnowpb.Scan, f *winnowpb.FileRange) bool {
 //
 // For an uncompressed local file, decoding is most of the work, and predicates save much of it. Statistics for such a file are built only once the query
 // has read a file that statistics would have excluded, or when the same columns are read a second time. Its columns are cached only on a second read,
-// and only if that saves enough work.
+// and only if that saves enough work. The range of the event times is also recorded whenever all of them are decoded.
 func (s *scan) beginLearning() error {
 	f, l := s.file, &s.learning
 	if s.caching == nil || s.isSearch() {
@@ -104,7 +104,11 @@ func (s *scan) beginLearning() error {
 	if limited := s.spec.Limit > 0 || s.env.Task.GetStage().GetLimited(); limited && !missed && f.skip == 0 {
 		return nil
 	}
-	f.summarize = f.skip == 0 && f.rng.Summarize && (costly || missed || s.caching.Again || s.caching.Analyze || f.rng.Length < tinyFile)
+	isRepeated := s.caching.Again || s.caching.Analyze
+	pays := f.rng.Pack != 0 && (costly || missed || isRepeated || f.rng.Length < tinyFile)
+	decodesAll := len(s.columns.need.Where) == 0 && s.prefilter == nil
+	chosen := func(one *summarizer) bool { return pays || (decodesAll && one.ofTime) }
+	f.summarize = f.skip == 0 && s.summaries.begin(f.rng, chosen)
 	store := f.skip == 0 && (costly || s.caching.Again && s.worthStoring()) && !s.caching.Analyze && s.cache.covers(f.rng) && s.cache.hasRoom()
 	if store {
 		l.writers = s.cache.begin(f.rng, l.writers[:0])
@@ -219,7 +223,8 @@ func (s *scan) settle() {
 // complete, where applicable.
 func (s *scan) learned() {
 	f, l := s.file, &s.learning
-	if f.summarize && !f.misread {
+	if f.summarize {
+		s.summaries.keep(func(one *summarizer) bool { return one.ofTime || !f.misread })
 		f.stats.Summaries = s.summaries.finish(s.spec.ScanId, f.rng)
 	}
 	if f.matches == 0 {

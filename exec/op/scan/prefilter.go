@@ -87,7 +87,7 @@ func (s *scan) testsData() bool {
 		expr.Walk(f, func(e expr.Expr) bool {
 			if col, ok := e.(*expr.Column); ok {
 				c := s.spec.Columns[col.Index]
-				tests = tests || c.Source == winnowpb.ScanColumn_DATA && !s.times.mustSee(int(c.Index))
+				tests = tests || c.Source == winnowpb.ScanColumn_DATA && !s.prunesBy(int(c.Index))
 			}
 			return true
 		})

@@ -41,8 +41,7 @@ type scan struct {
 	bad     badData
 	refused error       // why a strict table does not accept a file that was read
 	filters []expr.Expr // conditions that the decoder does not check
-	times   timeCheck
-	exact   bool // the table has winnow.exact
+	exact   bool        // the table has winnow.exact
 	done    bool
 	memory  *budget.Buffers // from the first call of Next to the last
 
@@ -103,7 +102,6 @@ func New(env *op.Env, n *winnowpb.Node) (op.Operator, error) {
 	if s.columns, err = newColumnMap(s.spec, schema); err != nil {
 		return nil, err
 	}
-	s.times = newTimeCheck(s.spec.Time, &s.columns)
 	if slices.ContainsFunc(s.spec.Columns, isRecordColumn) {
 		s.records = newRecordColumns(s.allocator())
 	}
@@ -115,13 +113,13 @@ func New(env *op.Env, n *winnowpb.Node) (op.Operator, error) {
 		}
 	}
 	env.Counters.Add(stats)
+	s.caching = cachingOf(env.Task, s.spec.ScanId)
 	if isListed(s.spec) {
 		return newColumnarScan(s, nil)
 	}
 	if kind := serde.Columnar(s.spec.Format); kind != nil {
 		return newColumnarScan(s, kind)
 	}
-	s.caching = cachingOf(env.Task, s.spec.ScanId)
 	conditions := s.filters // before some go to the decoder
 	if err := s.openTable(); err != nil {
 		return nil, err
@@ -501,7 +499,6 @@ func (s *scan) batch() (arrow.Record, error) {
 	s.flushCounts()
 	data := s.cols.Finish()
 	defer vec.ReleaseAll(data)
-	s.checkTimes(data)
 	cols := make([]arrow.Array, 0, len(s.spec.Columns))
 	defer func() { vec.ReleaseAll(cols) }()
 	for i, c := range s.spec.Columns {

@@ -10,7 +10,6 @@ import (
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 	"github.com/winnowdb/winnow/exec/values/datatype"
-	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // shortlist speeds up a scan below ORDER BY with LIMIT. It decodes only the sort key of each record, and the other
@@ -46,7 +45,7 @@ func (s *scan) PushTopKey(column int, f op.TopKeyFilter, every bool) {
 	data, whole := s.columns.wholeColumn(column)
 	plainKey := whole && !datatype.IsNested(s.schema.Field(column).Type)
 	allReachSort := every && len(s.spec.Filters) == 0 && s.spec.Limit == 0
-	checksAllRows := s.bad.isError() || s.times.column != nil || s.mayGainKeys() || s.mayWidenBesides(data)
+	checksAllRows := s.bad.isError() || s.mayGainKeys() || s.mayWidenBesides(data)
 	paysOff := len(s.columns.need.Columns) >= shortlistColumns && f.Limit() <= shortlistLimit
 	if plainKey && allReachSort && !checksAllRows && paysOff && !s.env.Plain {
 		need := serde.Need{Mem: s.allocator(), Columns: []int{data}, Named: true}
@@ -71,8 +70,7 @@ func (s *scan) beginShortlist() error {
 		}
 		l.forms, l.keys = s.forms, s.table.NewColumns(l.need)
 	}
-	ofOthers := func(w *winnowpb.WantedSummary) bool { return int(w.Column) != l.column }
-	f.summarize = f.rng.Summarize && !slices.ContainsFunc(s.summaries.wanted, ofOthers)
+	f.summarize = s.summaries.begin(f.rng, func(one *summarizer) bool { return int(one.wanted.Column) == l.column })
 	f.shortlisted, l.pieces = true, nil
 	s.reader.ChunkBytes = shortlistChunk
 	return nil
@@ -128,8 +126,8 @@ func (s *scan) decodeKeys(c textfile.Chunk) (arrow.Array, error) {
 		at += n
 	}
 	if s.file.summarize {
-		for _, b := range s.summaries.builders {
-			b.Add(l.keys.Cols[0], 0, l.keys.Rows())
+		for _, one := range s.summaries.active {
+			one.builder.Add(l.keys.Cols[0], 0, l.keys.Rows())
 		}
 	}
 	l.keys.ResetCounts()

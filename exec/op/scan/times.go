@@ -2,90 +2,119 @@ package scan
 
 import (
 	"slices"
+	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"github.com/winnowdb/winnow/exec/prune/timerange"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/prune/bounds"
+	"github.com/winnowdb/winnow/exec/prune/scantimes"
+	"github.com/winnowdb/winnow/exec/prune/summary"
+	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// timeCheck reports rows whose value in the time column is outside the time range implied by their folder. It examines the decoded batches, so it finds
-// the same rows whether the columns come from a file or from the cache. The zero value checks nothing.
-type timeCheck struct {
-	column  *winnowpb.TimeColumn
-	decoded int // index of the column among the decoded ones
-	check   *timerange.Check
+// This file records the range of the event times in each file. If a time cannot be computed, the file gets no range,
+// so it is read again, and a query that uses the time gets the error.
+
+// prunesBy reports whether the dates in paths are trusted for a data column. Conditions on it are not pushed into the
+// decoder, because the rows that they reject are those that pruning would lose unless their times are recorded.
+func (s *scan) prunesBy(column int) bool {
+	return s.spec.Time != nil && int(s.spec.Time.Column) == column
 }
 
-func newTimeCheck(column *winnowpb.TimeColumn, m *columnMap) timeCheck {
-	decoded := slices.Index(m.need.Columns, int(column.GetColumn()))
-	if column == nil || decoded < 0 {
-		return timeCheck{}
-	}
-	return timeCheck{column, decoded, timerange.New(column)}
-}
-
-// mustSee reports whether a data column is the declared time column. Conditions on that column must not be pushed into the decoder: the check has to see
-// the rows that they reject, because those are the rows that pruning would lose.
-func (t *timeCheck) mustSee(column int) bool {
-	return t.column != nil && !t.column.Proposed && int(t.column.Column) == column
-}
-
-// count updates the statistic of files that were read but would have been pruned if a time column had been declared. It does nothing unless f belongs to
-// such a file.
-func (t *timeCheck) count(f *winnowpb.FileRange, stats *winnowpb.Stats) {
-	if t.column != nil && f.Time.GetRuledOut() && f.Offset == 0 && stats.RowsRead > 0 {
-		stats.FilesRuledOut = map[string]int64{timerange.Key(t.column.Table, t.column.Name): 1}
-	}
-}
-
-// checkRun checks the rows [from, to) of the Arrow array a, which holds values of the time column from file f.
-func (s *scan) checkRun(a arrow.Array, from, to int, f *winnowpb.FileRange) {
-	if strays := s.times.check.Rows(a, from, to, f); strays != nil {
-		s.env.Counters.Add(&winnowpb.Stats{Strays: strays})
-	}
-}
-
-// checkTimes checks the time column of a batch. decoded holds all decoded columns of the batch.
-func (s *scan) checkTimes(decoded []arrow.Array) {
-	if s.times.column == nil {
-		return
-	}
-	from := 0
-	for _, run := range s.runs {
-		s.checkRun(decoded[s.times.decoded], from, from+run.rows, run.file)
-		from += run.rows
-	}
-}
-
-// checkGroupTimes checks the time column of a row group by its minimum and maximum, even if the row group will be skipped. It returns true if those
-// statistics are inconclusive, so that the individual rows must be checked.
-func (p *columnarScan) checkGroupTimes(group int) (needsRows bool) {
-	r := p.open
-	if p.times.column == nil || r.rng.Time == nil {
-		return false
-	}
-	b := r.file.Bounds(group, p.want[p.times.decoded])
-	if !p.times.check.Spans(b.Min, b.Max) {
-		return b.Nulls != b.Rows
-	}
-	p.checkRun(b.Min, 0, 1, r.rng)
-	p.checkRun(b.Max, 0, 1, r.rng)
-	return false
-}
-
-// checkBatchTimes checks the time column in all rows of the reader's batch, if the statistics of the row group were inconclusive. It must be called
-// before any filter is applied.
-func (p *columnarScan) checkBatchTimes() error {
-	r := p.open
-	if !r.timed {
+// addTimes marks the requested summaries that describe the event time, and adds those of computed times.
+func (m *summaries) addTimes(s *scan) error {
+	if !slices.ContainsFunc(s.files.ranges, (*winnowpb.FileRange).GetSummarize) {
 		return nil
 	}
-	a, err := r.rows.Values(p.times.decoded, p.firstRows(r.batch))
-	if err != nil {
-		return err
+	times, err := scantimes.Of(s.spec)
+	for i, value := range times {
+		inputs := slices.DeleteFunc(scantimes.Inputs(value), func(f scantimes.Field) bool { return !s.isOfRecords(f.Column) })
+		for _, one := range m.all {
+			if one.wanted.Need == uint32(bounds.Range) && slices.ContainsFunc(inputs, one.inputs[0].Equal) {
+				one.ofTime = true
+			}
+		}
+		if _, isField := scantimes.FieldOf(value); isField || len(inputs) == 0 {
+			continue
+		}
+		m.all = append(m.all, &summarizer{
+			wanted:  &winnowpb.WantedSummary{Column: uint32(scantimes.SummaryColumn(s.spec, i)), Need: uint32(bounds.Range)},
+			builder: summary.NewBuilder(bounds.Range, datatype.Timestamp),
+			inputs:  inputs, computed: s.newComputedTime(value, inputs, i == 0), ofTime: true,
+		})
 	}
-	defer a.Release()
-	p.checkRun(a, 0, r.batch, r.rng)
-	return nil
+	return err
+}
+
+// computedTime evaluates a time of the scan.
+type computedTime struct {
+	value   expr.Expr
+	inputs  []scantimes.Field
+	columns []*winnowpb.ScanColumn
+	ctx     funcs.Ctx
+
+	inFile expr.Expr // value in the open file, over the inputs
+	flaws  []*winnowpb.Warning
+}
+
+func (s *scan) newComputedTime(value expr.Expr, inputs []scantimes.Field, inUTC bool) *computedTime {
+	t := &computedTime{value: value, inputs: inputs, columns: scantimes.Columns(s.spec), ctx: *s.env.Funcs}
+	if inUTC {
+		t.ctx.Session = new(*t.ctx.Session)
+		t.ctx.Session.Zone = time.UTC
+	}
+	t.ctx.Warn = func(w warning.Warning) {
+		same := func(flaw *winnowpb.Warning) bool { return flaw.Code == string(w.Code) }
+		if w.AffectsResult() && !slices.ContainsFunc(t.flaws, same) {
+			t.flaws = append(t.flaws, &winnowpb.Warning{Code: string(w.Code)})
+		}
+	}
+	return t
+}
+
+// begin prepares t, which may be nil, for the rows of f. It reports whether their times can be computed.
+func (t *computedTime) begin(f *winnowpb.FileRange) (ok bool) {
+	if t == nil {
+		return true
+	}
+	ok, t.flaws = true, nil
+	t.inFile = scantimes.MapInputs(t.value, func(input scantimes.Field, typ arrow.DataType) expr.Expr {
+		if i := slices.IndexFunc(t.inputs, input.Equal); i >= 0 {
+			return &expr.Column{Index: i, T: typ}
+		}
+		value, err := FileValues(t.columns[input.Column], []*winnowpb.FileRange{f}, typ)
+		if err != nil {
+			ok = false
+			return expr.Null(typ)
+		}
+		return &expr.Literal{Value: value}
+	})
+	return ok
+}
+
+// addArrays adds the rows that have the given values of the inputs. It reports whether it could.
+func (one *summarizer) addArrays(inputs []arrow.Array) bool {
+	if slices.Contains(inputs, nil) {
+		return false
+	}
+	if one.computed == nil {
+		return one.builder.AddArray(inputs[0])
+	}
+	fields := make([]arrow.Field, len(inputs))
+	for i, a := range inputs {
+		fields[i].Type = a.DataType()
+	}
+	rows := array.NewRecord(arrow.NewSchema(fields, nil), inputs, int64(inputs[0].Len()))
+	defer rows.Release()
+	times, err := expr.EvalArray(&one.computed.ctx, one.computed.inFile, rows)
+	if err != nil {
+		return false
+	}
+	defer times.Release()
+	return one.builder.AddArray(times)
 }

@@ -7,8 +7,10 @@ package timerange
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -52,9 +54,6 @@ type Check struct {
 // New returns a Check for the given time column.
 func New(column *winnowpb.TimeColumn) *Check { return &Check{column: column} }
 
-// Key returns the key that identifies a table's column in winnowpb.Stats.
-func Key(table, column string) string { return table + "." + column }
-
 // measure describes where the time of a row is relative to the range.
 type measure struct {
 	second int64 // the time, as its form shows it
@@ -94,7 +93,7 @@ func (c *Check) Rows(column arrow.Array, from, to int, f *winnowpb.FileRange) (s
 	if c.hasUnfit {
 		strays = append(strays, c.unfitStray(f.Path))
 	}
-	if c.first <= c.last && !c.column.Proposed {
+	if c.first <= c.last {
 		strays[0].Files = map[string]*winnowpb.TimeRange{f.Path: {First: c.first, Last: c.last}}
 	}
 	return strays
@@ -116,17 +115,6 @@ func Field(a arrow.Array, path []string) arrow.Array {
 		}
 	}
 	return a
-}
-
-// Spans reports whether checking a minimum and a maximum is enough, because every value between them also denotes a time between theirs. That is not the
-// case for strings, whose UTC offsets may differ, or for numbers that may be in different units.
-func (c *Check) Spans(least, largest arrow.Array) bool {
-	if least == nil || largest == nil || datatype.IsText(least.DataType()) {
-		return false
-	}
-	lo, isNumber := number(least, 0)
-	hi, _ := number(largest, 0)
-	return !isNumber || len(c.column.Forms) == 1 || hi < 2*lo
 }
 
 // checkNumbers checks the rows [from, to) of a column of numbers or dates.
@@ -259,38 +247,40 @@ func (c *Check) stray(file string, m measure) *winnowpb.Stray {
 	} else if m.form.Clock == winnowpb.TimeForm_NONE {
 		layout += " UTC"
 	}
-	s := &winnowpb.Stray{
-		Column: Key(col.Table, col.Name), SlackSeconds: col.SlackSeconds + m.excess, File: file, Value: time.Unix(m.second, 0).UTC().Format(layout),
-	}
-	if !col.Proposed {
-		s.What = fmt.Sprintf("a row of %s has the time %s, too far from that of its folder, so conditions on %s may miss it", file, s.Value, col.Name)
-		s.Mend = c.mend(fmt.Sprintf("set tblproperties ('winnow.time.slack' = '%s')", slackText(s.SlackSeconds)))
-	}
+	s := &winnowpb.Stray{SlackSeconds: col.SlackSeconds + m.excess, File: file, Value: time.Unix(m.second, 0).UTC().Format(layout)}
+	s.What = fmt.Sprintf("a row of %s has the time %s, too far from that of its folder, so conditions on %s may miss it", file, s.Value, col.Name)
+	s.Mend = Mend(col.Table, s.SlackSeconds)
 	return s
 }
 
 // unfitStray returns the report for an out-of-range row that no permitted slack covers.
 func (c *Check) unfitStray(file string) *winnowpb.Stray {
-	col := c.column
-	s := &winnowpb.Stray{Column: Key(col.Table, col.Name), File: file, Value: strings.ToValidUTF8(string(c.unfit), "\ufffd")}
-	if !col.Proposed {
-		s.What = fmt.Sprintf("a row of %s has the value %q, which is not a time in the table's time format within ten years of its folder, so conditions on %s may miss it",
-			file, s.Value, col.Name)
-		s.Mend = c.mend("unset tblproperties ('winnow.time.column')")
-	}
+	s := &winnowpb.Stray{File: file, Value: strings.ToValidUTF8(string(c.unfit), "\ufffd")}
+	s.What = fmt.Sprintf("a row of %s has the value %q, which is not a time in the table's time format within ten years of its folder, so conditions on %s may miss it",
+		file, s.Value, c.column.Name)
+	s.Mend = Mend(c.column.Table, math.MaxInt64)
 	return s
 }
 
-// mend returns the statement that applies a change to the table. An inferred time column has no table to change.
-func (c *Check) mend(change string) string {
-	if c.column.Table == "" {
-		return "set winnow.time.infer=false"
-	}
-	return "alter table " + c.column.Table + " " + change
+// Worst returns the stray that needs the largest slack, and one that no slack covers.
+func Worst(strays []*winnowpb.Stray) []*winnowpb.Stray {
+	slices.SortFunc(strays, func(a, b *winnowpb.Stray) int {
+		return cmp.Or(cmp.Compare(b.SlackSeconds, a.SlackSeconds), cmp.Compare(a.File, b.File), cmp.Compare(a.Value, b.Value))
+	})
+	sameKind := func(a, b *winnowpb.Stray) bool { return (a.SlackSeconds == 0) == (b.SlackSeconds == 0) }
+	return slices.CompactFunc(strays, sameKind)
 }
 
-// slackText formats a slack, rounding the given seconds up to whole minutes, hours or days.
-func slackText(seconds int64) string {
+// Mend returns the statement after which a table misses no row that needs the given slack.
+func Mend(table string, slackSeconds int64) string {
+	if slackSeconds > mostSlack {
+		return "alter table " + table + " unset tblproperties ('winnow.time.column')"
+	}
+	return fmt.Sprintf("alter table %s set tblproperties ('winnow.time.slack' = '%s')", table, SlackText(slackSeconds))
+}
+
+// SlackText formats a slack, rounding the given seconds up to whole minutes, hours or days.
+func SlackText(seconds int64) string {
 	unit, name := int64(day), "d"
 	if seconds <= hour-minute {
 		unit, name = minute, "m"

@@ -61,7 +61,7 @@ func TestRows(t *testing.T) {
 
 func TestSlackText(t *testing.T) {
 	for seconds, want := range map[int64]string{1: "1m", 59 * minute: "59m", hour: "1h", hour + 1: "2h", 47*hour + 1: "2d", mostSlack: "3660d"} {
-		if got := slackText(seconds); got != want {
+		if got := SlackText(seconds); got != want {
 			t.Errorf("%d seconds: got %s, want %s", seconds, got, want)
 		}
 	}

@@ -1,0 +1,64 @@
+package execution
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/doctor"
+	"github.com/winnowdb/winnow/exec/format/serde"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/timecolumn"
+	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// This file decides when a statement may guess which files have the rows that it wants.
+
+// Explores implements optimize.Files.
+func (l lazyFiles) Explores(scan *logical.Scan) bool { return l.s.explores(scan) }
+
+func (s *Statement) explores(scan *logical.Scan) bool {
+	isKept := s.Stores || s.Scheduled || scan.InView
+	return !isKept && !s.mustBeExact(scan)
+}
+
+// mustBeExact reports whether no setting can allow a guess. A user who sees no warnings could not be told of it.
+func (s *Statement) mustBeExact(scan *logical.Scan) bool { return scan.Strict || s.hidden }
+
+// mayGuess reports whether the dates in paths may prune a table that declares no time column.
+func (s *Statement) mayGuess(scan *logical.Scan) bool {
+	if chosen, ok := settings.InferTime.Lookup(s.Session.Settings); ok {
+		return chosen && !s.mustBeExact(scan)
+	}
+	return standsForPath(scan.Table) && s.explores(scan)
+}
+
+// standsForPath reports whether t is a path in FROM, or the temporary table that a client has made for one. grep and
+// tail send definitions that they have inferred themselves, or read plain lines.
+func standsForPath(t *catalog.Table) bool {
+	isLines := t.Format.SerDe == "lines" || t.Format.SerDe == serde.EnvelopeName
+	isInferred := t.LikeFile || property.Exact.Get(t.Props) || isLines
+	return t.ByPath || (t.Temporary && isInferred)
+}
+
+// InferTime implements optimize.Files.
+func (l lazyFiles) InferTime(ctx context.Context, scan *logical.Scan, byStatistics bool) (*timecolumn.Column, error) {
+	s, t := l.s, scan.Table
+	if !s.mayGuess(scan) {
+		return nil, nil
+	}
+	guesser := doctor.TimeGuesser{Set: s.stores, Index: s.timeIndex(t)}
+	if settings.Cache.Get(s.Session.Settings) {
+		guesser.Extents = &s.executor.extents
+		// Statistics skip neither partitions, nor files in which a search finds records without a time.
+		needsPaths := settings.MaxPartitions.Get(s.Session.Settings) > 0 || settings.PruneNullTimes.Get(s.Session.Settings)
+		guesser.UnlessKnown = byStatistics && !needsPaths
+	}
+	key := fmt.Sprint(t.FullName(), t.Location, t.Format.Reader(), t.Properties(), t.Columns, t.Partition, byStatistics)
+	if _, ok := s.times[key]; !ok {
+		// After an error all files are read, and the query reports it if it concerns them.
+		s.times[key], _ = guesser.Guess(ctx, t, scan.Recursive)
+	}
+	return s.times[key], context.Cause(ctx)
+}

@@ -1,0 +1,106 @@
+package execution
+
+import (
+	"context"
+	"time"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/files/timeindex"
+	"github.com/winnowdb/winnow/exec/prune/timerange"
+	"github.com/winnowdb/winnow/planner"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/optimize"
+	"github.com/winnowdb/winnow/planner/timecolumn"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
+)
+
+// This file keeps the times that scans see in files, and gives them to the plans of later statements.
+
+// timeIndex returns the index of t, for reading. It serves even without winnow.cache, because it can only add rows.
+func (s *Statement) timeIndex(t *catalog.Table) timeindex.Index {
+	return timeindex.Of(s.executor.Cache, t)
+}
+
+// Known implements optimize.Files.
+func (l lazyFiles) Known(scan *logical.Scan, wanted timecolumn.Wanted) ([]timecolumn.File, error) {
+	return l.s.timeIndex(scan.Table).Find(wanted)
+}
+
+// timeWatch is what one run learns about the times in its files.
+type timeWatch struct {
+	scans     []*logical.Scan
+	recorders map[uint32]*timeindex.Recorder // by the IDs of the scans
+	advisable map[uint32]bool                // the user could declare a time column for the table
+	analyzing bool
+	hidden    bool
+	once      func(topic string) bool
+}
+
+func (s *Statement) watchTimes(p *planner.Planned) *timeWatch {
+	w := &timeWatch{
+		scans: optimize.Partitions(p.Logical), recorders: map[uint32]*timeindex.Recorder{}, advisable: map[uint32]bool{},
+		analyzing: s.analyzing, hidden: s.hidden, once: s.Once,
+	}
+	for _, scan := range w.scans {
+		recorder := &timeindex.Recorder{}
+		if property.Cache.Get(scan.Table.Properties()) {
+			recorder.Index = timeindex.Of(s.cache(), scan.Table)
+		}
+		w.recorders[scan.ID] = recorder
+		w.advisable[scan.ID] = scan.IfDeclared != nil && s.mayDeclareTime(scan.Table)
+	}
+	return w
+}
+
+// keepTimes stores what the run has seen, and gives the advice that follows from it. It returns the error of the run.
+func (r *runningRows) keepTimes(ctx context.Context, failure error) error {
+	q := r.query.Load()
+	for _, scan := range r.times.scans {
+		recorder := r.times.recorders[scan.ID]
+		records := recorder.Records()
+		if failure != nil && diag.KindOf(failure) == diag.BadFile {
+			// If the other files counted as seen, queries for other times would go on to read the damaged one, and fail.
+			for i := range records {
+				records[i].Version = 0
+			}
+		}
+		fresh := recorder.Add(records)
+		if failure != nil || r.times.hidden {
+			continue
+		}
+		r.times.adviseSlack(scan, fresh, q.Warn)
+		if r.times.advisable[scan.ID] {
+			failure = r.times.adviseColumn(ctx, scan, q)
+		}
+	}
+	return failure
+}
+
+// adviseSlack reports a newly seen file that contradicts a declared slack, to ANALYZE and to a query that has relied
+// on that slack. Other machines and unseen files still depend on it.
+func (w *timeWatch) adviseSlack(scan *logical.Scan, records []timeindex.Record, warn warning.Func) {
+	if len(records) == 0 || scan.Pruned == nil {
+		return
+	}
+	column := scan.Pruned.Filter.Time
+	isDeclared := column != nil && column.Guess == nil
+	if relied := scan.Pruned.Filter.Times != nil; !isDeclared || !(relied || w.analyzing) {
+		return
+	}
+	var farthest string
+	var most time.Duration
+	for _, r := range records {
+		excess := column.Excess(r.File)
+		if excess > most || (excess == most && r.Path < farthest) {
+			farthest, most = r.Path, excess
+		}
+	}
+	if t := scan.Table; most > 0 {
+		warn(warning.LateRows.Newf("%s has rows beyond the slack, and conditions on %s miss such files until they are read: %s",
+			farthest, column.Name, timerange.Mend(ast.QuoteTable(t.Database, t.Name), column.SlackFor(most))).
+			OnTable(t.FullName()).InFile(farthest).OfColumn(column.Name))
+	}
+}

@@ -1,0 +1,61 @@
+package scan
+
+import (
+	"slices"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+)
+
+// This file records the range of the event times in a columnar file, so that later queries need not open it.
+
+// summarizeGroup adds a row group to the summaries for which its statistics suffice. The others need its rows, and
+// are abandoned if it is not read.
+func (p *columnarScan) summarizeGroup(group int, isRead bool) {
+	r := p.open
+	r.byRows = r.byRows[:0]
+	p.summaries.keep(func(one *summarizer) bool {
+		if p.addGroupBounds(one, group) {
+			return true
+		}
+		r.byRows = append(r.byRows, one)
+		return isRead
+	})
+}
+
+func (p *columnarScan) addGroupBounds(one *summarizer, group int) bool {
+	input := one.inputs[0]
+	if _, whole := p.columns.wholeColumn(input.Column); !whole || len(input.Path) > 0 || one.computed != nil {
+		return false
+	}
+	b := p.open.file.Bounds(group, p.want[p.columns.from[input.Column].decoded])
+	return one.builder.AddBounds(b.Min, b.Max, b.Rows, b.Nulls)
+}
+
+// summarizeBatch adds all rows of the reader's batch to the summaries that need them.
+func (p *columnarScan) summarizeBatch() (err error) {
+	p.summaries.keep(func(one *summarizer) bool {
+		if err != nil || !slices.Contains(p.open.byRows, one) {
+			return err == nil
+		}
+		inputs := make([]arrow.Array, len(one.inputs))
+		for i, input := range one.inputs {
+			if inputs[i], err = p.array(input.Column, p.firstRows(p.open.batch)); err != nil {
+				return false
+			}
+			defer inputs[i].Release()
+			for _, k := range input.Path {
+				inputs[i] = inputs[i].(*array.Struct).Field(int(k))
+			}
+		}
+		return one.addArrays(inputs)
+	})
+	return err
+}
+
+// finishSummaries is called at the end of a range. A file with a warning gets none, because they would hide it.
+func (p *columnarScan) finishSummaries() {
+	if r := p.open; !r.flawed && len(r.rows.Changed()) == 0 {
+		r.stats.Summaries = p.summaries.finish(p.spec.ScanId, r.rng)
+	}
+}
