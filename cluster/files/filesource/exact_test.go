@@ -121,6 +121,7 @@ func TestOneFullReadMakesAnHourCheap(t *testing.T) {
 func TestWhatIsSeenOverrulesTheSlack(t *testing.T) {
 	tr := newLateTree(t, hive)
 	tr.run("set winnow.cache=true")
+	tr.run("set winnow.split.bytes=200") // so that a pruned listing has other packs
 	early, late := start.AddDate(-1, 0, 0), start.AddDate(1, 0, 0)
 	tr.put("year=2024/month=03/day=03/hour=01/early.json", event(early))
 	tr.put("year=2024/month=03/day=03/hour=02/late.json", event(late))

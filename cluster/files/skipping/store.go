@@ -36,7 +36,11 @@ func (s *Scan) Store(split *winnowpb.Split, summaries []*winnowpb.FileSummary) {
 		if s.columns[i] == s.recorded && need == bounds.Range {
 			s.record(f, sum.Data)
 		}
-		if k := (entryKey{s.columns[i], need, f.Pack}); f.Pack != 0 {
+		k := entryKey{s.columns[i], need, f.Pack}
+		if f.Pack != 0 {
+			entries[k] = append(entries[k], sum)
+		}
+		if k, ok := periodKey(k, f); ok {
 			entries[k] = append(entries[k], sum)
 		}
 	}

@@ -114,9 +114,20 @@ func (z *zones) summarized(c *column) *bounds.Column {
 
 // entry returns the cache entry in which the given summary of file range i would be stored, or nil if there is no such entry.
 func (z *zones) entry(c *column, need bounds.Need, i int) *diskcache.Entry {
-	k := entryKey{c, need, z.files[i].Pack}
+	f := z.files[i]
+	k := entryKey{c, need, f.Pack}
+	e := z.open(k)
+	if c.ofTime && !e.Has(scan.Member(f)) {
+		if k, ok := periodKey(k, f); ok {
+			return z.open(k)
+		}
+	}
+	return e
+}
+
+func (z *zones) open(k entryKey) *diskcache.Entry {
 	e, ok := z.entries[k]
-	if !ok && k.pack != 0 && c.used&need != 0 {
+	if !ok && k.pack != 0 && k.column.used&k.need != 0 {
 		e = z.s.cache.Entry(z.s.cacheKey(k))
 		z.entries[k] = e
 	}

@@ -85,7 +85,7 @@ func (p *packer) add(next part) error {
 		}
 		p.anchor = xxh3.HashString(dir.Location)
 		if bytes < packBytes && len(objects) < manyFiles && dir.Name != "" {
-			p.anchor = xxh3.HashString(family(dir.Location))
+			p.anchor = FamilyPack(dir.Location)
 		}
 	}
 	p.familyBytes += bytes
@@ -203,13 +203,19 @@ func (p *packer) put(dir *winnowpb.PartitionDir, o connectors.Object, offset, le
 		f.Listed, f.ModTimeUnixNanos = o.Listed, 0
 	}
 	if !p.cfg.Begun.IsZero() && IsSettled(p.set, o, p.cfg.Begun) {
-		if f.Pack = p.anchor | 1; length >= packBytes {
+		if f.Pack = p.anchor | 1; HasOwnPack(f) {
 			f.Pack = anchorAt(f, 0)
 		}
 	}
 	p.files = append(p.files, f)
 	p.bytes += length
 }
+
+// FamilyPack returns the pack in which small partitions such as the one at folder begin.
+func FamilyPack(folder string) uint64 { return xxh3.HashString(family(folder)) | 1 }
+
+// HasOwnPack reports whether f is too large to share a pack.
+func HasOwnPack(f *winnowpb.FileRange) bool { return f.Length >= packBytes }
 
 // anchorAt returns a non-zero ID for a pack that starts with the range f. A pack is a group of neighbouring ranges that share their cache entries.
 func anchorAt(f *winnowpb.FileRange, seed uint64) uint64 {

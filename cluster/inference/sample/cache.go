@@ -36,7 +36,9 @@ type storedTable struct {
 }
 
 func (c Cache) entry(found *tree, o infer.Options, e effort) cacheEntry {
-	if c.Disk == nil || !found.isLarge() {
+	const manyFiles = 100 // their sample opens more files than a query for one hour does
+	isCostly := found.isLarge() || len(found.files) >= manyFiles
+	if c.Disk == nil || !isCostly {
 		return cacheEntry{}
 	}
 	versions := xxh3.New()
