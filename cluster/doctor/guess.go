@@ -4,15 +4,12 @@ import (
 	"context"
 	"path"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/catalog/layout"
 	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/cluster/files/timeindex"
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
@@ -33,15 +30,19 @@ func (g TimeGuesser) Guess(ctx context.Context, t *catalog.Table, recursive bool
 		return nil, nil
 	}
 	d, err := SurveyDates(ctx, g.Set, t, recursive)
-	if d != nil && !d.Complete && d.isRotated() { // only all names show where one is missing
-		d, err = allDates(ctx, g.Set, t, recursive)
-	}
 	if d == nil || !d.worthwhile() {
 		return nil, err
 	}
 	sights := g.Index.Sights(d.objects())
-	if g.UnlessKnown && d.mostlySummarized(sights) {
+	if g.UnlessKnown && d.mostly(timeindex.Summarized, sights) {
 		return nil, nil
+	}
+	// Only all names show where a rotation is missing, and whether any file is unseen.
+	if !d.Complete && (d.isRotated() || d.mostly(timeindex.Seen, sights)) {
+		if d, err = allDates(ctx, g.Set, t, recursive); d == nil {
+			return nil, err
+		}
+		sights = g.Index.Sights(d.objects())
 	}
 	props, err := d.Check(ctx, g.Set, g.Extents)
 	if err != nil {
@@ -82,11 +83,11 @@ func (d *Dates) objects() (files []connectors.Object) {
 	return files
 }
 
-// mostlySummarized reports whether at most a quarter of the files lack statistics, and those can all be read.
-func (d *Dates) mostlySummarized(sights []timeindex.Sight) bool {
+// mostly reports whether at most a quarter of the files are less known than least, and those can all be read.
+func (d *Dates) mostly(least timeindex.Sight, sights []timeindex.Sight) bool {
 	lacking := 0
 	for i, f := range d.files {
-		if sights[i] == timeindex.Summarized {
+		if sights[i] >= least {
 			continue
 		}
 		if f.isArchived() {
@@ -110,57 +111,4 @@ func (d *Dates) usualLag() time.Duration {
 		return accessLogLag
 	}
 	return 0
-}
-
-// series returns what the rotations of one log have in common, or "" if the name of f does not end in its date. An
-// extension may follow that date, and so may numbers, such as minutes or a Unix time.
-func (f datedFile) series() string {
-	folder, name := path.Split(textfile.UncompressedName(f.rest))
-	year := f.period.From.Format("2006")
-	at := strings.Index(name, year)
-	if at < 0 {
-		return ""
-	}
-	extension := strings.TrimLeft(name[at:], "0123456789-_.:T")
-	if strings.ContainsAny(extension, "0123456789") {
-		return ""
-	}
-	folder, _, _ = strings.Cut(folder, year)
-	return folder + name[:at] + "*" + extension
-}
-
-// isRotated reports whether most files are rotations of logs, in folders without dates.
-func (d *Dates) isRotated() bool {
-	rotations := 0
-	for _, f := range d.files {
-		if f.series() == "" {
-			continue
-		}
-		if folder, _ := d.layout.Period(f.rest, strings.LastIndexByte(f.rest, '/')+1); !folder.Known() {
-			rotations++
-		}
-	}
-	return 2*rotations > len(d.files)
-}
-
-// besideGaps returns the files before and after each missed rotation, with the times that the missing files would
-// have had. Which of the two has those rows depends on whether a name is the start or the end of its file.
-func (d *Dates) besideGaps(column *timecolumn.Column) (files []timecolumn.File) {
-	if !d.Complete {
-		return nil
-	}
-	previous := map[string]datedFile{}
-	for _, f := range d.files {
-		series := f.series()
-		before, ok := previous[series]
-		previous[series] = f
-		if series == "" || !ok || !before.period.To.Before(f.period.From) {
-			continue
-		}
-		gap := timecolumn.Extent{Rows: column.RowsIn(layout.Period{From: before.period.To, To: f.period.From})}
-		for _, beside := range []datedFile{before, f} {
-			files = append(files, timecolumn.File{Path: beside.Path, Values: catalog.ParsePartitionName(beside.rest), Extent: gap})
-		}
-	}
-	return files
 }

@@ -192,7 +192,7 @@ func (b *bounder) partitionTests(s *logical.Scan, conds []expr.Expr) (tests []ex
 	var times []*timecolumn.Column
 	if time != nil {
 		times = append(times, time)
-	} else if s.Table.ByPath || s.Table.Temporary {
+	} else { // statistics or a guess skip files by them
 		times = eventColumns(s)
 	}
 	var deciding []logical.Field

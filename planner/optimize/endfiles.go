@@ -7,7 +7,6 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
-	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // This file is the part of chooseFiles for the newest and oldest rows.
@@ -23,7 +22,7 @@ func (c *chooser) endFiles(ctx context.Context, key expr.Expr, wants []want) (*l
 	if c.time == nil {
 		return c.unnarrowed(), nil
 	}
-	// No declaration says where the rows without a time are, so to look for them in a few files is a guess.
+	// No slack covers the rows without a time, so a result that others rely on looks for them in all files.
 	nullsFirst := wants[0].keys[0].NullsFirst && !c.rejectsNull(key)
 	if nullsFirst && c.time.Guess == nil && !c.env.Files.Explores(c.scan) {
 		return nil, nil
@@ -48,11 +47,6 @@ func (c *chooser) endFiles(ctx context.Context, key expr.Expr, wants []want) (*l
 	s.Pruned.Time, s.Pruned.Filter.Times = columns[at].Name, keepAny(ends...)
 	if saves, err := c.relyOn(ctx, s.Pruned.Filter.Times); !saves || err != nil {
 		return nil, err
-	}
-	if nullsFirst && c.time.Guess == nil && c.stopped {
-		c.env.Warn(warning.PrunedByPath.Newf("rows of %s in which %s is NULL would sort first, "+
-			"but were not looked for in unseen files: add NULLS LAST, or find them with IS NULL",
-			c.scan.Table.Name, columns[at].Name))
 	}
 	return s, nil
 }
@@ -159,7 +153,6 @@ func (c *chooser) takeRivals(ctx context.Context, all *queue[logical.File], riva
 		}
 		keep := []bool{true}
 		if err := rivals.test(ctx, nil, []timecolumn.Range{next[0].Rows}, keep); !keep[0] || err != nil {
-			c.stopped = true
 			return files, err
 		}
 		files = append(files, next[0])

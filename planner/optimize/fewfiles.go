@@ -126,8 +126,7 @@ func withScan(n logical.Node, s *logical.Scan) logical.Node {
 // chooser narrows one scan. Its methods return nil if all files must be read.
 type chooser struct {
 	*keyFilter
-	input   logical.Node // computes rows from the scan
-	stopped bool         // it has left out files at an end of the time
+	input logical.Node // computes rows from the scan
 }
 
 // firstPartitions returns a scan of the first partitions that have the wanted number of rows.

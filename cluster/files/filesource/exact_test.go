@@ -112,6 +112,7 @@ func TestOneFullReadMakesAnHourCheap(t *testing.T) {
 			}
 			tr.run("analyze table t compute statistics")
 			tr.wantFrom(1, "select count(*) from t"+oneHour, "1")
+			tr.wantFrom(2, "select count(*) from t where `$time` >= (select max(`$time`) from t)", "1")
 			tr.wantFrom(2, "select min(`$time`), max(`$time`) from t", "2024-03-01 00:30:00 | 2024-03-03 11:30:00")
 			tr.wantFrom(1, "select `$time` from t order by 1 desc limit 1", "2024-03-03 11:30:00")
 		})
@@ -140,10 +141,9 @@ func TestRowsWithoutTimeSortFirst(t *testing.T) {
 	tr.put("year=2024/month=03/day=02/hour=03/b.json", `{"ts":null}`)
 	tr.run("create external table t" + hourly + declared)
 	const newest = "select ts from t order by ts desc"
-	tr.warns(tr.want(newest+" limit 1", last), "NULLS LAST", true)
-	tr.warns(tr.want(newest+" nulls last limit 1", last), "NULLS LAST", false)
-	tr.warns(tr.want("select ts from t where ts > '2024-01-01' order by ts desc limit 1", last), "NULLS LAST", false)
 	tr.run("set winnow.strict=true")
+	tr.wantFrom(10, newest+" nulls last limit 1", last)
+	tr.wantFrom(10, "select ts from t where ts > '2024-01-01' order by ts desc limit 1", last)
 	tr.want(newest+" limit 1", "NULL")
 }
 
@@ -165,7 +165,7 @@ func TestRotatedFileReachesOverAGap(t *testing.T) {
 				text += event(inOneHour)
 			}
 			if isMissed := i > 53 && i < 64; !isMissed {
-				tr.put(at.Format("app.log-2006010215"), text)
+				tr.put(at.Format("app.log-2006010215")+".web01", text)
 			}
 		}
 		tr.warns(tr.want("select count(*) from 'ROOT'"+oneHour, "1"), notice, true)
@@ -198,4 +198,18 @@ func TestLimitsNameBothRemedies(t *testing.T) {
 			tr.warns(d.Hint, "winnow.time.column, or set winnow.time.infer=true", true)
 		}
 	}
+}
+
+func TestLargePathIsQuietOnceItIsSeen(t *testing.T) {
+	tr := newTree(t, false)
+	tr.putHours("2006/01/02/15.json", 2100, 0)
+	tr.run("set winnow.cache=true")
+	const count = "select count(*) from 'ROOT'" + oneHour
+	tr.warns(tr.want(count, "1"), "of about 87 days", true)
+	tr.run("create temporary table t like file 'ROOT'")
+	tr.run("analyze t")
+	tr.warns(tr.want(count, "1"), notice, false)
+	tr.put("2024/03/01/07-late.json", event(inOneHour))
+	tr.warns(tr.want(count, "1"), "skipped 1 unseen file", true)
+	tr.wantFrom(2, "select count(*) from t"+oneHour, "2")
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/local"
+	"github.com/winnowdb/winnow/connectors/sys"
 )
 
 func deliver(t *testing.T, path string) {
@@ -32,7 +33,7 @@ func names(t *testing.T, store connectors.Store, folder string) (all []string) {
 
 func TestQueryAndReplacementShareOneListing(t *testing.T) {
 	for _, queryFirst := range []bool{true, false} {
-		dir, disk, f := t.TempDir(), &local.Store{}, New(nil)
+		dir, disk, f := t.TempDir(), local.New(sys.Host("")), New(nil)
 		stores := []connectors.Store{f.ForReplacing(disk, dir), f.viewOf(disk, dir)}
 		if queryFirst {
 			slices.Reverse(stores)
@@ -56,7 +57,7 @@ func TestLateTargetRestartsOnce(t *testing.T) {
 	dir := t.TempDir()
 	for _, want := range []error{connectors.ErrChanged, nil} {
 		f = New(f)
-		f.viewOf(&local.Store{}, dir)
+		f.viewOf(local.New(sys.Host("")), dir)
 		f.Target(dir)
 		if err := f.Missed(); !errors.Is(err, want) {
 			t.Errorf("got %v, want %v", err, want)

@@ -2,6 +2,7 @@ package skipping
 
 import (
 	"path"
+	"strings"
 
 	"github.com/zeebo/xxh3"
 
@@ -22,10 +23,9 @@ func periodKey(k entryKey, f *winnowpb.FileRange) (_ entryKey, ok bool) {
 		return k, false
 	}
 	folder, name := path.Split(f.Path)
-	switch year := timeindex.YearIn(name); {
-	case timeindex.MayBeDated(folder, len(f.Values) > 0):
-		k.pack = splits.FamilyPack(folder)
-	case year >= 0:
+	k.pack = splits.FamilyPack(folder)
+	isFlat := !strings.ContainsAny(path.Base(folder), "0123456789")
+	if year := timeindex.YearIn(name); isFlat && year >= 0 {
 		k.pack = xxh3.HashString(folder+name[year:min(len(name), year+len("20060102"))]) | 1
 	}
 	return k, k.pack != f.Pack

@@ -223,9 +223,7 @@ var harmless = []warning.Code{warning.TimeColumn, warning.Inferred, warning.Unsu
 func (s *site) checkWarnings(st *history.Statement) {
 	for i, code := range st.Codes {
 		ofAnalyze := code == warning.LateRows && strings.HasPrefix(st.SQL, "analyze")
-		// A declared table does not list the other folders, where a new file could have rows without a time.
-		ofNulls := strings.Contains(st.Warnings[i], "add NULLS LAST") && strings.Contains(st.SQL, "from declared")
-		if !slices.Contains(harmless, code) && !ofAnalyze && !ofNulls {
+		if !slices.Contains(harmless, code) && !ofAnalyze {
 			s.Errorf("warning %s: %s\n%s", code, st.Warnings[i], st.SQL)
 		}
 	}

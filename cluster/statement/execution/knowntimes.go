@@ -33,7 +33,7 @@ func (l lazyFiles) Known(scan *logical.Scan, wanted timecolumn.Wanted) ([]timeco
 type timeWatch struct {
 	scans     []*logical.Scan
 	recorders map[uint32]*timeindex.Recorder // by the IDs of the scans
-	advisable map[uint32]bool                // the user could declare a time column for the table
+	advisable map[uint32]timeindex.Index     // of the tables for which the user could declare a time column
 	analyzing bool
 	hidden    bool
 	once      func(topic string) bool
@@ -41,8 +41,8 @@ type timeWatch struct {
 
 func (s *Statement) watchTimes(p *planner.Planned) *timeWatch {
 	w := &timeWatch{
-		scans: optimize.Partitions(p.Logical), recorders: map[uint32]*timeindex.Recorder{}, advisable: map[uint32]bool{},
-		analyzing: s.analyzing, hidden: s.hidden, once: s.Once,
+		scans: optimize.Partitions(p.Logical), recorders: map[uint32]*timeindex.Recorder{},
+		advisable: map[uint32]timeindex.Index{}, analyzing: s.analyzing, hidden: s.hidden, once: s.Once,
 	}
 	for _, scan := range w.scans {
 		recorder := &timeindex.Recorder{}
@@ -50,7 +50,9 @@ func (s *Statement) watchTimes(p *planner.Planned) *timeWatch {
 			recorder.Index = timeindex.Of(s.cache(), scan.Table)
 		}
 		w.recorders[scan.ID] = recorder
-		w.advisable[scan.ID] = scan.IfDeclared != nil && s.mayDeclareTime(scan.Table)
+		if scan.IfDeclared != nil && s.mayDeclareTime(scan.Table) {
+			w.advisable[scan.ID] = s.timeIndex(scan.Table)
+		}
 	}
 	return w
 }
@@ -72,7 +74,7 @@ func (r *runningRows) keepTimes(ctx context.Context, failure error) error {
 			continue
 		}
 		r.times.adviseSlack(scan, fresh, q.Warn)
-		if r.times.advisable[scan.ID] {
+		if _, ok := r.times.advisable[scan.ID]; ok {
 			failure = r.times.adviseColumn(ctx, scan, q)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -13,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
+	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -20,6 +22,7 @@ import (
 // BuildStatistics builds statistics for the files of t that have none, and returns a description of the work done. The callback must return a query that
 // reads the columns and partitions to analyse. It is not called if the cache is disabled.
 func (s *Statement) BuildStatistics(ctx context.Context, t *catalog.Table, query func() (logical.Node, error)) (outcome string, err error) {
+	ctx = withoutArchived(ctx)
 	p, err := s.statisticsPlan(ctx, query)
 	if err != nil {
 		return "", err
@@ -48,12 +51,20 @@ func (s *Statement) BuildStatistics(ctx context.Context, t *catalog.Table, query
 	}
 	if lacking > 0 {
 		s.Warn(warning.Statistics.Newf("the statistics of %s of %s were not stored: a file is damaged, "+
-			"or the cache is too small or cannot be written", countOfFiles(lacking), t.FullName()))
+			"the cache is too small or cannot be written, or a worker is not upgraded", countOfFiles(lacking), t.FullName()))
 	}
 	if err := s.filterEveryLine(ctx, t, p, query); err != nil {
 		return "", err
 	}
 	return fmt.Sprintf("analyzed %s; %d already had statistics", countOfFiles(stats.Files+stats.FilesCached), stats.FilesSkipped), nil
+}
+
+// withoutArchived makes listings skip archived objects, unless the session has a rule for them. One such object would
+// keep all newer files from getting statistics.
+func withoutArchived(ctx context.Context) context.Context {
+	values := map[string]string{settings.Archived.Key: settings.ReadRestored}
+	maps.Copy(values, settings.FromContext(ctx))
+	return settings.NewContext(ctx, values)
 }
 
 // filterEveryLine builds the word filters for winnow grep on the path of t, if the plan done has built those of t.

@@ -57,9 +57,11 @@ func (w *timeWatch) adviseColumn(ctx context.Context, scan *logical.Scan, q *dis
 	if 2*unread > len(listed) {
 		return nil
 	}
-	var seen []timecolumn.File
-	for _, r := range w.recorders[scan.ID].Records() {
-		seen = append(seen, r.File)
+	seen, err := w.advisable[scan.ID].Find(func(all []timecolumn.Extent) ([]bool, error) {
+		return slices.Repeat([]bool{true}, len(all)), nil
+	})
+	if err != nil {
+		return err
 	}
 	t := scan.Table
 	column, props := doctor.DeclarationFor(t, listed, seen)
