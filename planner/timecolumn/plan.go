@@ -9,7 +9,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// This file gives package timerange the data that it needs to verify the time column declaration, and evaluates candidate columns that a table does not declare.
+// This file gives package timerange the data that it needs to verify the time column declaration, and
+// evaluates candidate columns that a table does not declare.
 
 // Proto returns c as a protobuf message. table is the name of its table as it would be written in a statement.
 func (c *Column) Proto(table string) *winnowpb.TimeColumn {

@@ -1697,7 +1697,7 @@ type PartitionDir struct {
 	Values        []*PartitionValue      `protobuf:"bytes,2,rep,name=values,proto3" json:"values,omitempty"` // in the order of the partition columns
 	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`     // year=2011/month=12, or ""
 	Group         uint32                 `protobuf:"varint,4,opt,name=group,proto3" json:"group,omitempty"`  // one split has all files of partitions with this number, which are adjacent; 0: there is no group
-	Time          *TimeRange             `protobuf:"bytes,5,opt,name=time,proto3" json:"time,omitempty"`     // of its rows, if the scan has a time column; unset: not known
+	Time          *TimeRange             `protobuf:"bytes,5,opt,name=time,proto3" json:"time,omitempty"`     // unused; nodes of version 0.2.0 send it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1774,7 +1774,7 @@ type TimeRange struct {
 	Last          int64                  `protobuf:"varint,2,opt,name=last,proto3" json:"last,omitempty"`
 	FirstClock    int64                  `protobuf:"varint,3,opt,name=first_clock,json=firstClock,proto3" json:"first_clock,omitempty"` // as the clocks in the zone of the folders show them
 	LastClock     int64                  `protobuf:"varint,4,opt,name=last_clock,json=lastClock,proto3" json:"last_clock,omitempty"`
-	RuledOut      bool                   `protobuf:"varint,5,opt,name=ruled_out,json=ruledOut,proto3" json:"ruled_out,omitempty"` // the query would not read the partition if the table declared the proposed column
+	RuledOut      bool                   `protobuf:"varint,5,opt,name=ruled_out,json=ruledOut,proto3" json:"ruled_out,omitempty"` // unused; nodes of version 0.2.0 send it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1853,7 +1853,7 @@ type TimeColumn struct {
 	Table         string                 `protobuf:"bytes,4,opt,name=table,proto3" json:"table,omitempty"`    // as a statement names it
 	Forms         []*TimeForm            `protobuf:"bytes,5,rep,name=forms,proto3" json:"forms,omitempty"`
 	SlackSeconds  int64                  `protobuf:"varint,6,opt,name=slack_seconds,json=slackSeconds,proto3" json:"slack_seconds,omitempty"`
-	Proposed      bool                   `protobuf:"varint,7,opt,name=proposed,proto3" json:"proposed,omitempty"` // the table does not declare it, so the scan reads as it would without it, and gives no warning
+	Proposed      bool                   `protobuf:"varint,7,opt,name=proposed,proto3" json:"proposed,omitempty"` // unused; nodes of version 0.2.0 send it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2184,7 +2184,7 @@ func (x *Caching) GetAnalyze() bool {
 // WantedSummary asks for statistics of a column.
 type WantedSummary struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Column        uint32                 `protobuf:"varint,1,opt,name=column,proto3" json:"column,omitempty"`        // index in Scan.columns
+	Column        uint32                 `protobuf:"varint,1,opt,name=column,proto3" json:"column,omitempty"`        // index in Scan.columns; in a FileSummary, also scantimes.SummaryColumn
 	Need          uint32                 `protobuf:"varint,2,opt,name=need,proto3" json:"need,omitempty"`            // one bit of bounds.Need
 	Fields        []uint32               `protobuf:"varint,3,rep,packed,name=fields,proto3" json:"fields,omitempty"` // if the column is a struct: the positions that lead to the field
 	unknownFields protoimpl.UnknownFields
@@ -2349,7 +2349,7 @@ type FileRange struct {
 	// file is so new that a later change could go unnoticed.
 	Pack          uint64      `protobuf:"fixed64,9,opt,name=pack,proto3" json:"pack,omitempty"`
 	Summarize     bool        `protobuf:"varint,10,opt,name=summarize,proto3" json:"summarize,omitempty"` // the coordinator lacks statistics of the range
-	Time          *TimeRange  `protobuf:"bytes,11,opt,name=time,proto3" json:"time,omitempty"`            // as in PartitionDir
+	Time          *TimeRange  `protobuf:"bytes,11,opt,name=time,proto3" json:"time,omitempty"`            // that its path allows, for package timerange; tasks ignore it
 	Excerpt       *Excerpt    `protobuf:"bytes,12,opt,name=excerpt,proto3" json:"excerpt,omitempty"`      // if it is set, the file is not read, and offset is that of its records in the text of the file
 	Listed        *ListedFile `protobuf:"bytes,13,opt,name=listed,proto3" json:"listed,omitempty"`        // set if and only if the scan has field_ids
 	unknownFields protoimpl.UnknownFields
@@ -3370,7 +3370,7 @@ type Scan struct {
 	Limit   int64       `protobuf:"varint,9,opt,name=limit,proto3" json:"limit,omitempty"` // a task stops after this many rows; 0: no limit
 	Strict  bool        `protobuf:"varint,10,opt,name=strict,proto3" json:"strict,omitempty"`
 	Path    string      `protobuf:"bytes,12,opt,name=path,proto3" json:"path,omitempty"`        // of a query by path, without secrets; "" for a declared table
-	Time    *TimeColumn `protobuf:"bytes,11,opt,name=time,proto3" json:"time,omitempty"`        // unset: the scan checks no times
+	Time    *TimeColumn `protobuf:"bytes,11,opt,name=time,proto3" json:"time,omitempty"`        // set if the dates in paths have pruned the scan; tasks use only its column
 	Guessed bool        `protobuf:"varint,13,opt,name=guessed,proto3" json:"guessed,omitempty"` // the definition is from a sample: the first records that do not fit end the scan with a Misfit
 	Named   bool        `protobuf:"varint,14,opt,name=named,proto3" json:"named,omitempty"`     // the query has no *, so keys and header names that are no columns do not matter, even if it reads all columns
 	// field_ids has an entry for each data column if the metadata of the table lists its files. Each file then has its own format, and `format` is not
@@ -5527,8 +5527,8 @@ type Stats struct {
 	FilesReused   int64                  `protobuf:"varint,23,opt,name=files_reused,json=filesReused,proto3" json:"files_reused,omitempty"`                                                                                   // read by tasks whose output came from the fragment cache; not counted in files
 	BytesReused   int64                  `protobuf:"varint,24,opt,name=bytes_reused,json=bytesReused,proto3" json:"bytes_reused,omitempty"`                                                                                   // of these files, as stored
 	Summaries     []*FileSummary         `protobuf:"bytes,25,rep,name=summaries,proto3" json:"summaries,omitempty"`                                                                                                           // of a single task; not added up over a query
-	Strays        []*Stray               `protobuf:"bytes,26,rep,name=strays,proto3" json:"strays,omitempty"`                                                                                                                 // the worst one of each column and kind
-	FilesRuledOut map[string]int64       `protobuf:"bytes,27,rep,name=files_ruled_out,json=filesRuledOut,proto3" json:"files_ruled_out,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // read in partitions with TimeRange.ruled_out, by the column as Stray names it
+	Strays        []*Stray               `protobuf:"bytes,26,rep,name=strays,proto3" json:"strays,omitempty"`                                                                                                                 // unused; nodes of version 0.2.0 send it
+	FilesRuledOut map[string]int64       `protobuf:"bytes,27,rep,name=files_ruled_out,json=filesRuledOut,proto3" json:"files_ruled_out,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // unused; nodes of version 0.2.0 send it
 	CodedWarnings []*Warning             `protobuf:"bytes,28,rep,name=coded_warnings,json=codedWarnings,proto3" json:"coded_warnings,omitempty"`
 	Headers       []*Header              `protobuf:"bytes,29,rep,name=headers,proto3" json:"headers,omitempty"` // the distinct ones, for the coordinator to compare; clients do not get them
 	unknownFields protoimpl.UnknownFields
@@ -5965,13 +5965,13 @@ func (x *Warning) GetMore() int64 {
 // Stray is a row whose time lies outside the TimeRange of its file.
 type Stray struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Column        string                 `protobuf:"bytes,1,opt,name=column,proto3" json:"column,omitempty"`                                  // with its table
+	Column        string                 `protobuf:"bytes,1,opt,name=column,proto3" json:"column,omitempty"`                                  // unused; nodes of version 0.2.0 send it
 	SlackSeconds  int64                  `protobuf:"varint,2,opt,name=slack_seconds,json=slackSeconds,proto3" json:"slack_seconds,omitempty"` // the slack that covers the row; 0: none does, which is a kind of its own
 	File          string                 `protobuf:"bytes,3,opt,name=file,proto3" json:"file,omitempty"`
 	Value         string                 `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"`
-	What          string                 `protobuf:"bytes,5,opt,name=what,proto3" json:"what,omitempty"`                                                                             // the finding in words; "" for a proposed column
+	What          string                 `protobuf:"bytes,5,opt,name=what,proto3" json:"what,omitempty"`                                                                             // the finding in words
 	Mend          string                 `protobuf:"bytes,6,opt,name=mend,proto3" json:"mend,omitempty"`                                                                             // the statement after which no condition misses the row
-	Files         map[string]*TimeRange  `protobuf:"bytes,7,rep,name=files,proto3" json:"files,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // some files with such rows, and the first and last instant of those rows
+	Files         map[string]*TimeRange  `protobuf:"bytes,7,rep,name=files,proto3" json:"files,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // its file, and the first and last instant of such rows
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -14,8 +14,9 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// firstRows describes an ORDER BY with a LIMIT, or min or max of a time, directly above a scan without filters. If the statistics show that enough rows sort at or before some
-// value, a file range whose rows all sort after that value can be skipped.
+// firstRows describes an ORDER BY with a LIMIT, or min or max of a time, directly above a scan without filters. If the
+// statistics show that enough rows sort at or before some value, a file range whose rows all sort after that value can
+// be skipped.
 type firstRows struct {
 	column                 *column // the first key
 	count                  int64

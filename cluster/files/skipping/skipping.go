@@ -36,7 +36,8 @@ type Config struct {
 	QueryID string // differs from that of every other query, also of other processes
 	// Analyze makes scans read only the ranges that lack a summary of one of their columns, and build all summaries.
 	Analyze bool
-	// Hidden keeps statistics from skipping. They cover the rows and values that filters and masks hide, and the cost of a query would show the hidden data.
+	// Hidden keeps statistics from skipping. They cover the rows and values that filters and masks hide, and the
+	// cost of a query would show the hidden data.
 	Hidden bool
 	// Times receives the times that are seen in files, by the ID of the scan. It may be nil.
 	Times map[uint32]*timeindex.Recorder
