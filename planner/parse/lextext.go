@@ -218,7 +218,7 @@ func howToDefine(text string) string {
 	case "system":
 		return "check the name of the system property"
 	case "env":
-		return "set it in the environment of the winnow process"
+		return "it comes from the environment of the winnow process, and never for Trino or Athena clients"
 	}
 	return "SET hivevar:name=value"
 }

@@ -117,6 +117,11 @@ func (r Runner) checkDefinition(ctx context.Context, session *sessions.Session, 
 			return err
 		}
 	}
+	if written && q.Verbatim { // otherwise every run would be refused
+		if err := r.Session.CheckVariables(sql, list[0], r.Host.Warn); err != nil {
+			return err
+		}
+	}
 	b.st = list[0]
 	switch st := b.st.(type) {
 	case *ast.Tail:

@@ -31,11 +31,9 @@ func (s *Session) SetScope(scope Scope) { s.scope = scope }
 func (s *Session) Verbatim() bool { return s.scope != AllVariables }
 
 // CheckVariables warns about a variable without a value in the text of st. It refuses a statement that removes rows,
-// because a condition on the text ${…} selects all rows or none.
+// because a condition on the text ${…} selects all rows or none. A verbatim session gets no warning, and is refused
+// only for the variables that SET can define.
 func (s *Session) CheckVariables(text string, st ast.Statement, warn warning.Func) error {
-	if s.Verbatim() {
-		return nil
-	}
 	places := parse.Undefined(s.Dialect(), text)
 	if len(places) == 0 || Handles(st) { // SET and PREPARE store their text for later
 		return nil
@@ -47,14 +45,15 @@ func (s *Session) CheckVariables(text string, st ast.Statement, warn warning.Fun
 		places = slices.DeleteFunc(places, func(at diag.Span) bool { return at.Start < outer.Name.Span().End })
 		_, st, _ = s.Executed(outer) // running it reports the error
 	}
-	return s.reportUndefined(text, places, st, "define it with SET or --hivevar", warn)
+	remedy := "define it with SET or --hivevar"
+	if s.Verbatim() {
+		remedy = "put its value in its place"
+	}
+	return s.reportUndefined(text, places, st, remedy, warn)
 }
 
 // StoredChecker returns a function like CheckVariables for the texts of the views and functions that st uses, or nil.
 func (s *Session) StoredChecker(st ast.Statement) func(dialect.Dialect, string, warning.Func) error {
-	if s.Verbatim() {
-		return nil
-	}
 	switch st.(type) {
 	case nil, *ast.Show, *ast.Describe: // no rows are computed
 		return nil
@@ -65,12 +64,17 @@ func (s *Session) StoredChecker(st ast.Statement) func(dialect.Dialect, string, 
 }
 
 func (s *Session) reportUndefined(text string, places []diag.Span, st ast.Statement, remedy string, warn warning.Func) error {
+	removes := len(places) > 0 && removesRows(st, s.ForStatement().Settings)
+	if s.Verbatim() {
+		isText := func(at diag.Span) bool { return !removes || !parse.IsSettable(text[at.Start:at.End]) }
+		places = slices.DeleteFunc(places, isText)
+	}
 	if len(places) == 0 {
 		return nil
 	}
 	remedy += ", or write concat('$', '{…}') for that text"
 	variable := text[places[0].Start:places[0].End]
-	if removesRows(st, s.ForStatement().Settings) {
+	if removes {
 		return diag.At(places[0], diag.Unknown, "the variable %s has no value, so nothing was changed", variable).
 			WithHint("%s", remedy)
 	}
