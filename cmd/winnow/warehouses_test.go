@@ -196,6 +196,24 @@ func TestDump(t *testing.T) {
 	runScript(t, t.TempDir(), script, false)
 }
 
+func TestDumpKeepsVariablesAsText(t *testing.T) {
+	const text = "'$' '{env:PATH}'"
+	script := strings.ReplaceAll(`create database d comment @ with dbproperties ('k'=@);
+		create table t (a int comment @) comment @ partitioned by (p string) tblproperties (@=@);
+		alter table t add partition (p=@);
+		create external table e (a int) location '`+t.TempDir()+`/' @;
+		create function f(x int) returns string language sql as '"' @ '"';
+		set winnow.dialect=athena; create view v comment @ as select 1 a;`, "@", text)
+	for range 2 {
+		dir := t.TempDir()
+		runScript(t, dir, script, false)
+		script = output(t, "export", "ddl", "--for", "winnow", "--secrets", "--warehouse", dir+"/warehouse")
+		if strings.Contains(script, "${") || strings.Count(script, "{env:PATH}") != 10 {
+			t.Fatal(script)
+		}
+	}
+}
+
 // TestDumpOfEarlyViews: a view that was stored without catalog.ViewDef.TrinoForms is left out if a new one with its text would differ.
 func TestDumpOfEarlyViews(t *testing.T) {
 	dir := t.TempDir()

@@ -114,13 +114,24 @@ type dump struct {
 
 // add adds a statement.
 func (d *dump) add(format string, args ...any) {
-	statement := fmt.Sprintf(format, args...)
+	d.addWithQuery(fmt.Sprintf(format, args...), "", true)
+}
+
+// addWithQuery adds a statement that ends with a stored query. A ${…} in its strings stays text when the script runs,
+// except in a query that is not verbatim, where it is a variable that had no value.
+func (d *dump) addWithQuery(head, query string, verbatim bool) {
+	statement := head + query
 	if shown := redact.SQL(statement); !d.Secrets && shown != statement {
 		d.text.WriteString("-- " + redact.Mark + " replaces a hidden value: fill in the value before you run this\n")
 		statement = shown
 		d.redacted++
 	}
-	d.text.WriteString(statement + ";\n")
+	text := statement
+	if !verbatim {
+		text = strings.TrimSuffix(statement, query)
+	}
+	written, _ := dialect.Named(d.dialect)
+	d.text.WriteString(parse.Protect(written, text) + statement[len(text):] + ";\n")
 }
 
 func (d *dump) leaveOut(name string, reason error) {
@@ -224,13 +235,9 @@ func (d *dump) view(v *catalog.Table) {
 	if v.View.Invoker {
 		security = " SECURITY INVOKER"
 	}
-	text := v.View.Text
-	if v.View.Verbatim {
-		written, _ := dialect.Named(v.View.Dialect)
-		text = parse.Protect(written, text)
-	}
-	d.add("CREATE VIEW %s.%s %s%s%s%s AS %s", l.Name(v.Database), l.Name(v.Name), l.List(columns), l.Comment(v.Comment), security,
-		l.Properties(" TBLPROPERTIES", v.Props), text)
+	head := fmt.Sprintf("CREATE VIEW %s.%s %s%s%s%s AS ", l.Name(v.Database), l.Name(v.Name), l.List(columns),
+		l.Comment(v.Comment), security, l.Properties(" TBLPROPERTIES", v.Props))
+	d.addWithQuery(head, v.View.Text, v.View.Verbatim)
 }
 
 // withDecimals makes literals such as 1.5 decimals, as they are in stored text, until reset is called. It adds nothing
@@ -312,6 +319,10 @@ func (d *dump) schedule(q *schedule.Query) {
 			d.leaveOut("scheduled query "+q.Name, diag.Errorf(diag.Unsupported, "its setting %s has a semicolon, or ends with a comment or a backslash", key))
 			return
 		}
+		if parse.HasReference(set) {
+			d.leaveOut("scheduled query "+q.Name, diag.Errorf(diag.Unsupported, "its setting %s contains ${…}", key))
+			return
+		}
 	}
 	for _, key := range keys {
 		d.add("SET %s=%s", key, q.Settings[key])
@@ -332,11 +343,9 @@ func (d *dump) schedule(q *schedule.Query) {
 	if q.Disabled {
 		options += " DISABLED"
 	}
-	text := q.Statement
-	if q.Verbatim {
-		text = parse.Protect(dialect.Of(q.Settings), text)
-	}
-	d.add("CREATE SCHEDULED QUERY %s CRON %s%s%s AS %s", ast.HiveName(q.Name), ast.Quote(q.When), options, dumpLayout.Properties(" PROPERTIES", props), text)
+	head := fmt.Sprintf("CREATE SCHEDULED QUERY %s CRON %s%s%s AS ", ast.HiveName(q.Name), ast.Quote(q.When), options,
+		dumpLayout.Properties(" PROPERTIES", props))
+	d.addWithQuery(head, q.Statement, q.Verbatim)
 	for _, key := range keys {
 		d.add("RESET %s", key)
 	}

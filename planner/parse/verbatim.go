@@ -12,6 +12,9 @@ func HasReference(sql string) bool { return strings.Count(sql, "${") > strings.C
 // Protect returns sql with the same meaning, in a form whose strings Substitute does not change: '${x}' becomes the
 // adjacent strings '$' '{x}'. The variables of a run stay as they are.
 func Protect(d dialect.Dialect, sql string) string {
+	if !HasReference(sql) {
+		return sql
+	}
 	tokens, _ := lex(d, sql, false) // Parse has reported the errors
 	var b strings.Builder
 	done := 0
