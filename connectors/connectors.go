@@ -226,6 +226,12 @@ type Settler interface {
 	Settled(o Object, at time.Time) bool
 }
 
+// WriterDetector is a Store that can find out whether a file is still being written.
+type WriterDetector interface {
+	// HasWriter reports whether a process has o open for writing. It returns false if it cannot tell.
+	HasWriter(o Object) bool
+}
+
 // Locker is a Store that can lock an object while it is read and then replaced.
 type Locker interface {
 	// Lock waits for the lock of path and returns a function that releases it. The lock of a killed process is released too.

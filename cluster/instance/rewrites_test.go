@@ -5,10 +5,12 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 )
@@ -16,6 +18,12 @@ import (
 // deliver writes a file as another program would.
 func (p process) deliver(path, text string) {
 	if err := p.Set.Put(p.t.Context(), path, strings.NewReader(text)); err != nil {
+		p.t.Error(err)
+	}
+}
+
+func (p process) check(err error) {
+	if p.t.Helper(); err != nil {
 		p.t.Error(err)
 	}
 }
@@ -142,18 +150,23 @@ func TestOverwriteSparesNewPartition(t *testing.T) {
 	}
 }
 
-func TestOverwriteOfChangingFile(t *testing.T) {
-	add := func(text string) func(string) error {
-		return func(path string) error {
-			f, err := os.OpenFile(path, os.O_APPEND|os.O_WRONLY, 0)
-			if err != nil {
-				return err
-			}
-			defer f.Close()
-			_, err = f.WriteString(text)
+// add returns a function that appends text to a file.
+func add(text string) func(path string) error {
+	return func(path string) error {
+		f, err := os.OpenFile(path, os.O_APPEND|os.O_WRONLY, 0)
+		if err != nil {
 			return err
 		}
+		defer f.Close()
+		_, err = f.WriteString(text)
+		return err
 	}
+}
+
+// backdate spares a test the wait for a changed file to stay the same.
+func backdate(path string) error { return os.Chtimes(path, time.Time{}, time.Now().Add(-time.Hour)) }
+
+func TestOverwriteOfChangingFile(t *testing.T) {
 	for name, c := range map[string]struct {
 		text   string
 		change func(path string) error
@@ -170,12 +183,14 @@ func TestOverwriteOfChangingFile(t *testing.T) {
 				p.deliver(dir+"/p=1/log", c.text)
 				p.do("create external table t (a int) partitioned by (p int) location '" + dir + "'")
 				p.onceAt("write.close", func() {
-					if err := c.change(dir + "/p=1/log"); err != nil {
-						t.Error(err)
+					p.check(c.change(dir + "/p=1/log"))
+					if name != "rotated" {
+						p.check(backdate(dir + "/p=1/log"))
 					}
 				})
 				p.do("set winnow.force.overwrite=true; insert overwrite table t " + rest)
 				p.has("t", c.want)
+				p.has("t where input__file__name like '%log'", "")
 			})
 		}
 	}
@@ -224,4 +239,108 @@ func TestOverwriteKeepsLateCommitOfOtherWarehouse(t *testing.T) {
 			p.has("t", "1 2")
 		})
 	}
+}
+
+const compact = "insert overwrite table t select * from t"
+
+// withLog returns a process whose table t has one file of another program, and the path of that file.
+func withLog(t *testing.T, text string) (process, string) {
+	p, dir := processIn(t, t.TempDir()), t.TempDir()
+	p.do("set winnow.force.overwrite=true; create table t (a int) location '" + dir + "/t'")
+	p.deliver(dir+"/t/log", text)
+	return p, dir + "/t/log"
+}
+
+func TestOverwriteRefusesOpenFile(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("it needs leases")
+	}
+	t.Parallel()
+	for statement, text := range map[string]string{compact: "", "create or replace table t as select * from t": "1"} {
+		p, log := withLog(t, text)
+		f, err := os.OpenFile(log, os.O_APPEND|os.O_WRONLY, 0)
+		p.check(err)
+		defer f.Close()
+		p.fails(statement, log+" is open for writing")
+		_, err = f.WriteString("2\n")
+		p.check(err)
+		p.has("t", text+"2")
+		p.do("insert overwrite table t select 3")
+		p.has("t", "3")
+	}
+}
+
+func TestOverwriteRefusesGrowingFile(t *testing.T) {
+	t.Parallel()
+	p, log := withLog(t, "1\n")
+	p.Machine.Fault = func(point string) error {
+		if point == "write.close" {
+			p.check(add("2\n")(log))
+			p.check(backdate(log))
+		}
+		return nil
+	}
+	p.fails(compact, log+" has changed")
+	p.has("t", "1 2 2 2 2")
+}
+
+func TestOverwriteRefusesHalfLine(t *testing.T) {
+	t.Parallel()
+	p, log := withLog(t, "1\n")
+	p.onceAt("write.close", func() { p.check(add("2")(log)) })
+	p.fails(compact, "ends within a line")
+	p.check(add("3")(log))
+	p.do(compact)
+	p.has("t", "1 23")
+}
+
+func TestOverwriteWaitsForChangedFile(t *testing.T) {
+	t.Parallel()
+	p, log := withLog(t, "1\n")
+	p.onceAt("write.close", func() { p.check(add("2\n")(log)) })
+	begun := time.Now()
+	p.do(compact)
+	if took := time.Since(begun); took < time.Second {
+		t.Errorf("the file counted as finished after %v", took)
+	}
+	p.has("t", "1 2")
+}
+
+func TestOverwriteKeepsLinesAppendedDuringMove(t *testing.T) {
+	for _, interrupted := range []bool{false, true} {
+		p, log := withLog(t, "a\n1\n")
+		p.do("alter table t set tblproperties ('skip.header.line.count'='1')")
+		release := p.hold()
+		p.do(compact)
+		var moved, failed atomic.Bool
+		p.Machine.Fault = func(point string) error {
+			if point == "local.move" && !moved.Swap(true) {
+				return add("2\n3\n")(log)
+			}
+			if point == "local.list" && interrupted && moved.Load() && !failed.Swap(true) {
+				return os.ErrInvalid
+			}
+			return nil
+		}
+		release()
+		p.do("select * from t")
+		p.vacuum()
+		p.has("t", "1 2 3")
+	}
+}
+
+func TestOverwriteRefusesSkippedFiles(t *testing.T) {
+	bucket := enginetest.StartBucket(t)
+	p := processIn(t, t.TempDir())
+	for _, key := range []string{"t/p=1/a", "t/p=1/cold", "t/p=2/a", "t/p=3/a"} {
+		bucket.Put(key, []byte("1\n"))
+	}
+	bucket.Archive("t/p=1/cold", "GLACIER", false)
+	bucket.Put("t/p=2/bad.gz", []byte("\x1f\x8b\x08\x00"))
+	p.do(`set winnow.force.overwrite=true; create external table t (a int) partitioned by (p int) location 's3://b/t'
+		tblproperties ('read_restored_glacier_objects'='true', 'on_bad_file'='skip')`)
+	p.fails(compact+" where p = 1", "t/p=1/cold is archived")
+	p.fails(compact+" where p = 2", "t/p=2/bad.gz")
+	p.do("insert overwrite table t partition (p=3) select count(*) from t")
+	p.has("t", "1 1 3")
 }

@@ -10,6 +10,7 @@ package pinned
 import (
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"sync"
 
@@ -24,6 +25,8 @@ type Folders struct {
 	// Pending is for visibility.Filter, which must also come to the same result each time.
 	Pending sync.Map
 
+	earlier *Folders // of the previous attempt, or nil
+
 	mu         sync.Mutex
 	resolver   catalog.Resolver
 	targets    region // where the statement may replace files
@@ -37,7 +40,7 @@ type Folders struct {
 // New returns Folders without listings. They keep the targets of the earlier attempt, which may be nil.
 func New(earlier *Folders) *Folders {
 	f := &Folders{
-		targets: region{}, unpinned: region{},
+		earlier: earlier, targets: region{}, unpinned: region{},
 		levels: map[string]level{}, read: region{}, registries: map[string][]registry{},
 	}
 	if earlier != nil {
@@ -79,6 +82,19 @@ func (f *Folders) WasRead(folder string) bool {
 	defer f.mu.Unlock()
 	_, read := f.read[f.resolver.Literal(folder)]
 	return read
+}
+
+// HasChanged reports whether an earlier attempt has listed o with another size or modification time.
+func (f *Folders) HasChanged(o connectors.Object) bool {
+	folder, name := path.Split(o.Path)
+	for e := f.earlier; e != nil; e = e.earlier {
+		l, _, _ := view{folders: e}.level(folder, nil)
+		i, listed := slices.BinarySearchFunc(l, name, comparePath)
+		if listed && (l[i].Size != o.Size || !l[i].ModTime.Equal(o.ModTime)) {
+			return true
+		}
+	}
+	return false
 }
 
 // ForQueries returns a copy of set whose method Lister pins the targets. It returns set itself if f is nil.

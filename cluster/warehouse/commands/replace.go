@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // foreignFilesHint is the error hint for an overwrite that would replace files written by other programs.
@@ -86,6 +87,7 @@ func (t *transaction) remove(ctx context.Context, c catalog.Replace) error {
 		old.Root = visibility.Root(table, old.Path)
 		t.root(old.Root) // even without files, the statement must not succeed behind a fence
 	}
+	old.Header = int(property.Header.Get(table.Properties()))
 	c.At, c.Table = t.s.Session.Now, table.FullName()
 	t.change(c)
 	if len(old.Files) == 0 {

@@ -7,10 +7,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/cluster/warehouse/visibility"
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/exec/format/columnar"
-	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -38,17 +35,10 @@ func (s *Statement) overwrites(keyword bool) bool {
 	return keyword || existingOf(s.Session) == overwriteExisting
 }
 
-// rewritten is a folder that a transaction empties.
-type rewritten struct {
-	contents
-	files []catalog.File // one for each visible file
-}
-
 // toReplace returns the records of the visible files of c, and notes them for checkRewritten.
 func (t *transaction) toReplace(ctx context.Context, c contents) ([]catalog.File, error) {
-	files, err := t.s.records(ctx, c.folder, c.visible)
-	t.rewritten = append(t.rewritten, rewritten{c, slices.Clone(files)})
-	return files, err
+	t.rewritten = append(t.rewritten, c)
+	return t.s.records(ctx, c.folder, c.visible)
 }
 
 // spareNew keeps the files of the dynamic partitions that were registered after the query had read their table.
@@ -85,23 +75,34 @@ func (t *transaction) offload(ctx context.Context, query logical.Node, to target
 	return plan, err
 }
 
-// checkRewritten returns connectors.ErrChanged if the commit could lose or double rows of other programs.
+// checkRewritten fails if the commit could lose or double rows of other programs.
 func (t *transaction) checkRewritten(ctx context.Context) error {
 	s := t.s
 	if s.pins == nil {
 		return nil
 	}
-	if i := slices.IndexFunc(t.lateCommits, s.wasRead); i >= 0 {
-		return changedError(t.lateCommits[i].Path)
-	}
-	for _, r := range t.rewritten {
-		var err error
-		if t.readRemotely {
-			err = s.checkUnchanged(ctx, r.contents)
-		} else {
-			err = s.checkInPlace(ctx, r)
+	for _, o := range t.lateCommits {
+		if o.Size > 0 && s.wasRead(o) {
+			return changedError(o.Path)
 		}
-		if err != nil {
+	}
+	var read []connectors.Object
+	for _, c := range t.rewritten {
+		for _, o := range c.visible {
+			if t.readRemotely || s.wasRead(o) {
+				read = append(read, o)
+			}
+		}
+	}
+	if err := s.checkFinished(ctx, read); err != nil {
+		return err
+	}
+	check := s.checkInPlace
+	if t.readRemotely {
+		check = s.checkUnchanged
+	}
+	for _, c := range t.rewritten {
+		if err := check(ctx, c); err != nil {
 			return err
 		}
 	}
@@ -109,7 +110,7 @@ func (t *transaction) checkRewritten(ctx context.Context) error {
 }
 
 func (s *Statement) wasRead(o connectors.Object) bool {
-	return o.Size > 0 && s.pins.WasRead(connectors.Parent(o.Path))
+	return s.pins.WasRead(connectors.Parent(o.Path))
 }
 
 func changedError(path string) error { return fmt.Errorf("%s: %w", path, connectors.ErrChanged) }
@@ -118,42 +119,22 @@ func sameVersion(a, b connectors.Object) bool {
 	return a.Path == b.Path && a.Size == b.Size && a.ETag == b.ETag && a.ModTime.Equal(b.ModTime)
 }
 
-// checkInPlace fails if a file that was read has been renamed or written again, since its rows would stay beside their
-// copies. A file may have grown by whole lines, which the move to the trash leaves in the table.
-func (s *Statement) checkInPlace(ctx context.Context, r rewritten) error {
-	if !slices.ContainsFunc(r.visible, s.wasRead) {
+// checkInPlace fails if a file that was read has been renamed or written to.
+func (s *Statement) checkInPlace(ctx context.Context, c contents) error {
+	if !slices.ContainsFunc(c.visible, s.wasRead) {
 		return nil
 	}
-	now, err := s.Trash.FilesBelow(ctx, r.folder)
+	now, err := s.Trash.FilesBelow(ctx, c.folder)
 	if err != nil {
 		return err
 	}
-	for i, was := range r.visible {
-		is := now[r.files[i].Name]
-		if sameVersion(was, is) || !s.wasRead(was) {
-			continue
-		}
-		if grown, err := s.grewByLines(ctx, r.files[i], is); err != nil {
-			return err
-		} else if !grown {
-			return changedError(was.Path)
+	for _, was := range c.visible {
+		is := now[strings.TrimPrefix(was.Path, c.folder+"/")]
+		if !sameVersion(was, is) && s.wasRead(was) {
+			return unfinishedError(was.Path, "has changed since it was listed")
 		}
 	}
 	return nil
-}
-
-func (s *Statement) grewByLines(ctx context.Context, was catalog.File, is connectors.Object) (bool, error) {
-	grown, err := visibility.Continues(ctx, s.Set, was, is)
-	if !grown || textfile.HasCompressedName(is.Path) { // the scan has checked where a compressed file ends
-		return grown, err
-	}
-	store, err := s.Set.Store(is.Path)
-	if err != nil {
-		return false, err
-	}
-	var last [1]byte
-	err = columnar.ReadAt(columnar.Object(ctx, store, is), was.Size-1, last[:])
-	return last[0] == '\n', err
 }
 
 // checkUnchanged fails unless a folder still has exactly the files of c.
@@ -161,6 +142,9 @@ func (s *Statement) checkUnchanged(ctx context.Context, c contents) error {
 	now, err := s.contentsOf(ctx, c.of, c.folder, c.deep)
 	slices.SortFunc(now.visible, func(a, b connectors.Object) int { return strings.Compare(a.Path, b.Path) })
 	if err != nil || slices.EqualFunc(c.visible, now.visible, sameVersion) {
+		return err
+	}
+	if err := s.checkInPlace(ctx, c); err != nil { // it can name the file
 		return err
 	}
 	return changedError(c.folder)
@@ -193,6 +177,9 @@ func (t *transaction) checkPredecessor(ctx context.Context, old target) error {
 	}
 	c, err := s.pinnedContents(ctx, outputOf(old.table), old.location, true)
 	if err != nil {
+		return err
+	}
+	if err := s.checkFinished(ctx, c.visible); err != nil {
 		return err
 	}
 	return s.checkUnchanged(ctx, c)

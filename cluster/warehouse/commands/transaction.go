@@ -41,7 +41,7 @@ type transaction struct {
 	nearby      []catalog.Owner // see warnBorrowers
 	searched    bool            // for nearby
 
-	rewritten    []rewritten
+	rewritten    []contents
 	readRemotely bool                // another engine has read those folders
 	lateCommits  []connectors.Object // replaced files that an overtaken write has committed since the listing
 

@@ -116,7 +116,11 @@ func (m *move) clear(ctx context.Context, f catalog.Folder, destinations []desti
 	if err != nil {
 		return err
 	}
-	if stays, err := m.toFirst(ctx, store, f, destinations); stays || err != nil {
+	stays, err := m.toFirst(ctx, store, f, destinations)
+	if err == nil {
+		err = m.keepAppended(ctx, f, destinations, stays)
+	}
+	if stays || err != nil {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		m.d.Stays = m.d.Stays || stays
@@ -140,7 +144,8 @@ func (m *move) toFirst(
 ) (stays bool, refusal error) {
 	_, renames := store.(connectors.Mover)
 	for i, to := range destinations {
-		files, err := m.remaining(ctx, store, f)
+		files, continued, err := m.inPlace(ctx, m.visible, f)
+		files = append(files, continued...)
 		if resumed := i == 0 && len(files) < len(f.Files); resumed && err == nil {
 			err = m.recordUsed(ctx, store, destinations...)
 		}
@@ -169,18 +174,6 @@ func (m *move) toFirst(
 		return true, nil
 	}
 	return false, refusal
-}
-
-// remaining returns the files of f that have yet to move. It first saves what was appended to them.
-func (m *move) remaining(ctx context.Context, store connectors.Store, f catalog.Folder) ([]connectors.Object, error) {
-	files, continued, err := m.inPlace(ctx, m.visible, f)
-	for _, added := range continued {
-		if err := m.keepAdded(ctx, store, m.d, added); err != nil {
-			return nil, err
-		}
-		files = append(files, added.Object)
-	}
-	return files, err
 }
 
 func (to destination) pathOf(f catalog.Folder, o connectors.Object) string {
@@ -245,6 +238,14 @@ func (m *move) record(to destination) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.d.Trash = append(m.d.Trash, to.entry)
+}
+
+// used returns the destinations that have been recorded.
+func (m *move) used(destinations []destination) []destination {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	unused := func(to destination) bool { return !slices.Contains(m.d.Trash, to.entry) }
+	return slices.DeleteFunc(slices.Clone(destinations), unused)
 }
 
 // recordUsed records the destinations to which an incomplete attempt has moved files.

@@ -2,9 +2,7 @@ package trash
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"path"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -17,21 +15,6 @@ func (t *Trash) visible(ctx context.Context) (*visibility.Filter, error) {
 	return &visibility.Filter{Snapshot: snap}, err
 }
 
-// keepAdded copies the bytes that were appended to a replaced file into a new file beside it. The table then has the
-// same rows as if the replaced file had gone to the trash at once.
-func (t *Trash) keepAdded(ctx context.Context, store connectors.Store, d *catalog.Discarded, added connectors.Range) error {
-	folder, name := path.Split(added.Object.Path)
-	to := fmt.Sprintf("%scontinued-%d-%s", folder, d.Number, name)
-	if err := t.Set.Remove(ctx, to); err != nil { // the copy that a killed process has made
-		return err
-	}
-	r, err := store.OpenRange(ctx, added.Object, added.Off, added.Len)
-	if err != nil {
-		return err
-	}
-	return errors.Join(t.Set.Put(ctx, to, r), r.Close())
-}
-
 // tombstones returns the paths of the marker files that hide the replaced files of f from other warehouses. The markers are removed only after the files
 // that they hide.
 func (t *Trash) tombstones(d *catalog.Discarded, f catalog.Folder) []string {
@@ -41,11 +24,11 @@ func (t *Trash) tombstones(d *catalog.Discarded, f catalog.Folder) []string {
 	return visibility.Tombstones(d.Write, f)
 }
 
-// inPlace returns the replaced files of f that are still in their folder: those that have not changed, and the new
-// bytes of those that have grown.
+// inPlace returns the replaced files of f that are still in their folder: those that have not changed, and those
+// that have grown.
 func (t *Trash) inPlace(
 	ctx context.Context, visible *visibility.Filter, f catalog.Folder,
-) (files []connectors.Object, continued []connectors.Range, err error) {
+) (files, continued []connectors.Object, err error) {
 	if len(f.Files) == 0 {
 		return nil, nil, nil
 	}
@@ -66,7 +49,7 @@ func (t *Trash) inPlace(
 		if grown, err := visibility.Continues(ctx, t.Set, file, o); err != nil {
 			return nil, nil, err
 		} else if grown {
-			continued = append(continued, connectors.Range{Object: o, Off: file.Size, Len: o.Size - file.Size})
+			continued = append(continued, o)
 		}
 	}
 	return files, continued, nil
