@@ -343,4 +343,5 @@ func TestOverwriteRefusesSkippedFiles(t *testing.T) {
 	p.fails(compact+" where p = 2", "t/p=2/bad.gz")
 	p.do("insert overwrite table t partition (p=3) select count(*) from t")
 	p.has("t", "1 1 3")
+	p.do("set winnow.on_bad_file=salvage; insert overwrite table t partition (p=2) select a from t where p = 2")
 }

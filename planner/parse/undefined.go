@@ -37,14 +37,6 @@ func Undefined(d dialect.Dialect, sql string) (places []diag.Span) {
 	return places
 }
 
-// IsSettable reports whether SET can give a value to a variable that Undefined has found.
-func IsSettable(ref string) bool {
-	name := strings.Trim(ref, "${ }")
-	space, _ := variable(name)
-	isPlain := !strings.Contains(name, ":") || strings.HasPrefix(name, "run.")
-	return isPlain || space == "hivevar" || space == "hiveconf"
-}
-
 var namedGroup = lazyregexp.New(`\(\?P?<(\w+)>`)
 
 // hasOwnVariables reports whether the string after the given tokens is a template, a log format or a command.

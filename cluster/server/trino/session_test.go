@@ -91,7 +91,7 @@ func TestSessions(t *testing.T) {
 			`select '${env:${name}}', '${a}', '${b}' => [["${env:PATH}","${env:PATH}","${winnow.dialect}"]]`,
 			"prepare p from select '${env:PATH}', ?", `execute p using '${env:HOME}' => [["${env:PATH}","${env:HOME}"]]`,
 			`execute immediate 'select ''${env:PATH}'' a' => [["${env:PATH}"]]`,
-			"insert overwrite table log select 1 where '${env:PATH}' = '' => [[0]]"}},
+			"insert overwrite table log select 1 where '${env:PATH}' = '' => error: UNKNOWN…"}},
 		{"Session: max_recursion_depth=5", []string{`set winnow.max.recursion => [["winnow.max.recursion=5"]]`, "set winnow.max.recursion=7",
 			`set winnow.max.recursion => [["winnow.max.recursion=7"]]`, "reset session max_recursion_depth", `set winnow.max.recursion => [["winnow.max.recursion=1000"]]`}},
 		{"", []string{`set session nonsense = 'x' => [[true]] warning: an option is not applied: no session property "nonsense"…`,

@@ -31,8 +31,7 @@ func (s *Session) SetScope(scope Scope) { s.scope = scope }
 func (s *Session) Verbatim() bool { return s.scope != AllVariables }
 
 // CheckVariables warns about a variable without a value in the text of st. It refuses a statement that removes rows,
-// because a condition on the text ${…} selects all rows or none. A verbatim session gets no warning, and is refused
-// only for the variables that SET can define.
+// because a condition on the text ${…} selects all rows or none. A verbatim session gets only the refusal.
 func (s *Session) CheckVariables(text string, st ast.Statement, warn warning.Func) error {
 	places := parse.Undefined(s.Dialect(), text)
 	if len(places) == 0 || Handles(st) { // SET and PREPARE store their text for later
@@ -65,11 +64,7 @@ func (s *Session) StoredChecker(st ast.Statement) func(dialect.Dialect, string, 
 
 func (s *Session) reportUndefined(text string, places []diag.Span, st ast.Statement, remedy string, warn warning.Func) error {
 	removes := len(places) > 0 && removesRows(st, s.ForStatement().Settings)
-	if s.Verbatim() {
-		isText := func(at diag.Span) bool { return !removes || !parse.IsSettable(text[at.Start:at.End]) }
-		places = slices.DeleteFunc(places, isText)
-	}
-	if len(places) == 0 {
+	if isText := s.Verbatim() && !removes; isText || len(places) == 0 {
 		return nil
 	}
 	remedy += ", or write concat('$', '{…}') for that text"

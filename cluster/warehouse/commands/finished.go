@@ -2,6 +2,8 @@ package commands
 
 import (
 	"context"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -11,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -108,7 +111,7 @@ func (s *Statement) checkNotSkipped(files []connectors.Object) error {
 				WithHint("restore and read them, or overwrite only partitions without archived objects")
 		}
 	}
-	damaged := warnings.WithCode(warning.DamagedFile)
+	damaged := slices.DeleteFunc(warnings.WithCode(warning.DamagedFile), s.isSalvaged)
 	if len(damaged) == 0 {
 		return nil
 	}
@@ -120,8 +123,18 @@ func (s *Statement) checkNotSkipped(files []connectors.Object) error {
 	for _, w := range damaged {
 		if unnamed := w.File == "" || w.More > 0; unnamed || replaced[r.Literal(w.File)] {
 			return diag.Errorf(diag.BadFile, "cannot overwrite a file that was not read completely: %s", w.Text).
-				WithHint("repair the file, or move it out of the table's folder")
+				WithHint("repair the file, move it out of the table's folder, or set %s=salvage", settings.OnBadFile.Key)
 		}
 	}
 	return nil
+}
+
+// isSalvaged reports whether the query has read what it can of a damaged file. Writing that back repairs the table.
+func (s *Statement) isSalvaged(damage warning.Warning) bool {
+	how := settings.OnBadFile.Get(s.Session.Settings)
+	database, name, _ := strings.Cut(damage.Table, ".")
+	if t := s.env.Bind.Snapshot.Table(database, name); how == "" && t != nil {
+		how = property.OnBadFile.Get(t.Properties())
+	}
+	return how == "salvage"
 }
