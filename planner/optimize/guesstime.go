@@ -93,15 +93,18 @@ func (k *keyFilter) relyOn(ctx context.Context, keep keepFunc) (saves bool, err 
 	if seen+unseen == 0 || (guess.Complete && unseen == 0) {
 		return seen > 0, err
 	}
-	amount := counted(unseen, "unseen file")
+	amount, reason := counted(unseen, "unseen file"), "the dates in their paths"
+	if guess.Complete && unseen == 1 {
+		reason = "the date in its path"
+	}
 	switch {
 	case !guess.Complete: // the files were not all listed, so they cannot be counted
 		amount = "the unseen files of about " + counted(max(1, skipped(daysOf(guess))), "day")
 	case len(k.conds) > 0: // those exclude some of them anyway
 		amount = "up to " + amount
 	}
-	k.env.Warn(warning.PrunedByPath.Newf("skipped %s of %s by the dates in their paths: set %s=false to read them",
-		amount, k.scan.Table.Name, settings.InferTime.Key))
+	k.env.Warn(warning.PrunedByPath.Newf("skipped %s of %s by %s: set %s=false to read all files",
+		amount, k.scan.Table.Name, reason, settings.InferTime.Key))
 	return true, err
 }
 

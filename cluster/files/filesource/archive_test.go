@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	notice  = "by the dates in their paths"
+	notice  = "set winnow.time.infer=false"
 	oneHour = " where `$time` >= '2024-03-03 10:00:00' and `$time` < '2024-03-03 11:00:00'"
 	hive    = "year=2006/month=01/day=02/hour=15/a.json"
 	plain   = "2006/01/02/15/a.json"

@@ -133,6 +133,7 @@ func TestWhatIsSeenOverrulesTheSlack(t *testing.T) {
 	tr.wantFrom(2, "select count(*) from t"+oneHour, "2")
 	tr.want("select min(ts), max(ts) from t", early.Format(time.DateTime)+" | "+late.Format(time.DateTime))
 	tr.want("select ts from t order by ts desc limit 2", "NULL", late.Format(time.DateTime))
+	tr.warns(tr.want("analyze t"), "early.json has rows beyond the slack", true)
 }
 
 func TestRowsWithoutTimeSortFirst(t *testing.T) {

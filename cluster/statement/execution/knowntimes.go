@@ -73,6 +73,9 @@ func (r *runningRows) keepTimes(ctx context.Context, failure error) error {
 		if failure != nil || r.times.hidden {
 			continue
 		}
+		if r.times.analyzing { // the slack may have been declared after the files were seen
+			fresh = records
+		}
 		r.times.adviseSlack(scan, fresh, q.Warn)
 		if _, ok := r.times.advisable[scan.ID]; ok {
 			failure = r.times.adviseColumn(ctx, scan, q)
@@ -81,7 +84,7 @@ func (r *runningRows) keepTimes(ctx context.Context, failure error) error {
 	return failure
 }
 
-// adviseSlack reports a newly seen file that contradicts a declared slack, to ANALYZE and to a query that has relied
+// adviseSlack reports a file that contradicts a declared slack, to ANALYZE and to a query that has relied
 // on that slack. Other machines and unseen files still depend on it.
 func (w *timeWatch) adviseSlack(scan *logical.Scan, records []timeindex.Record, warn warning.Func) {
 	if len(records) == 0 || scan.Pruned == nil {
