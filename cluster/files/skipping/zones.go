@@ -1,6 +1,7 @@
 package skipping
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
@@ -144,8 +145,10 @@ func (z *zones) load(c *column, need bounds.Need, i int) []byte {
 		return nil
 	}
 	data, err := blocks.Next()
-	if err != nil {
-		return nil // a damaged entry is a miss, and request asks for its summaries again
+	if errors.Is(err, diskcache.ErrDamaged) { // the entry is empty now: another may have the summary, or request asks for it
+		return z.load(c, need, i)
+	} else if err != nil {
+		return nil
 	}
 	z.readable[i] = true
 	if need != bounds.Range {
