@@ -23,7 +23,12 @@ type outcome struct {
 
 	Skipped, Cached, Reused int64 // bytes of files
 	Kept                    bool  // it came from the result cache
+	Partitions              int   // that were read; 0 if the user or an early error does not show it
+	PrunedByTime            bool
 }
+
+// aboutUnseen lists the advice that depends on which files the cache knows.
+var aboutUnseen = []warning.Code{warning.LateRows, warning.TimeColumn, warning.PrunedByPath}
 
 // outcome runs q in a new session and returns what the user observes. If the query fails, its error is recorded in o and not returned as err.
 func (w *world) outcome(q life.Query, root string) (o outcome, err error) {
@@ -63,6 +68,7 @@ func (o *outcome) read(ctx context.Context, res *coord.Result) error {
 		err = closed
 	}
 	summary := res.Summary()
+	o.Partitions, o.PrunedByTime = summary.PartitionsKept, summary.PrunedByTime
 	s := summary.Stats
 	o.Skipped, o.Cached, o.Reused, o.Kept = s.GetBytesSkipped(), s.GetBytesCached(), s.GetBytesReused(), summary.Cached
 	o.Findings = []string{fmt.Sprintf("%d bad rows, %d bad values, %d extra fields, %d long lines, %d texts not UTF-8",
@@ -74,7 +80,7 @@ func (o *outcome) read(ctx context.Context, res *coord.Result) error {
 		o.Findings = append(o.Findings, fmt.Sprintf("%d texts not UTF-8 in %s", n, file))
 	}
 	for _, w := range s.WarningList() {
-		if w.Code != warning.LateRows && w.Code != warning.TimeColumn { // this advice is about files that are new to the cache
+		if !slices.Contains(aboutUnseen, w.Code) {
 			o.Findings = append(o.Findings, fmt.Sprintf("%q", w.Text))
 		}
 	}
@@ -99,7 +105,14 @@ func (o outcome) raced(want outcome, q life.Query, parallel bool) bool {
 
 // spared reports whether strict mode has failed on a file without a cache, which it may have skipped by its times.
 func (o outcome) spared(want outcome, q life.Query) bool {
-	return slices.Contains(q.Settings, life.Strict) && want.failedOnData() && (o.Skipped > 0 || o.failedOnData())
+	return slices.Contains(q.Settings, life.Strict) && want.failedOnData() && (o.Skipped > 0 || o.Kept || o.failedOnData())
+}
+
+// overruled reports whether known late rows may have led the query to folders that it skips by their dates without a
+// cache. TestArchivesAreExact checks such results against a model.
+func (o outcome) overruled(want outcome) bool {
+	mayHaveReadMore := o.Partitions > want.Partitions || o.Partitions == 0
+	return want.PrunedByTime && mayHaveReadMore && o.Kind != diag.Internal
 }
 
 func (o outcome) failedOnData() bool { return o.Kind == diag.BadFile || o.Kind == diag.BadValue }

@@ -29,7 +29,7 @@ const (
 	killedWriting   = "killed while an entry was written"
 	boundReached    = "queries with a cache at least half full"
 	failedAlike     = "queries that failed in both engines"
-	undecided       = "queries whose errors depend on timing"
+	undecided       = "queries that depend on timing or on known times"
 	findingsEqual   = "queries whose warnings and counts were compared"
 	findingsFromHit = "of these, from a cache and with bad data or warnings"
 )
@@ -265,7 +265,7 @@ func (s *cacheSite) check(q life.Query, got outcome) error {
 	if err != nil {
 		return err
 	}
-	if got.spared(want, q) || got.raced(want, q, s.Slots > 1 || s.Workers > 0) {
+	if got.spared(want, q) || got.overruled(want) || got.raced(want, q, s.Slots > 1 || s.Workers > 0) {
 		s.counts[undecided]++
 		return nil
 	}

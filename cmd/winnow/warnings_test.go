@@ -45,8 +45,10 @@ var ofSomeClients = []warning.Code{
 }
 
 // notInAthena are the codes whose causes give no warning in Athena's dialect. There, a value that does not fit is an
-// error, subfolders are read, and a backslash is no escape.
-var notInAthena = []warning.Code{warning.Overflow, warning.LossyCast, warning.SubfoldersSkipped, warning.WrittenRows}
+// error, subfolders are read, a backslash is no escape, and its clients have no variables.
+var notInAthena = []warning.Code{
+	warning.Overflow, warning.LossyCast, warning.SubfoldersSkipped, warning.WrittenRows, warning.UndefinedVariable,
+}
 
 // TestEveryWarning causes each warning that affects a result, as testdata/warnings describes, and looks for it wherever
 // a user could read that result.
@@ -182,6 +184,9 @@ func (c *cause) checkClients() {
 		way{"flight trailers", true, c.byTrailers}, way{"web UI", false, c.byWebUI}, way{"stdio", false, c.byStdio},
 		way{"Go", false, c.byGo}, way{"database/sql", false, c.byDriver})
 	for _, w := range ways {
+		if isText := c.code == warning.UndefinedVariable && strings.HasPrefix(w.name, "trino"); isText {
+			continue
+		}
 		var out seen
 		if err := w.run(c.Context(), nil, []string{c.sql}, &out); err != nil {
 			c.Errorf("%s: %v", w.name, err)
