@@ -43,7 +43,7 @@ func TestHorizon(t *testing.T) {
 	if got := look(t.Context()); got != before || got.owners != 1 {
 		t.Errorf("without a horizon: %+v, and before: %+v", got, before)
 	}
-	ctx := catalog.WithHorizon(t.Context(), clock.now)
+	ctx := catalog.WithHorizon(t.Context(), clock.now())
 	if got, want := look(ctx), (seen{before.databases + 1, 1, 2, 0}); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -23,16 +24,20 @@ import (
 	"github.com/winnowdb/winnow/proto/hmspb"
 )
 
-// clock is a time that a test moves.
-type clock struct{ now time.Time }
+// clock is a time that a test moves while the source's goroutines read it.
+type clock struct {
+	start  time.Time
+	passed atomic.Int64
+}
 
-func (c *clock) pass(d time.Duration) { c.now = c.now.Add(d) }
+func (c *clock) now() time.Time       { return c.start.Add(time.Duration(c.passed.Load())) }
+func (c *clock) pass(d time.Duration) { c.passed.Add(int64(d)) }
 
 func newSource(t *testing.T, uris string) (*Source, *clock) {
 	t.Helper()
 	m := sys.Host("")
-	c := &clock{time.Now()}
-	m.Now = func() time.Time { return c.now }
+	c := &clock{start: time.Now()}
+	m.Now = c.now
 	w, err := store.Open(t.TempDir(), m)
 	if err != nil {
 		t.Fatal(err)
