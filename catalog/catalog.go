@@ -208,6 +208,11 @@ func (t *Table) SparkProvider() string {
 // AllColumns returns the data columns and then the partition columns.
 func (t *Table) AllColumns() []Column { return append(slices.Clone(t.Columns), t.Partition...) }
 
+// ColumnIndex returns the position of the data column called name, or -1.
+func (t *Table) ColumnIndex(name string) int {
+	return slices.IndexFunc(t.Columns, func(c Column) bool { return c.Name == name })
+}
+
 // Has reports whether t has a data or partition column called name.
 func (t *Table) Has(name string) bool {
 	is := func(c Column) bool { return c.Name == name }

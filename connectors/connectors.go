@@ -75,8 +75,8 @@ const (
 	Tried                   // archived and perhaps restored, and the session reads it anyway
 )
 
-// Opens reports whether the listing shows that an object with this status can be read.
-func (a Archive) Opens() bool { return a == Readable || a == Restored }
+// IsArchived reports whether o is archived, and the listing shows no restored copy that the session may read.
+func (o Object) IsArchived() bool { return o.Archive != Readable && o.Archive != Restored }
 
 // LeftOut reports whether readers should skip an object with this archive status. The argument usual is the default for settings.Archived, which applies
 // if the session has not set it.

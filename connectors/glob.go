@@ -136,3 +136,11 @@ func Below(path, folder string) bool {
 	folder = strings.TrimSuffix(folder, "/")
 	return path == folder || strings.HasPrefix(path, folder+"/")
 }
+
+// WithSlash returns a folder with a slash at its end.
+func WithSlash(folder string) string {
+	if strings.HasSuffix(folder, "/") {
+		return folder
+	}
+	return folder + "/"
+}

@@ -130,7 +130,7 @@ func (tr *Tree) Prune(ctx context.Context, nodes []Node) (kept []Node, err error
 		nodes = slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool {
 			folder, _ := connectors.Glob(n.Location)
 			mayHaveManifests := n.Own != ""
-			return !mayHaveManifests && !tr.t.AskedPaths.Some(strings.TrimSuffix(folder, "/")+"/")
+			return !mayHaveManifests && !tr.t.AskedPaths.Some(connectors.WithSlash(folder))
 		})
 	}
 	if tr.prune == nil {

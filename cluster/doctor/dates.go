@@ -168,14 +168,12 @@ func (d *Dates) Check(ctx context.Context, set *connectors.Set, cache *ExtentCac
 // readable returns d without the archived files, or nil if none remains.
 func (d *Dates) readable() *Dates {
 	readable := *d
-	readable.files = slices.DeleteFunc(slices.Clone(d.files), datedFile.isArchived)
+	readable.files = slices.DeleteFunc(slices.Clone(d.files), datedFile.IsArchived)
 	if len(readable.files) == 0 {
 		return nil
 	}
 	return &readable
 }
-
-func (f datedFile) isArchived() bool { return !f.Archive.Opens() }
 
 // sample chooses the files to read. Their number grows with the table, up to a limit.
 func (d *Dates) sample() []datedFile {

@@ -72,15 +72,11 @@ type extentReader struct {
 
 func newExtentReader(set *connectors.Set, t *catalog.Table, cache *ExtentCache) (*extentReader, error) {
 	r := &extentReader{set: set, t: t, time: eventtime.Of(t), cache: cmp.Or(cache, &ExtentCache{})}
-	if r.time == nil || slices.ContainsFunc(r.time.Columns(), func(name string) bool { return r.index(name) < 0 }) {
+	if r.time == nil || slices.ContainsFunc(r.time.Columns(), func(name string) bool { return r.t.ColumnIndex(name) < 0 }) {
 		return nil, Contradiction("no field of the records holds their time")
 	}
 	r.definition = sha256.Sum256(fmt.Append(nil, t.Format.Reader(), t.Properties(), t.Columns))
 	return r, nil
-}
-
-func (r *extentReader) index(name string) int {
-	return slices.IndexFunc(r.t.Columns, func(c catalog.Column) bool { return c.Name == name })
 }
 
 func (r *extentReader) read(ctx context.Context, o connectors.Object) (extent, error) {
@@ -127,7 +123,7 @@ func (r *extentReader) times(ctx context.Context, o connectors.Object, limit int
 func (r *extentReader) expression(o connectors.Object) (value expr.Expr, columns []int, err error) {
 	var b expr.Builder
 	modified := b.Cast(expr.String(o.ModTime.UTC().Format(time.DateTime)), datatype.Timestamp)
-	columns = []int{r.index(r.time.Sources[0][0].Column)}
+	columns = []int{r.t.ColumnIndex(r.time.Sources[0][0].Column)}
 	value, err = r.time.Expr(func(name string) expr.Expr {
 		index, typ := rawRecord, arrow.DataType(datatype.String)
 		switch {
@@ -136,7 +132,7 @@ func (r *extentReader) expression(o connectors.Object) (value expr.Expr, columns
 		case name == eventtime.Modified:
 			return modified
 		case name != eventtime.Record:
-			index = r.index(name)
+			index = r.t.ColumnIndex(name)
 			typ = r.t.Columns[index].Type
 		case !serde.HasRecords(r.t.Format.Reader()):
 			return nil

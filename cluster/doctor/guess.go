@@ -90,7 +90,7 @@ func (d *Dates) mostly(least timeindex.Sight, sights []timeindex.Sight) bool {
 		if sights[i] >= least {
 			continue
 		}
-		if f.isArchived() {
+		if f.IsArchived() {
 			return false
 		}
 		lacking++

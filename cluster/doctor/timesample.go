@@ -40,7 +40,7 @@ func (t Table) endFiles(ctx context.Context) ([]File, error) {
 		if err != nil {
 			return nil, err
 		}
-		files = slices.DeleteFunc(files, func(f File) bool { return !f.Archive.Opens() })
+		files = slices.DeleteFunc(files, File.IsArchived)
 		if len(files) == 0 && more {
 			continue
 		}

@@ -31,7 +31,7 @@ func needless(t *catalog.Table, a ast.AlterAction) bool {
 
 // dataColumn returns the index of a column of t that is to be renamed or dropped.
 func dataColumn(t *catalog.Table, id ast.Ident) (int, error) {
-	if i := slices.IndexFunc(t.Columns, func(c catalog.Column) bool { return c.Name == id.Name }); i >= 0 {
+	if i := t.ColumnIndex(id.Name); i >= 0 {
 		return i, nil
 	}
 	if t.Has(id.Name) {

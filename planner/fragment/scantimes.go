@@ -7,7 +7,6 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/prune/scantimes"
@@ -26,7 +25,7 @@ func (c *cutter) addTimes(n *logical.Scan, spec *winnowpb.Scan) error {
 		return scantimes.Attach(spec, nil)
 	}
 	if n.Pruned != nil && n.Pruned.Filter.Times != nil {
-		spec.Time = &winnowpb.TimeColumn{Column: uint32(dataIndex(n.Table, recorded.Sources[0][0].Column))}
+		spec.Time = &winnowpb.TimeColumn{Column: uint32(n.Table.ColumnIndex(recorded.Sources[0][0].Column))}
 	}
 	event, zone := eventtime.Of(n.Table), c.cfg.Session.Zone
 	times := []expr.Expr{inUTC}
@@ -86,13 +85,9 @@ func (c *cutter) timeIn(n *logical.Scan, e *eventtime.Time, form timeForm, zone 
 	return expr.Fold(expr.Rewrite(value, func(e expr.Expr) expr.Expr { return entryAsColumn(n, e) }), c.cfg.Session)
 }
 
-func dataIndex(t *catalog.Table, name string) int {
-	return slices.IndexFunc(t.Columns, func(c catalog.Column) bool { return c.Name == name })
-}
-
 // holder returns the index of the column of a scan that has all of a field, or -1. A map has to be read by entry.
 func holder(n *logical.Scan, f eventtime.Field) int {
-	index := dataIndex(n.Table, f.Column)
+	index := n.Table.ColumnIndex(f.Column)
 	return slices.IndexFunc(n.Columns, func(c logical.ScanColumn) bool {
 		if c.Source != logical.Data || c.Index != index {
 			return false
@@ -122,7 +117,7 @@ func columnAt(n *logical.Scan, i int) expr.Expr {
 
 // dataColumn returns a data column of a scan. For a map, it returns a stand-in that entryAsColumn replaces.
 func dataColumn(n *logical.Scan, name string) expr.Expr {
-	index := dataIndex(n.Table, name)
+	index := n.Table.ColumnIndex(name)
 	if t := n.Table.Columns[index].Type; t.ID() == arrow.MAP {
 		return &expr.Column{Name: name, T: t}
 	}

@@ -47,7 +47,7 @@ func Describe(n Node) string {
 	case *Scan:
 		return describeScan(n)
 	case *Values:
-		return fmt.Sprintf("Values %s [%s]", plural(len(n.Rows), "row"), names(n.Out))
+		return fmt.Sprintf("Values %s [%s]", Plural(len(n.Rows), "row"), names(n.Out))
 	case *Filter:
 		return "Filter " + conjuncts(n.Conds)
 	case *Project:
@@ -155,7 +155,7 @@ func describeSample(s *Sample) string {
 		}
 		return fmt.Sprintf("bucket %d of %d on %s", s.Bucket, s.Buckets, on)
 	case s.Rows > 0:
-		return plural(int(s.Rows), "row")
+		return Plural(int(s.Rows), "row")
 	case s.Bytes > 0:
 		return fmt.Sprintf("%d bytes", s.Bytes)
 	}
@@ -379,7 +379,8 @@ func number(label string, n int64) string {
 	return label + strconv.FormatInt(n, 10)
 }
 
-func plural(n int, noun string) string {
+// Plural returns a count with its noun, such as "1 row" or "2 rows".
+func Plural(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun
 	}

@@ -2,7 +2,6 @@ package optimize
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -25,10 +24,8 @@ func eventColumns(s *logical.Scan) []*timecolumn.Column {
 	}
 	columns := []*timecolumn.Column{{Name: eventtime.Name, Index: -1}, {Name: eventtime.UTCName, Index: -1}}
 	first := e.Sources[0][0]
-	for i, c := range s.Table.Columns {
-		if c.Name == first.Column {
-			columns = append(columns, &timecolumn.Column{Name: first.Name(), Index: i, Path: first.Path})
-		}
+	if i := s.Table.ColumnIndex(first.Column); i >= 0 {
+		columns = append(columns, &timecolumn.Column{Name: first.Name(), Index: i, Path: first.Path})
 	}
 	return columns
 }
@@ -93,13 +90,13 @@ func (k *keyFilter) relyOn(ctx context.Context, keep keepFunc) (saves bool, err 
 	if seen+unseen == 0 || (guess.Complete && unseen == 0) {
 		return seen > 0, err
 	}
-	amount, reason := counted(unseen, "unseen file"), "the dates in their paths"
+	amount, reason := logical.Plural(unseen, "unseen file"), "the dates in their paths"
 	if guess.Complete && unseen == 1 {
 		reason = "the date in its path"
 	}
 	switch {
 	case !guess.Complete: // the files were not all listed, so they cannot be counted
-		amount = "the unseen files of about " + counted(max(1, skipped(daysOf(guess))), "day")
+		amount = "the unseen files of about " + logical.Plural(max(1, skipped(daysOf(guess))), "day")
 	case len(k.conds) > 0: // those exclude some of them anyway
 		amount = "up to " + amount
 	}
@@ -116,11 +113,4 @@ func daysOf(guess *timecolumn.Guess) (days []timecolumn.Range) {
 		days = append(days, timecolumn.Range{From: day, To: day.Add(24 * time.Hour)})
 	}
 	return days
-}
-
-func counted(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprint(n, " ", noun)
 }

@@ -47,10 +47,8 @@ func (a *archived) tell(warn warning.Func) {
 	}
 }
 
-func isArchived(o connectors.Object) bool { return !o.Archive.Opens() }
-
 func withoutArchived(files []connectors.Object) []connectors.Object {
-	return slices.DeleteFunc(slices.Clone(files), isArchived)
+	return slices.DeleteFunc(slices.Clone(files), connectors.Object.IsArchived)
 }
 
 // ToSample returns the files from which a sample should be drawn: those that are not archived. If all are, it returns

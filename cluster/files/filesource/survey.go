@@ -67,7 +67,7 @@ func lacksReadable(files []connectors.Object) bool {
 			return false
 		}
 	}
-	return slices.ContainsFunc(files, isArchived)
+	return slices.ContainsFunc(files, connectors.Object.IsArchived)
 }
 
 // appendReadable appends the first files of the tree that are not archived.
@@ -76,7 +76,7 @@ func appendReadable(
 ) ([]connectors.Object, error) {
 	enough := len(files) + branchFiles
 	err := Each(ctx, set, sel, func(o connectors.Object) error {
-		if isData(o) && !isArchived(o) {
+		if isData(o) && !o.IsArchived() {
 			files = append(files, o)
 		}
 		if len(files) == enough {
@@ -156,7 +156,7 @@ func thin(files []connectors.Object) (kept []connectors.Object) {
 	}
 	for _, group := range Spread(ByShape(files, func(o connectors.Object) string { return o.Path }), branchFiles) {
 		kept = append(kept, Spread(group, 1+branchFiles*len(group)/len(files))...)
-		if slices.ContainsFunc(group, isArchived) {
+		if slices.ContainsFunc(group, connectors.Object.IsArchived) {
 			kept = append(kept, Spread(withoutArchived(group), besideArchived)...)
 		}
 	}

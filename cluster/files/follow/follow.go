@@ -112,7 +112,7 @@ func (t *Table) Skip(ctx context.Context) error {
 	for _, f := range files {
 		s := &stream{cold: true, file: f, live: !f.rotated, grew: true, read: f.ModTime}
 		t.note(f, s)
-		finished := textfile.HasCompressedName(f.Path) || !f.Archive.Opens()
+		finished := textfile.HasCompressedName(f.Path) || f.IsArchived()
 		if room == 0 || t.format == nil || finished {
 			continue
 		}

@@ -53,7 +53,7 @@ func (f *Folders) SpareIfNew(ctx context.Context, t *catalog.Table, p catalog.Pa
 			return err
 		}
 		if len(wanted) > 0 {
-			view{folders: f}.level(withSlash(p.Location), map[string]level{})
+			view{folders: f}.level(connectors.WithSlash(p.Location), map[string]level{})
 		}
 	}
 	return nil

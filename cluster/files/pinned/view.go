@@ -28,7 +28,7 @@ func (v view) List(ctx context.Context, prefix string) iter.Seq2[connectors.Obje
 	if !v.folders.covers(prefix, region.overlaps) {
 		return v.Store.List(ctx, prefix)
 	}
-	folder := withSlash(prefix)
+	folder := connectors.WithSlash(prefix)
 	files, ok := v.tree(folder, nil)
 	if !ok {
 		fresh, err := levelsOf(folder, v.Store.List(ctx, folder))
@@ -59,7 +59,7 @@ func (v view) file(ctx context.Context, name string) ([]connectors.Object, error
 
 // ListDir implements connectors.DirLister.
 func (v view) ListDir(ctx context.Context, dir string) iter.Seq2[connectors.Object, error] {
-	return sequence(v.entries(ctx, withSlash(dir)))
+	return sequence(v.entries(ctx, connectors.WithSlash(dir)))
 }
 
 func (v view) entries(ctx context.Context, folder string) (entries []connectors.Object, _ error) {
@@ -103,8 +103,6 @@ func (v view) Gather(folders []string) {
 		many.Gather(folders)
 	}
 }
-
-func withSlash(folder string) string { return strings.TrimSuffix(folder, "/") + "/" }
 
 func sequence(objects []connectors.Object, err error) iter.Seq2[connectors.Object, error] {
 	return func(yield func(connectors.Object, error) bool) {

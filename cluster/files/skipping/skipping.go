@@ -119,7 +119,7 @@ func New(ctx context.Context, cfg Config, stage *winnowpb.Stage, src *winnowpb.S
 		s.addFilter(i, cond)
 	}
 	slices.SortStableFunc(s.filters, func(a, b filter) int { return int(a.needs) - int(b.needs) })
-	if cfg.Analyze && s.cache != nil && serde.HasRecords(s.spec.Format) {
+	if cfg.Analyze && s.cache != nil && hasRecords {
 		s.wantAll()
 	} else if !cfg.Analyze && len(conds) == 0 {
 		if err := s.findFirstRows(stage.Root); err != nil {

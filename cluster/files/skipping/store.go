@@ -33,7 +33,7 @@ func (s *Scan) Store(split *winnowpb.Split, summaries []*winnowpb.FileSummary) {
 		if sum.ScanId != split.ScanId || f == nil || i < 0 || s.columns[i].wanted&need == 0 {
 			continue
 		}
-		if s.columns[i] == s.recorded && need == bounds.Range {
+		if isTimeRange := s.columns[i] == s.recorded && need == bounds.Range; isTimeRange && s.indexes(f) {
 			s.record(f, sum.Data)
 		}
 		k := entryKey{s.columns[i], need, f.Pack}

@@ -111,11 +111,16 @@ func (s *Scan) summarizes(f *winnowpb.FileRange) bool {
 	case s.cache == nil: // nothing can be stored, but the times may show that pruning misses rows
 		return s.spec.Time != nil && s.recorder != nil
 	case f.Pack == 0: // the file is too new for statistics, but not for the index
-		return s.recorded != nil && s.recorder != nil && mayBeDated(f)
+		return s.indexes(f)
 	case serde.HasRecords(s.spec.Format):
 		return true
 	}
 	return s.analyze || !scan.IsPlainLocal(f) || mayBeDated(f) // a local footer costs no more than the cache
+}
+
+// indexes reports whether the times in f go to the index.
+func (s *Scan) indexes(f *winnowpb.FileRange) bool {
+	return s.recorded != nil && s.recorder != nil && mayBeDated(f)
 }
 
 func mayBeDated(f *winnowpb.FileRange) bool { return timeindex.MayBeDated(f.Path, len(f.Values) > 0) }
@@ -123,7 +128,7 @@ func mayBeDated(f *winnowpb.FileRange) bool { return timeindex.MayBeDated(f.Path
 // record passes the summary of the times in f to the index.
 func (s *Scan) record(f *winnowpb.FileRange, data []byte) {
 	times, ok := summary.DecodeTimes(data)
-	if !ok || s.recorder == nil || !mayBeDated(f) {
+	if !ok {
 		return
 	}
 	r := timeindex.Record{File: timecolumn.FileOf(f), Offset: f.Offset, Length: f.Length}
@@ -137,9 +142,9 @@ func (s *Scan) record(f *winnowpb.FileRange, data []byte) {
 	s.recorder.Note(r)
 }
 
-// recordAgain passes the stored times of file range i to the index, which may have lost them, unless it is skipped.
+// recordAgain passes the stored times of file range i to the index, which may have lost them.
 func (z *zones) recordAgain(i int) {
-	if s := z.s; s.recorded != nil && s.recorder != nil && mayBeDated(z.files[i]) {
+	if s := z.s; s.indexes(z.files[i]) {
 		s.record(z.files[i], z.load(s.recorded, bounds.Range, i))
 	}
 }

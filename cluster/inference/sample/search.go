@@ -129,7 +129,7 @@ func (t *Table) search(ctx context.Context, bound *catalog.Table, n needle, limi
 	})
 	refused := false // an archived object was not restored, so the others are not tried
 	for _, o := range files {
-		if refused && !o.Archive.Opens() {
+		if refused && o.IsArchived() {
 			continue
 		}
 		if s.left <= 0 || s.size >= mostEvidence || len(s.found) >= mostFiles && n.matches != nil {
@@ -137,7 +137,7 @@ func (t *Table) search(ctx context.Context, bound *catalog.Table, n needle, limi
 		}
 		if err := s.file(ctx, t.store, o); ctx.Err() != nil {
 			return nil, false, context.Cause(ctx)
-		} else if !o.Archive.Opens() && diag.KindOf(err) == diag.Denied {
+		} else if o.IsArchived() && diag.KindOf(err) == diag.Denied {
 			refused = true
 		} else if damaged := new(*textfile.DamagedError); err != nil && diag.KindOf(err) != diag.BadFile && !errors.As(err, damaged) { // the scan reports these
 			return nil, false, err
@@ -152,7 +152,7 @@ func (t *Table) searchable(ctx context.Context) (files []connectors.Object, all 
 		if len(files) == searchedFiles {
 			return filesource.ErrStop
 		}
-		if mayOpen := o.Archive.Opens() || o.Archive == connectors.Tried; o.Size > 0 && mayOpen {
+		if mayOpen := !o.IsArchived() || o.Archive == connectors.Tried; o.Size > 0 && mayOpen {
 			files = append(files, o)
 		}
 		return nil

@@ -99,7 +99,7 @@ func eachToSample(
 ) error {
 	archived := false
 	err := filesource.Each(ctx, set, sel, func(o connectors.Object) error {
-		if archived = !o.Archive.Opens(); archived {
+		if archived = o.IsArchived(); archived {
 			return filesource.ErrStop
 		}
 		return each(o)

@@ -150,7 +150,7 @@ func timeFields(t *catalog.Table) (fields []string) {
 		return nil
 	}
 	for _, f := range slices.Concat(e.Sources...) {
-		at := slices.IndexFunc(t.Columns, func(c catalog.Column) bool { return c.Name == f.Column })
+		at := t.ColumnIndex(f.Column)
 		if at < 0 {
 			return nil
 		}

@@ -3,7 +3,6 @@ package commands
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/format/columnar"
@@ -91,7 +90,7 @@ func (s *Statement) affectedPartitions(
 // narrows reports whether a column of next cannot hold all values of the column of old that has its name or position.
 func narrows(old, next *catalog.Table) bool {
 	for i, is := range next.Columns {
-		named := slices.IndexFunc(old.Columns, func(was catalog.Column) bool { return was.Name == is.Name })
+		named := old.ColumnIndex(is.Name)
 		for _, at := range []int{i, named} {
 			if at >= 0 && at < len(old.Columns) && !columnar.Holds(is.Type, old.Columns[at].Type) {
 				return true

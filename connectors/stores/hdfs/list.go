@@ -30,7 +30,7 @@ func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Ob
 		case err != nil:
 			yield(connectors.Object{}, c.explain(err, prefix))
 		case info.IsDir():
-			c.walk(ctx, name, withSlash(prefix), yield)
+			c.walk(ctx, name, connectors.WithSlash(prefix), yield)
 		case isFile(info) && !strings.HasSuffix(prefix, "/"):
 			yield(object(prefix, info), nil)
 		}
@@ -75,7 +75,7 @@ func (s *Store) ListDir(ctx context.Context, dir string) iter.Seq2[connectors.Ob
 			yield(connectors.Object{}, err)
 			return
 		}
-		location := withSlash(dir)
+		location := connectors.WithSlash(dir)
 		for info, err := range c.readDir(ctx, name) {
 			if err != nil {
 				if !errors.Is(err, fs.ErrNotExist) {
@@ -178,11 +178,4 @@ func fileID(info os.FileInfo) uint64 {
 func isFile(info os.FileInfo) bool {
 	st, ok := info.Sys().(*hdfs.FileStatus)
 	return !info.IsDir() && (!ok || st.GetFileType().String() == "IS_FILE")
-}
-
-func withSlash(location string) string {
-	if strings.HasSuffix(location, "/") {
-		return location
-	}
-	return location + "/"
 }

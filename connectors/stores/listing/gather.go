@@ -19,8 +19,8 @@ const listings = 256
 func (s *Store) Gather(folders []string) {
 	var wanted []string
 	for _, f := range folders {
-		if t, _ := s.known(withSlash(f)); t == nil {
-			wanted = append(wanted, withSlash(f))
+		if t, _ := s.known(connectors.WithSlash(f)); t == nil {
+			wanted = append(wanted, connectors.WithSlash(f))
 		}
 	}
 	slices.Sort(wanted)

@@ -107,8 +107,6 @@ func charge(ctx context.Context, objects []connectors.Object) {
 	budget.FromContext(ctx).Grow(int64(size))
 }
 
-func withSlash(path string) string { return strings.TrimSuffix(path, "/") + "/" }
-
 // above returns the parent folder of path, or "" if there is none. path may name a folder or an object.
 func above(path string) string {
 	i := strings.LastIndexByte(strings.TrimSuffix(path, "/"), '/')
@@ -151,7 +149,7 @@ func below(objects []connectors.Object, prefix string) []connectors.Object {
 // List implements connectors.Store. If prefix names a folder that Gather has listed, List looks for an object with exactly that name only if the folder
 // is empty.
 func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Object, error] {
-	folder := withSlash(prefix)
+	folder := connectors.WithSlash(prefix)
 	t, of := s.known(folder)
 	if t == nil {
 		return s.list(ctx, prefix)
@@ -193,7 +191,7 @@ func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Ob
 // ListDir implements connectors.DirLister. If everything below dir fits in one page, it lists dir recursively and caches the result for later calls.
 func (s *Store) ListDir(ctx context.Context, dir string) iter.Seq2[connectors.Object, error] {
 	return func(yield func(connectors.Object, error) bool) {
-		entries, err := s.level(ctx, withSlash(dir))
+		entries, err := s.level(ctx, connectors.WithSlash(dir))
 		for _, o := range entries {
 			if !yield(o, nil) {
 				return

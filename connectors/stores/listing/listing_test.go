@@ -51,7 +51,7 @@ func (f *fake) List(_ context.Context, prefix string) iter.Seq2[connectors.Objec
 	return func(yield func(connectors.Object, error) bool) {
 		f.requests.Add(1)
 		for _, p := range f.paths {
-			if (p == prefix || strings.HasPrefix(p, withSlash(prefix))) && !yield(connectors.Object{Path: p, Size: 1}, nil) {
+			if (p == prefix || strings.HasPrefix(p, connectors.WithSlash(prefix))) && !yield(connectors.Object{Path: p, Size: 1}, nil) {
 				return
 			}
 		}
@@ -63,11 +63,11 @@ func (f *fake) ListDir(_ context.Context, dir string) iter.Seq2[connectors.Objec
 		f.requests.Add(1)
 		var all []connectors.Object
 		for _, p := range f.paths {
-			if strings.HasPrefix(p, withSlash(dir)) {
+			if strings.HasPrefix(p, connectors.WithSlash(dir)) {
 				all = append(all, connectors.Object{Path: p, Size: 1})
 			}
 		}
-		for _, o := range entries(all, withSlash(dir)) {
+		for _, o := range entries(all, connectors.WithSlash(dir)) {
 			if !yield(o, nil) {
 				return
 			}

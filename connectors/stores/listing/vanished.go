@@ -41,7 +41,7 @@ func CheckEmpty(set *connectors.Set, folder string) error {
 	if !ok {
 		return nil
 	}
-	folder = withSlash(folder)
+	folder = connectors.WithSlash(folder)
 	s.mu.Lock()
 	level := s.levels[above(folder)]
 	s.mu.Unlock()

@@ -8,6 +8,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/winnowdb/winnow/connectors"
 )
 
 // folder is an open folder. Its files are accessed relative to its descriptor, so the kernel need not resolve the full path for each of them.
@@ -107,7 +109,7 @@ func (f folder) stat(name string, st *unix.Stat_t, flags int) error {
 			return nil
 		case unix.EINTR:
 		default:
-			return &fs.PathError{Op: "stat", Path: withSlash(f.name) + name, Err: err}
+			return &fs.PathError{Op: "stat", Path: connectors.WithSlash(f.name) + name, Err: err}
 		}
 	}
 }

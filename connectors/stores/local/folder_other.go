@@ -6,6 +6,8 @@ import (
 	"context"
 	"io/fs"
 	"os"
+
+	"github.com/winnowdb/winnow/connectors"
 )
 
 // folder is a folder whose entries have been read.
@@ -33,7 +35,7 @@ func (f folder) each(ctx context.Context, found func(name string, typ fs.FileMod
 
 // version returns the current version of the named file in the folder. It follows symbolic links.
 func (f folder) version(name string) (version, error) {
-	info, err := os.Stat(withSlash(f.name) + name)
+	info, err := os.Stat(connectors.WithSlash(f.name) + name)
 	if err != nil {
 		return version{}, err
 	}

@@ -39,7 +39,7 @@ func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Ob
 		if err == nil {
 			defer dir.close()
 			w := walk{store: s, top: file, below: true, yield: yield}
-			w.folder(ctx, dir, withSlash(prefix))
+			w.folder(ctx, dir, connectors.WithSlash(prefix))
 			return
 		}
 		if info, noFile := os.Stat(file); noFile == nil && info.Mode().IsRegular() && !strings.HasSuffix(prefix, "/") {
@@ -96,7 +96,7 @@ func (w *walk) folder(ctx context.Context, dir folder, path string) bool {
 				goesOn = w.yield(object(path+name, v), nil)
 			}
 		case w.below:
-			goesOn = w.descend(ctx, withSlash(dir.name)+strings.TrimSuffix(name, "/"), path+name)
+			goesOn = w.descend(ctx, connectors.WithSlash(dir.name)+strings.TrimSuffix(name, "/"), path+name)
 		default:
 			goesOn = w.yield(connectors.Object{Path: path + name}, nil)
 		}
@@ -137,7 +137,7 @@ func (w *walk) descend(ctx context.Context, file, path string) bool {
 func (w *walk) names(ctx context.Context, dir folder) (names []string, err error) {
 	err = dir.each(ctx, func(name string, typ fs.FileMode) error {
 		if typ&fs.ModeSymlink != 0 {
-			link := withSlash(dir.name) + name
+			link := connectors.WithSlash(dir.name) + name
 			info, err := os.Stat(link)
 			if err != nil {
 				return nil // a dangling link, or a loop of links
@@ -170,14 +170,14 @@ func (s *Store) ListDir(ctx context.Context, dir string) iter.Seq2[connectors.Ob
 			yield(connectors.Object{}, err)
 			return
 		}
-		w := walk{store: s, top: withSlash(file), yield: yield}
+		w := walk{store: s, top: connectors.WithSlash(file), yield: yield}
 		listed, err := openFolder(w.top)
 		if err != nil {
 			w.fail(err)
 			return
 		}
 		defer listed.close()
-		w.folder(ctx, listed, withSlash(dir))
+		w.folder(ctx, listed, connectors.WithSlash(dir))
 	}
 }
 
@@ -212,7 +212,7 @@ func (s *Store) checkLink(top, link string) error {
 		return err
 	}
 	for _, root := range append([]string{top}, s.Roots...) {
-		if root, err := real(root); err == nil && (to == root || strings.HasPrefix(to, withSlash(root))) {
+		if root, err := real(root); err == nil && (to == root || strings.HasPrefix(to, connectors.WithSlash(root))) {
 			return nil
 		}
 	}
@@ -233,13 +233,6 @@ func real(path string) (string, error) {
 
 func object(path string, v version) connectors.Object {
 	return connectors.Object{Path: path, Size: v.size, ETag: v.etag(), ModTime: time.Unix(0, v.modified)}
-}
-
-func withSlash(path string) string {
-	if strings.HasSuffix(path, "/") {
-		return path
-	}
-	return path + "/"
 }
 
 // absent reports whether err means that the path does not exist, in which case its listing is empty. This includes a cycle of symbolic links, and a file
