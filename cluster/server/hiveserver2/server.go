@@ -66,10 +66,15 @@ func New(cfg Config) *Server {
 // Serve serves the clients that l accepts until Close.
 func (s *Server) Serve(l net.Listener) error {
 	s.mu.Lock()
-	s.listener = l
 	if s.closed {
+		s.mu.Unlock()
 		l.Close()
+		return nil
 	}
+	s.listener = l
+	// Close must wait for this loop too, which may have accepted a connection and not yet started its goroutine.
+	s.done.Add(1)
+	defer s.done.Done()
 	s.mu.Unlock()
 	s.httpConns.address = l.Addr()
 	s.done.Go(func() { s.http.Serve(s.httpConns) }) // ends with s.stop
