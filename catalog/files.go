@@ -47,7 +47,7 @@ type Writes interface {
 	Added(paths []string) (bool, error)
 }
 
-// Files holds what a snapshot knows about data files: which writes have committed, and which files have been replaced. Package cluster/warehouse/visibility uses
+// Files holds what a snapshot knows about data files: which writes have committed, and which files have been replaced. Package cluster/files/visibility uses
 // it to filter file listings.
 type Files struct {
 	Tag      string // the catalog's tag, which its copies share

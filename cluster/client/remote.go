@@ -15,9 +15,9 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
-	"github.com/winnowdb/winnow/cluster/node/wire"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/cluster/statement/tracker"
+	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/exec/values/stdarrow"
 	"github.com/winnowdb/winnow/proto/diag"

@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
 	"github.com/winnowdb/winnow/cluster/warehouse/takeover"
-	"github.com/winnowdb/winnow/cluster/warehouse/visibility"
 )
 
 const takenOver = "has taken over"

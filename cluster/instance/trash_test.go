@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"github.com/winnowdb/winnow/catalog/glue/gluetest"
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
-	"github.com/winnowdb/winnow/cluster/warehouse/visibility"
 	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
 )
 

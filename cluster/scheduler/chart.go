@@ -10,8 +10,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/cluster/scheduler/picture"
-	"github.com/winnowdb/winnow/cluster/scheduler/scheduleddl"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
+	"github.com/winnowdb/winnow/cluster/statement/scheduleddl"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/chart"
 	"github.com/winnowdb/winnow/proto/settings"

@@ -10,8 +10,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/catalog/schedule"
-	"github.com/winnowdb/winnow/cluster/scheduler/scheduleddl"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
+	"github.com/winnowdb/winnow/cluster/statement/scheduleddl"
 	"github.com/winnowdb/winnow/cluster/warehouse/commands"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/budget"

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog/schedule"
-	"github.com/winnowdb/winnow/cluster/scheduler/scheduleddl"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
+	"github.com/winnowdb/winnow/cluster/statement/scheduleddl"
 	"github.com/winnowdb/winnow/cluster/statement/sessions"
 	"github.com/winnowdb/winnow/cluster/statement/systables"
 	"github.com/winnowdb/winnow/planner/parse"

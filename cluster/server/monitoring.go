@@ -7,10 +7,10 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/node/member"
 	"github.com/winnowdb/winnow/cluster/server/monitor"
-	"github.com/winnowdb/winnow/cluster/statement/history"
 )
 
 // HistoryFolder is the folder of a warehouse in which the history of statements is stored.

@@ -21,9 +21,9 @@ import (
 	"google.golang.org/grpc/health"
 	healthpb "google.golang.org/grpc/health/grpc_health_v1"
 
+	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/node/member"
-	"github.com/winnowdb/winnow/cluster/node/wire"
 	"github.com/winnowdb/winnow/cluster/node/worker"
 	"github.com/winnowdb/winnow/cluster/server/athena"
 	"github.com/winnowdb/winnow/cluster/server/auth"
@@ -32,7 +32,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/server/monitor"
 	"github.com/winnowdb/winnow/cluster/server/trino"
 	"github.com/winnowdb/winnow/cluster/server/web"
-	"github.com/winnowdb/winnow/cluster/statement/history"
+	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/connectors/stores/local"
 	"github.com/winnowdb/winnow/proto/budget"
 )

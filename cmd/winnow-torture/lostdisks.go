@@ -16,8 +16,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/warehouse/backup"
-	"github.com/winnowdb/winnow/cluster/warehouse/visibility"
 	"github.com/winnowdb/winnow/connectors/sheet/gsheets/sheetstest"
 	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
 	"github.com/winnowdb/winnow/proto/diag"

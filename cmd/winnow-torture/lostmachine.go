@@ -9,10 +9,10 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/scheduler"
 	"github.com/winnowdb/winnow/cluster/scheduler/saved"
 	"github.com/winnowdb/winnow/cluster/warehouse/backup"
-	"github.com/winnowdb/winnow/cluster/warehouse/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/sheet/gsheets"
 	"github.com/winnowdb/winnow/connectors/sheet/textsheet"

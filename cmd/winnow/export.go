@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cluster/instance/ddlexport"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
-	"github.com/winnowdb/winnow/cluster/warehouse/ddlexport"
 	"github.com/winnowdb/winnow/cmd/internal/engineflags"
 	"github.com/winnowdb/winnow/planner/export"
 )

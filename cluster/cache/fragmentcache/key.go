@@ -14,8 +14,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/cache/resultcache"
 	"github.com/winnowdb/winnow/cluster/files/skipping"
-	"github.com/winnowdb/winnow/cluster/node/wire"
-	"github.com/winnowdb/winnow/cluster/node/worker"
+	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/op/scan"
@@ -130,7 +129,7 @@ func removeBounds(e *winnowpb.Expr) {
 // functions without arguments read them, and those have already been folded to constants. The current time is reduced to the year and the zone offset;
 // see funcs.Session.Period.
 func relevantOf(session *winnowpb.Session) (*winnowpb.Session, error) {
-	s, err := worker.Session(session)
+	s, err := wire.Session(session)
 	if err != nil {
 		return nil, err
 	}

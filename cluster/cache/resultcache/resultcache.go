@@ -25,8 +25,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/winnowdb/winnow/cluster/files/splits"
-	"github.com/winnowdb/winnow/cluster/node/wire"
-	"github.com/winnowdb/winnow/cluster/node/worker"
+	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/op/scan"
@@ -254,7 +253,7 @@ func Repeatable(n *winnowpb.Node) bool {
 // already been folded to constants, or make the plan uncacheable.
 func PlanDigest(plan *winnowpb.Plan) (Digest, error) {
 	session := plan.Session
-	s, err := worker.Session(session)
+	s, err := wire.Session(session)
 	if err != nil {
 		return Digest{}, err
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/files/skipping"
 	"github.com/winnowdb/winnow/cluster/files/splits"
-	"github.com/winnowdb/winnow/cluster/node/dispatch"
+	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -80,7 +80,7 @@ func (l *Lister) Estimates(ctx context.Context, p *planner.Planned, skip skippin
 func (l *Lister) skipped(
 	ctx context.Context, skip skipping.Config, now time.Time, stage *winnowpb.Stage, src *winnowpb.ScanSource, f *splits.Found,
 ) (skipping.Skipped, error) {
-	n := dispatch.ScanNode(stage, src)
+	n := wire.ScanNode(stage, src)
 	scan, err := skipping.New(ctx, skip, stage, src, n)
 	if err != nil || !scan.Decides() {
 		return skipping.Skipped{}, err

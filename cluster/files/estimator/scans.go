@@ -9,7 +9,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/cluster/files/splits"
-	"github.com/winnowdb/winnow/cluster/node/dispatch"
+	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/format/columnar"
 	"github.com/winnowdb/winnow/planner"
@@ -72,7 +72,7 @@ func (l *Lister) ListAll(ctx context.Context, p *planner.Planned) (err error) {
 // Splits returns the splits of the scans of p whose files were listed so far.
 func (l *Lister) Splits(p *winnowpb.Plan) (map[uint32]*splits.Listing, error) {
 	listed := map[uint32]*splits.Listing{}
-	scans := dispatch.ScanNodes(p)
+	scans := wire.ScanNodes(p.Stages...)
 	for _, stage := range p.Stages {
 		for _, src := range stage.Scans {
 			f := l.found[src.ScanId]

@@ -15,7 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/winnowdb/winnow/cluster/files/timeindex"
-	"github.com/winnowdb/winnow/cluster/node/worker"
+	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/format/serde"
@@ -100,7 +100,7 @@ func New(ctx context.Context, cfg Config, stage *winnowpb.Stage, src *winnowpb.S
 	if len(s.spec.Filters) == 0 && s.cache == nil && s.spec.Time == nil {
 		return s, nil
 	}
-	session, err := worker.Session(cfg.Session)
+	session, err := wire.Session(cfg.Session)
 	if err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/cluster/files/filesource"
-	"github.com/winnowdb/winnow/cluster/warehouse/visibility"
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/listing"
 	"github.com/winnowdb/winnow/planner/logical"

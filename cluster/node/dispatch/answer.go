@@ -4,6 +4,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/cluster/node/worker"
+	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -29,7 +30,7 @@ const mostHeld = 1 << 20
 func newAnswer(plan *winnowpb.Plan, damage *damage, emit worker.Emit) *answer {
 	union, aggregate := false, false
 	for _, s := range plan.Stages {
-		eachNode(s.Root, func(n *winnowpb.Node) {
+		wire.EachNode(s.Root, func(n *winnowpb.Node) {
 			union = union || n.GetUnion() != nil
 			aggregate = aggregate || n.GetAggregate() != nil
 		})

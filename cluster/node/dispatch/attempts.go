@@ -6,8 +6,8 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/cluster/node/exchange"
-	"github.com/winnowdb/winnow/cluster/node/wire"
 	"github.com/winnowdb/winnow/cluster/node/worker"
+	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/proto/diag"

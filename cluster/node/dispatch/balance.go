@@ -7,7 +7,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/cluster/node/exchange"
-	"github.com/winnowdb/winnow/cluster/node/wire"
+	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/winnowdb/winnow/cluster/node/exchange"
-	"github.com/winnowdb/winnow/cluster/node/wire"
+	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )

@@ -3,6 +3,7 @@ package dispatch
 import (
 	"slices"
 
+	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -25,37 +26,12 @@ func withoutScans(s *winnowpb.Stage) *winnowpb.Stage {
 
 func joins(n *winnowpb.Node) bool { return n.GetJoin() != nil || slices.ContainsFunc(n.Inputs, joins) }
 
-// ScanNodes returns the scans of a plan's stages by ID.
-func ScanNodes(plan *winnowpb.Plan) map[uint32]*winnowpb.Scan {
-	into := map[uint32]*winnowpb.Scan{}
-	for _, s := range plan.Stages {
-		scanNodes(s.Root, into)
-	}
-	return into
-}
-
 // inputs returns the stages that n's operators read.
 func inputs(n *winnowpb.Node) (out []uint32) {
-	eachNode(n, func(n *winnowpb.Node) {
+	wire.EachNode(n, func(n *winnowpb.Node) {
 		if x := n.GetExchange(); x != nil {
 			out = append(out, x.Stage)
 		}
 	})
 	return out
-}
-
-func scanNodes(n *winnowpb.Node, into map[uint32]*winnowpb.Scan) map[uint32]*winnowpb.Scan {
-	eachNode(n, func(n *winnowpb.Node) {
-		if s := n.GetScan(); s != nil {
-			into[s.ScanId] = s
-		}
-	})
-	return into
-}
-
-func eachNode(n *winnowpb.Node, f func(*winnowpb.Node)) {
-	f(n)
-	for _, in := range n.Inputs {
-		eachNode(in, f)
-	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/cache/fragmentcache"
 	"github.com/winnowdb/winnow/cluster/files/skipping"
 	"github.com/winnowdb/winnow/cluster/files/splits"
+	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -150,7 +151,7 @@ func (m *taskMaker) queue(ctx context.Context, it *taskState) {
 	if m.ahead {
 		ctx, it.endExpecting = context.WithCancel(ctx)
 		for _, split := range it.splits {
-			scan.Expect(ctx, m.q.cfg.Set, m.q.cfg.Cache, ScanNode(m.stage.Stage, m.src), split)
+			scan.Expect(ctx, m.q.cfg.Set, m.q.cfg.Cache, wire.ScanNode(m.stage.Stage, m.src), split)
 		}
 	}
 	m.q.q.add(it)

@@ -4,19 +4,10 @@ import (
 	"context"
 
 	"github.com/winnowdb/winnow/cluster/files/skipping"
+	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
-
-// ScanNode returns the node of a stage that reads src.
-func ScanNode(s *winnowpb.Stage, src *winnowpb.ScanSource) (found *winnowpb.Node) {
-	eachNode(s.Root, func(n *winnowpb.Node) {
-		if scan := n.GetScan(); scan != nil && scan.ScanId == src.ScanId {
-			found = n
-		}
-	})
-	return found
-}
 
 // skipper returns the skipping.Scan that decides which ranges of src are read.
 func (q *Query) skipper(ctx context.Context, s *winnowpb.Stage, src *winnowpb.ScanSource) (*skipping.Scan, error) {
@@ -24,7 +15,7 @@ func (q *Query) skipper(ctx context.Context, s *winnowpb.Stage, src *winnowpb.Sc
 		Cache: q.cfg.Cache, Session: q.plan.Session, QueryID: q.cfg.QueryID, Analyze: q.cfg.Analyze, Hidden: q.cfg.Hidden,
 		Times: q.cfg.Times,
 	}
-	return skipping.New(ctx, cfg, s, src, ScanNode(s, src))
+	return skipping.New(ctx, cfg, s, src, wire.ScanNode(s, src))
 }
 
 // foreseen returns the splits of a listing. It first waits for all of them if skip needs to see them in advance.

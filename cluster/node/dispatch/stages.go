@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/cache/fragmentcache"
 	"github.com/winnowdb/winnow/cluster/files/splits"
+	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -46,7 +47,7 @@ func (q *Query) scanTasks(ctx context.Context, s *stageState, outputs *fragmentc
 		if err != nil {
 			return err
 		}
-		spec := ScanNode(s.Stage, src).GetScan()
+		spec := wire.ScanNode(s.Stage, src).GetScan()
 		m := &taskMaker{
 			q: q, stage: s, src: src, skip: skip, outputs: outputs, balance: common.forScan(src, spec),
 			ahead: q.readsAll(s, spec), least: q.leastTaskBytes(s), index: index,

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"runtime/debug"
 	"runtime/pprof"
 	"time"
@@ -17,13 +16,13 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/cluster/node/exchange"
+	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
-	"github.com/winnowdb/winnow/proto/timezone"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -108,30 +107,10 @@ func emitParts(ctx context.Context, env *op.Env, partition int, rec arrow.Record
 	return err
 }
 
-// Session converts a session from its wire form. An unknown time zone is a CONFIG error.
-func Session(s *winnowpb.Session) (*funcs.Session, error) {
-	zone, err := timezone.Load(s.TimeZone)
-	if err != nil {
-		return nil, diag.Errorf(diag.Config, "time zone %q: %w", s.TimeZone, err)
-	}
-	return &funcs.Session{
-		Now: time.Unix(0, s.NowUnixNanos).In(zone), Zone: zone, User: s.User, Database: s.Database, Settings: s.Settings,
-	}, nil
-}
-
-// SessionProto returns s in the wire form that a plan carries.
-func SessionProto(s *funcs.Session) *winnowpb.Session {
-	values := maps.Clone(s.Settings)
-	delete(values, settings.PruneNullTimes.Key) // only the planner reads it, and workers of version 0.1.0 would refuse it
-	return &winnowpb.Session{
-		NowUnixNanos: s.Now.UnixNano(), TimeZone: s.Zone.String(), User: s.User, Database: s.Database, Settings: values,
-	}
-}
-
 // NewEnv returns the environment in which task runs in this process. The argument base holds the parts that all tasks of the process share. The
 // arguments inputs and shared belong to the task's query.
 func NewEnv(ctx context.Context, base op.Env, task *winnowpb.Task, inputs op.Inputs, shared *op.Shared, budget *budget.Budget, counters *op.Counters) (*op.Env, error) {
-	session, err := Session(task.Session)
+	session, err := wire.Session(task.Session)
 	if err != nil {
 		return nil, err
 	}

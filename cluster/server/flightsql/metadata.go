@@ -15,8 +15,8 @@ import (
 	grpcmd "google.golang.org/grpc/metadata"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/cluster/node/wire"
 	"github.com/winnowdb/winnow/cluster/server/metadata"
+	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/values/stdarrow"
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )

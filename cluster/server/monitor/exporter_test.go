@@ -24,7 +24,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
-	"github.com/winnowdb/winnow/cluster/statement/history"
+	"github.com/winnowdb/winnow/cluster/history"
 )
 
 // busyCollector refuses the first export, and accepts the second one in part.

@@ -17,7 +17,7 @@ import (
 	sdk "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/winnowdb/winnow/cluster/statement/history"
+	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 

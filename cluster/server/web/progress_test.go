@@ -3,9 +3,9 @@ package web
 import (
 	"testing"
 
+	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/cluster/statement/coord/coordtest"
-	"github.com/winnowdb/winnow/cluster/statement/history"
 	"github.com/winnowdb/winnow/planner/privileges"
 )
 

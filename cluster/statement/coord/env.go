@@ -5,9 +5,9 @@ import (
 	"context"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/cluster/inference/pathtables"
 	"github.com/winnowdb/winnow/cluster/node/member"
 	"github.com/winnowdb/winnow/cluster/statement/access"
+	"github.com/winnowdb/winnow/cluster/statement/pathtables"
 	"github.com/winnowdb/winnow/cluster/statement/systables"
 	"github.com/winnowdb/winnow/cluster/warehouse/commands"
 	"github.com/winnowdb/winnow/planner/ast"

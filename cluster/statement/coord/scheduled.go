@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/cluster/scheduler/scheduleddl"
 	"github.com/winnowdb/winnow/cluster/statement/execution"
+	"github.com/winnowdb/winnow/cluster/statement/scheduleddl"
 	"github.com/winnowdb/winnow/cluster/statement/sessions"
 	"github.com/winnowdb/winnow/cluster/warehouse/commands"
 	"github.com/winnowdb/winnow/planner/ast"

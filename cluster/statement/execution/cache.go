@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/cluster/inference/sample"
 	"github.com/winnowdb/winnow/cluster/node/dispatch"
+	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/values/datatype"
@@ -89,7 +90,7 @@ func (s *Statement) list(ctx context.Context, plan resultcache.Digest, p *winnow
 		return nil
 	}
 	listed := map[uint32]*splits.Listing{}
-	scans := dispatch.ScanNodes(p)
+	scans := wire.ScanNodes(p.Stages...)
 	for _, stage := range p.Stages {
 		for _, src := range stage.Scans {
 			l := some[src.ScanId]

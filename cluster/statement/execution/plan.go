@@ -13,9 +13,9 @@ import (
 	"github.com/winnowdb/winnow/cluster/files/estimator"
 	"github.com/winnowdb/winnow/cluster/files/skipping"
 	"github.com/winnowdb/winnow/cluster/files/splits"
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/node/member"
-	"github.com/winnowdb/winnow/cluster/node/worker"
-	"github.com/winnowdb/winnow/cluster/warehouse/visibility"
+	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/connectors/stores/listing"
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -80,7 +80,7 @@ func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(opti
 		return nil, err
 	}
 	s.files.Planned(p)
-	p.Plan.Session = worker.SessionProto(s.Session)
+	p.Plan.Session = wire.SessionProto(s.Session)
 	return p, nil
 }
 

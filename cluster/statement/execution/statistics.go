@@ -9,7 +9,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/skipping"
-	"github.com/winnowdb/winnow/cluster/node/dispatch"
+	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -113,7 +113,7 @@ func (s *Statement) statisticsPlan(ctx context.Context, query func() (logical.No
 	if err != nil {
 		return nil, err
 	}
-	for _, scan := range dispatch.ScanNodes(p.Plan) {
+	for _, scan := range wire.ScanNodes(p.Plan.Stages...) {
 		if why := skipping.WhyNoStatistics(scan); why != "" {
 			return nil, errors.New(why)
 		}
@@ -148,7 +148,7 @@ func (s *Statement) lacking(ctx context.Context, p *planner.Planned) (int64, err
 	files := int64(0)
 	for _, stage := range p.Plan.Stages {
 		for _, src := range stage.Scans {
-			scan, err := skipping.New(ctx, skipping.Config{Cache: s.cache(), Session: p.Plan.Session, Analyze: true}, stage, src, dispatch.ScanNode(stage, src))
+			scan, err := skipping.New(ctx, skipping.Config{Cache: s.cache(), Session: p.Plan.Session, Analyze: true}, stage, src, wire.ScanNode(stage, src))
 			if err != nil {
 				return 0, err
 			}

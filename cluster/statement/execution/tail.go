@@ -12,6 +12,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/files/follow"
 	"github.com/winnowdb/winnow/cluster/node/dispatch"
+	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner"
@@ -153,7 +154,7 @@ func (t *tail) begin(ctx context.Context) (err error) {
 func (t *tail) list(ctx context.Context) error {
 	t.scans = nil
 	plans := optimize.Partitions(t.planned.Logical)
-	nodes, nth := dispatch.ScanNodes(t.planned.Plan), map[string]int{}
+	nodes, nth := wire.ScanNodes(t.planned.Plan.Stages...), map[string]int{}
 	for _, stage := range t.planned.Plan.Stages {
 		for _, src := range stage.Scans {
 			nth[src.Table]++

@@ -3,7 +3,7 @@ package profile
 import (
 	"fmt"
 
-	"github.com/winnowdb/winnow/cluster/statement/history"
+	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 

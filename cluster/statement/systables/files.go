@@ -5,7 +5,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/doctor"
-	"github.com/winnowdb/winnow/cluster/inference/pathtables"
+	"github.com/winnowdb/winnow/cluster/statement/pathtables"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/logical"

@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/doctor"
 	"github.com/winnowdb/winnow/cluster/node/dispatch"
 	"github.com/winnowdb/winnow/cluster/node/member"
-	"github.com/winnowdb/winnow/cluster/scheduler/scheduleddl"
+	"github.com/winnowdb/winnow/cluster/statement/scheduleddl"
 	"github.com/winnowdb/winnow/cluster/statement/sessions"
 	"github.com/winnowdb/winnow/cluster/statement/tracker"
 	"github.com/winnowdb/winnow/connectors/sys"

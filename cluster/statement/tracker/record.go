@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/node/dispatch"
-	"github.com/winnowdb/winnow/cluster/statement/history"
 	"github.com/winnowdb/winnow/cluster/statement/profile"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog/store"
-	"github.com/winnowdb/winnow/cluster/warehouse/visibility"
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
 )

@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/schedule"
 	"github.com/winnowdb/winnow/catalog/store"
-	"github.com/winnowdb/winnow/cluster/statement/history"
+	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"

@@ -12,6 +12,17 @@ import (
 // layers are the folders in the order of imports: a package imports its own folder and those before it.
 var layers = []string{"proto", "connectors", "exec", "catalog", "planner", "cluster", "cmd"}
 
+// groups are the folders of cluster, likewise in the order of imports.
+var groups = []string{
+	"wire", "history", "files", "cache", "node", "inference", "doctor", "offload", "warehouse", "statement",
+	"client", "logsearch", "scheduler", "instance", "engine", "server",
+}
+
+// groupRank returns the position in groups of the folder that has package p of cluster, or -1.
+func groupRank(p string) int {
+	return slices.IndexFunc(groups, func(g string) bool { return within(p, "cluster/"+g) })
+}
+
 // banned are the imports that are refused although they follow the order of the layers, with their exceptions.
 var banned = []struct {
 	from, to string
@@ -57,6 +68,14 @@ func breaks(from, to string) string {
 	}
 	if rank(to) > rank(from) {
 		return "imports a layer above it"
+	}
+	if within(from, "cluster") && within(to, "cluster") {
+		if groupRank(from) < 0 || groupRank(to) < 0 {
+			return "each folder of cluster needs a place in groups"
+		}
+		if groupRank(to) > groupRank(from) {
+			return "imports a folder of cluster above it"
+		}
 	}
 	if serverOf(from) != "" && within(to, "cluster/server") && !slices.Contains(serverLibraries, to) && serverOf(to) != serverOf(from) {
 		return "a server may not import another server or the node"
@@ -169,6 +188,9 @@ func TestImportRules(t *testing.T) {
 		{"catalog/store", "exec/funcs", true},
 		{"catalog/store", "exec/values/datatype", false},
 		{"cluster/statement/coord", "planner/bind", false},
+		{"cluster/files/splits", "cluster/warehouse/trash", true},
+		{"cluster/warehouse/trash", "cluster/files/splits", false},
+		{"cluster/server", "cluster/unlisted", true},
 		{"cluster/server/web", "cmd/internal/shell", true},
 		{"cluster/server/hiveserver2", "cluster/server/flightsql", true},
 		{"cluster/server/trino", "cluster/server", true},

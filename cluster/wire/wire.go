@@ -1,4 +1,5 @@
-// Package wire converts the data that coordinator and workers exchange: record batches to Arrow IPC, and diag errors to messages.
+// Package wire converts the data that coordinator and workers exchange: record batches to Arrow IPC, and sessions and
+// diag errors to messages. It also walks the messages of a plan.
 //
 // Read Encode and Decode first.
 package wire
