@@ -3,7 +3,7 @@ package catalog
 import (
 	"context"
 
-	"github.com/winnowdb/winnow/exec/prune/bounds"
+	"github.com/winnowdb/winnow/exec/prune/zonemap"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -26,7 +26,7 @@ type Version interface {
 // ZoneFilter tests the conditions of a query on zones, which are files or sets of files. column returns what is known
 // about a column, or about the field of a struct to which the further names lead; nil if nothing is. Calls must not
 // overlap.
-type ZoneFilter func(zones int, column func(path []string) *bounds.Column) []bounds.Verdict
+type ZoneFilter func(zones int, column func(path []string) *zonemap.Column) []zonemap.Verdict
 
 // FileList holds the files of a Version that a scan reads.
 type FileList struct {

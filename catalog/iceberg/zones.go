@@ -8,13 +8,13 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/exec/prune/bounds"
+	"github.com/winnowdb/winnow/exec/prune/zonemap"
 )
 
 // extent is what is known about some values. The zero value knows nothing.
 type extent struct {
 	least, largest value
-	nulls          bounds.Verdict
+	nulls          zonemap.Verdict
 }
 
 // and combines two statements about the same values.
@@ -25,7 +25,7 @@ func (e extent) and(other extent) extent {
 	if other.largest != nil && (e.largest == nil || compare(other.largest, e.largest) < 0) {
 		e.largest = other.largest
 	}
-	if e.nulls == bounds.Some {
+	if e.nulls == zonemap.Some {
 		e.nulls = other.nulls
 	}
 	return e
@@ -71,8 +71,8 @@ func wanted[Z zone](p *pruner, zones []Z) []Z {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	known := map[*field]*bounds.Column{}
-	verdicts := p.keep(len(zones), func(path []string) *bounds.Column {
+	known := map[*field]*zonemap.Column{}
+	verdicts := p.keep(len(zones), func(path []string) *zonemap.Column {
 		f := primitiveAt(p.fields, path)
 		if f != nil && known[f] == nil {
 			known[f] = columnOf(f, zones)
@@ -81,7 +81,7 @@ func wanted[Z zone](p *pruner, zones []Z) []Z {
 	})
 	var kept []Z
 	for i, z := range zones {
-		if verdicts[i] != bounds.None {
+		if verdicts[i] != zonemap.None {
 			kept = append(kept, z)
 		}
 	}
@@ -89,8 +89,8 @@ func wanted[Z zone](p *pruner, zones []Z) []Z {
 }
 
 // columnOf returns all that the zones know about f.
-func columnOf[Z zone](f *field, zones []Z) *bounds.Column {
-	c := &bounds.Column{Nulls: make([]bounds.Verdict, len(zones))}
+func columnOf[Z zone](f *field, zones []Z) *zonemap.Column {
+	c := &zonemap.Column{Nulls: make([]zonemap.Verdict, len(zones))}
 	extents := make([]extent, len(zones))
 	for i, z := range zones {
 		for at, t := range z.spec() {
@@ -126,9 +126,9 @@ func columnOf[Z zone](f *field, zones []Z) *bounds.Column {
 // varies reports whether the values can be other than least.
 func (e extent) varies() bool {
 	if e.least == nil || e.largest == nil {
-		return e.nulls != bounds.All || e.least != nil
+		return e.nulls != zonemap.All || e.least != nil
 	}
-	return e.nulls != bounds.None || compare(e.least, e.largest) != 0
+	return e.nulls != zonemap.None || compare(e.least, e.largest) != 0
 }
 
 func (m *manifest) spec() spec            { return m.transforms }
@@ -141,7 +141,7 @@ func (m *manifest) partition(i int) extent {
 	s := m.Partitions[i]
 	e := m.transforms[i].result.between(s.Lower, s.Upper, s.HasNaN == nil || *s.HasNaN)
 	if !s.HasNull {
-		e.nulls = bounds.None
+		e.nulls = zonemap.None
 	}
 	return e
 }
@@ -150,9 +150,9 @@ func (e *entry) spec() spec { return e.manifest.transforms }
 
 func (e *entry) partition(i int) extent {
 	if e.tuple[i] == nil {
-		return extent{nulls: bounds.All}
+		return extent{nulls: zonemap.All}
 	}
-	return extent{e.tuple[i], e.tuple[i], bounds.None}
+	return extent{e.tuple[i], e.tuple[i], zonemap.None}
 }
 
 func (e *entry) metrics(f *field) extent {
@@ -161,9 +161,9 @@ func (e *entry) metrics(f *field) extent {
 	switch nulls := file.Nulls.of(f.id); {
 	case len(f.path) > 1: // writers disagree about whether a struct that is NULL counts
 	case nulls == 0:
-		out.nulls = bounds.None
+		out.nulls = zonemap.None
 	case nulls == file.Rows:
-		out.nulls = bounds.All
+		out.nulls = zonemap.All
 	}
 	return out
 }

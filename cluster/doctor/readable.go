@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/exec/format/columnar"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/format/textfile"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -152,7 +153,7 @@ func (t Table) readableColumns(ctx context.Context, format *columnar.Format, o c
 		warn(warning.ExistingFiles.New(o.Path + " has no column " + strings.Join(missing, ", no ") + ": " + t.FullName() +
 			" reads NULL there").InFile(o.Path))
 	}
-	r, err := f.NewReader(src, columns, columnar.Options{})
+	r, err := f.NewReader(src, columns, columnar.Options{Cast: funcs.CastStored})
 	if err != nil {
 		return err
 	}

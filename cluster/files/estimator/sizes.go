@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/format/columnar"
 	"github.com/winnowdb/winnow/exec/format/serde"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -104,7 +105,7 @@ func (l *Lister) Statistics(ctx context.Context, scan *logical.Scan) *optimize.S
 				return nil, nil, 0
 			}
 			column := columnar.Column{Name: strings.ToLower(c.Name), Type: c.Type}
-			least, largest = columnar.Extremes(f, column)
+			least, largest = columnar.Extremes(f, column, funcs.CastStored)
 			distinct = f.Distinct(column)
 			if o.Size < size.bytes/2 {
 				return nil, nil, distinct

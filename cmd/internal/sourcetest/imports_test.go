@@ -33,7 +33,7 @@ var banned = []struct {
 	{"exec", "connectors", []string{"connectors", "connectors/sheet", "connectors/stores/diskcache", "connectors/sys"}},
 	{"planner", "connectors", nil},
 	// Types, dates, the list of formats, and the bounds and constants that manifests have.
-	{"catalog", "exec", []string{"exec/values/datatype", "exec/text/javatime", "exec/format/serde", "exec/prune/bounds", "exec/expr"}},
+	{"catalog", "exec", []string{"exec/values/datatype", "exec/text/javatime", "exec/format/serde", "exec/prune/zonemap", "exec/expr"}},
 	// Operators build on what they have in common; sorting is the one family that others use.
 	{"exec/values/hashtable", "exec/op", nil},
 	{"exec/op", "exec/op", []string{"exec/op", "exec/op/sorting", "exec/op/window/rowpattern"}},

@@ -6,8 +6,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 )
 
@@ -61,19 +61,19 @@ func ClocksAsText() *Conversion {
 
 // asText returns a conversion to strings. show appends nothing for an invalid value.
 func asText(from arrow.DataType, show func(dst []byte, a arrow.Array, i int) []byte) *Conversion {
-	cast := func(c *funcs.Ctx, args []funcs.Vec, n int) (arrow.Array, error) {
-		out := array.NewStringBuilder(c.Mem)
+	convert := func(mem memory.Allocator, stored arrow.Array) arrow.Array {
+		out := array.NewStringBuilder(mem)
 		defer out.Release()
 		var text []byte
-		for i := range n {
-			text = show(text[:0], args[0].Array, i)
-			if args[0].Array.IsNull(i) || len(text) == 0 {
+		for i := range stored.Len() {
+			text = show(text[:0], stored, i)
+			if stored.IsNull(i) || len(text) == 0 {
 				out.AppendNull()
 			} else {
 				out.BinaryBuilder.Append(text)
 			}
 		}
-		return out.NewArray(), nil
+		return out.NewArray()
 	}
-	return &Conversion{From: from, To: datatype.String, cast: cast}
+	return &Conversion{From: from, To: datatype.String, convert: convert}
 }

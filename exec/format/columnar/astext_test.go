@@ -22,7 +22,7 @@ func TestAsText(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := c.k.Apply(memory.DefaultAllocator, stored)
+		got, err := c.k.Apply(memory.DefaultAllocator, stored, nil)
 		if err != nil || got.String() != c.want || (c.k.Lost != "") != c.lost {
 			t.Errorf("%s: got %v and lost %q: %v", c.stored, got, c.k.Lost, err)
 		}

@@ -18,9 +18,9 @@ type Bounds struct {
 }
 
 // Extremes returns the least and the largest known value of column c in f, for estimates. Either may be nil.
-func Extremes(f File, c Column) (least, largest arrow.Array) {
+func Extremes(f File, c Column, cast Cast) (least, largest arrow.Array) {
 	for _, g := range f.Groups(0, math.MaxInt64) {
-		b := f.Bounds(g, c)
+		b := f.Bounds(g, c, cast)
 		if b.Min != nil && (least == nil || vec.Compare(b.Min, 0, least, 0) < 0) {
 			least = b.Min
 		}

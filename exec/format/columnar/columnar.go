@@ -30,7 +30,7 @@ type File interface {
 	// GroupRows returns the number of rows in group g.
 	GroupRows(g int) int64
 	// Bounds returns the statistics of column c in group g, in the type of c.
-	Bounds(g int, c Column) Bounds
+	Bounds(g int, c Column, cast Cast) Bounds
 	// Distinct estimates the number of distinct values of c in the file. It returns 0 if that is unknown.
 	Distinct(c Column) int64
 

@@ -26,10 +26,10 @@ type filledFile struct {
 }
 
 // Bounds implements File.
-func (f *filledFile) Bounds(g int, c Column) Bounds {
+func (f *filledFile) Bounds(g int, c Column, cast Cast) Bounds {
 	i := slices.IndexFunc(f.constants, func(k constant) bool { return k.column == c.Name && len(k.path) == 0 })
 	if i < 0 {
-		return f.File.Bounds(g, c)
+		return f.File.Bounds(g, c, cast)
 	}
 	b := Bounds{Rows: f.GroupRows(g)}
 	if value := f.constants[i].value; !vec.IsNaN(value, 0) {

@@ -1,19 +1,15 @@
 package columnar
 
 import (
-	"context"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/exec/values/vec"
-	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Conversion converts the values of a primitive column of a file to the table's type when the two differ, as after
@@ -24,9 +20,14 @@ type Conversion struct {
 	Lost     string         // the first value that has become NULL
 	Changed  bool           // a value has been changed
 
-	cast  funcs.Kernel
-	lossy bool // the cast can change values
+	convert converter // nil: a Cast converts
 }
+
+type converter func(mem memory.Allocator, stored arrow.Array) arrow.Array
+
+// Cast converts values as SQL's CAST does, and sets changed if that changes one of them, other than to NULL. Callers
+// pass funcs.CastStored. It is a parameter so that the formats do not depend on the function library.
+type Cast func(mem memory.Allocator, stored arrow.Array, to arrow.DataType, changed *bool) (arrow.Array, error)
 
 // NewConversion returns the conversion of a file's type to the table's type t, or nil if there is none.
 func NewConversion(from, t arrow.DataType) *Conversion {
@@ -34,45 +35,31 @@ func NewConversion(from, t arrow.DataType) *Conversion {
 		return nil
 	}
 	k := &Conversion{From: from, To: t, Ordered: from.ID() != arrow.STRING && !datatype.IsText(t)}
-	var err error
 	switch {
 	case datatype.IsInteger(t) && datatype.IsInteger(from):
-		k.From, k.cast = datatype.BigInt, exactly[int64](t)
+		k.From, k.convert = datatype.BigInt, exactly[int64](t)
 	case datatype.IsInteger(t) && from.ID() == arrow.FLOAT64:
-		k.cast = exactly[float64](t)
+		k.convert = exactly[float64](t)
 	case datatype.IsInteger(t) && from.ID() == arrow.FLOAT32:
-		k.cast = exactly[float32](t)
-	default:
-		k.lossy = !funcs.AlwaysFits(from, t) && t.ID() != arrow.DATE32 // as in text, a date may drop a time of day
-		if k.cast, err = funcs.CastKernel(from, t); err != nil {
-			return nil
-		}
+		k.convert = exactly[float32](t)
 	}
 	return k
 }
 
 // Apply converts values of type From. The caller releases the result.
-func (k *Conversion) Apply(mem memory.Allocator, stored arrow.Array) (arrow.Array, error) {
-	n := stored.Len()
-	if n == 0 {
-		return datatype.Nulls(mem, k.To, 0), nil
+func (k *Conversion) Apply(mem memory.Allocator, stored arrow.Array, cast Cast) (out arrow.Array, err error) {
+	switch {
+	case stored.Len() == 0:
+		out = datatype.Nulls(mem, k.To, 0)
+	case k.convert != nil:
+		out = k.convert(mem, stored)
+	default:
+		out, err = cast(mem, stored, k.To, &k.Changed)
 	}
-	// The values of a file do not depend on the session that reads them.
-	c := &funcs.Ctx{Context: context.Background(), Mem: mem, Session: &funcs.Session{Zone: time.UTC}, Warn: warning.Discard}
-	out, err := k.cast(c, []funcs.Vec{{Array: stored}}, n)
-	if err != nil {
-		return nil, err
-	}
-	if out.NullN() > stored.NullN() {
+	if err == nil && out.NullN() > stored.NullN() {
 		k.noteLost(stored, out)
 	}
-	if k.lossy && !k.Changed {
-		if k.Changed, err = funcs.CastChanged(c, stored, out); err != nil {
-			out.Release()
-			return nil, err
-		}
-	}
-	return out, nil
+	return out, err
 }
 
 // noteLost records the first value that the conversion turned into NULL. As in text files, an empty string does not count.
@@ -145,9 +132,9 @@ func digits(t arrow.DataType) (before, after int32, ok bool) {
 	return map[arrow.Type]int32{arrow.INT8: 3, arrow.INT16: 5, arrow.INT32: 10, arrow.INT64: 19}[t.ID()], 0, true
 }
 
-// exactly returns a kernel that converts numbers to the integer type t without loss. Values that are too large or have a fraction become NULL, whereas
+// exactly returns a function that converts numbers to the integer type t without loss. Values that are too large or have a fraction become NULL, whereas
 // CAST would wrap or truncate them.
-func exactly[A int64 | float32 | float64](t arrow.DataType) funcs.Kernel {
+func exactly[A int64 | float32 | float64](t arrow.DataType) converter {
 	switch t.ID() {
 	case arrow.INT8:
 		return wholeNumbers[A, int8](t)
@@ -159,21 +146,22 @@ func exactly[A int64 | float32 | float64](t arrow.DataType) funcs.Kernel {
 	return wholeNumbers[A, int64](t)
 }
 
-func wholeNumbers[A int64 | float32 | float64, R int8 | int16 | int32 | int64](t arrow.DataType) funcs.Kernel {
+func wholeNumbers[A int64 | float32 | float64, R int8 | int16 | int32 | int64](t arrow.DataType) converter {
 	var null []int8
 	size := t.(arrow.FixedWidthDataType).Bytes()
 	limit := float64(uint64(1) << (8*size - 1)) // some processors convert it to the largest integer, which as a float is the limit again
-	return func(c *funcs.Ctx, args []funcs.Vec, n int) (arrow.Array, error) {
-		if null = vec.NullFlags(args[0].Array, null); len(null) == 0 {
+	return func(mem memory.Allocator, stored arrow.Array) arrow.Array {
+		n := stored.Len()
+		if null = vec.NullFlags(stored, null); len(null) == 0 {
 			null = vec.Zeroed(null, n)
 		}
-		return vec.FixedColumn(c.Mem, t, n, n*size, null, func(b []byte) {
+		return vec.FixedColumn(mem, t, n, n*size, null, func(b []byte) {
 			out := arrow.GetData[R](b)
-			for i, v := range arrow.GetValues[A](args[0].Data(), 1)[:n] {
+			for i, v := range arrow.GetValues[A](stored.Data(), 1)[:n] {
 				if out[i] = R(v); A(out[i]) != v || float64(v) == limit {
 					null[i] = 1
 				}
 			}
-		}), nil
+		})
 	}
 }

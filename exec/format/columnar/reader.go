@@ -74,6 +74,8 @@ type Options struct {
 	Mem memory.Allocator
 	// Memory is charged for pages, dictionaries and batches. It may be nil.
 	Memory *budget.Buffers
+	// Cast is needed to read a column whose type differs from the wanted one.
+	Cast Cast
 	// Unfit is called for the first value of a column that the table's type cannot hold. Such values are NULL, unless it returns an error. It may be
 	// nil.
 	Unfit func(warning.Warning) error

@@ -150,7 +150,7 @@ func (f *field) convert(a arrow.Array, err error) (arrow.Array, error) {
 		return a, err
 	}
 	defer a.Release()
-	return f.change.Apply(f.r.opts.Mem, a)
+	return f.change.Apply(f.r.opts.Mem, a, f.r.opts.Cast)
 }
 
 // withoutNulls translates s to a selection of stored values. If it has fewer, places has for each value of s its index

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/winnowdb/winnow/exec/format/columnar"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -204,7 +205,7 @@ func TestBounds(t *testing.T) {
 	} {
 		f, err := (&source{data: c.file.bytes()}).open()
 		check(t, err)
-		b := f.Bounds(0, columnA(t, c.as)[0])
+		b := f.Bounds(0, columnA(t, c.as)[0], funcs.CastStored)
 		if got := fmt.Sprint(b.Nulls, " ", textOf(b.Min, 0), " ", textOf(b.Max, 0)); got != c.want {
 			t.Errorf("case %d: %s, want %s", i, got, c.want)
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/format/columnar"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/proto/budget"
@@ -92,14 +93,14 @@ func batches(f columnar.File, r columnar.Reader, read func(g, first, n int) erro
 
 // readTexts returns the values of the batches that do not begin between rows 1 and skipTo.
 func readTexts(f columnar.File, src *source, want []columnar.Column, opts columnar.Options, skipTo int) (out []string, err error) {
-	opts.Rows = 300
+	opts.Rows, opts.Cast = 300, funcs.CastStored
 	r, err := f.NewReader(src, want, opts)
 	if err != nil {
 		return nil, err
 	}
 	err = batches(f, r, func(g, first, n int) error {
 		for i := 0; i < len(want) && (first == 0 || first >= skipTo); i++ {
-			f.Bounds(g, want[i])
+			f.Bounds(g, want[i], funcs.CastStored)
 			a, err := r.Values(i, firstRows(n))
 			if err != nil {
 				return err
@@ -178,7 +179,7 @@ func TestValues(t *testing.T) {
 				if random.IntN(rarity) > 0 {
 					continue
 				}
-				bounds := f.Bounds(g, c)
+				bounds := f.Bounds(g, c, funcs.CastStored)
 				for rows := firstRows(n); len(rows) > 0; {
 					if rarity == 1 || random.IntN(2) == 0 {
 						a := readSomehow(t, r, i, rows, random.IntN(3))
@@ -242,7 +243,7 @@ func TestUnfitKey(t *testing.T) {
 
 func TestIndexSavesDecompression(t *testing.T) {
 	src, f := sample(t, "zlib")
-	r, err := f.NewReader(src, []columnar.Column{{Name: "d", Type: datatype.Double}}, columnar.Options{Rows: 100})
+	r, err := f.NewReader(src, []columnar.Column{{Name: "d", Type: datatype.Double}}, columnar.Options{Rows: 100, Cast: funcs.CastStored})
 	check(t, err)
 	check(t, r.Begin(0))
 	for range 41 {

@@ -22,7 +22,7 @@ const (
 	shortDecimals = 18
 )
 
-func (f *file) Bounds(g int, c columnar.Column) columnar.Bounds {
+func (f *file) Bounds(g int, c columnar.Column, cast columnar.Cast) columnar.Bounds {
 	out := columnar.Bounds{Rows: f.stripes[g].rows, Nulls: -1}
 	n := find(f.columns, c.Name)
 	if n == nil {
@@ -42,7 +42,7 @@ func (f *file) Bounds(g int, c columnar.Column) columnar.Bounds {
 		out.Nulls = nulls
 	}
 	if m.number(statsValues) > 0 && (change == nil || change.Ordered) {
-		in := newInput(f, nil, columnar.Options{Mem: memory.DefaultAllocator})
+		in := newInput(f, nil, columnar.Options{Mem: memory.DefaultAllocator, Cast: cast})
 		as := &field{r: &reader{input: in}, node: n, typ: t, change: change}
 		out.Min, out.Max = as.bound(m, statsMin), as.bound(m, statsMax)
 	}

@@ -3,7 +3,6 @@ package parquet
 import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
-	"github.com/apache/arrow/go/v15/arrow/memory"
 	"github.com/apache/arrow/go/v15/parquet/schema"
 
 	"github.com/winnowdb/winnow/exec/format/columnar"
@@ -35,7 +34,7 @@ func readAs(c *schema.Column, t arrow.DataType, cal calendar) (values, *columnar
 }
 
 // finishAs returns the n values that v has collected as an Arrow array of type t. k is the conversion to apply, or nil if none is needed.
-func finishAs(mem memory.Allocator, v values, k *columnar.Conversion, t arrow.DataType, valid []byte, n int) (arrow.Array, error) {
+func finishAs(opts *columnar.Options, v values, k *columnar.Conversion, t arrow.DataType, valid []byte, n int) (arrow.Array, error) {
 	if k != nil {
 		t = k.From
 	}
@@ -46,5 +45,5 @@ func finishAs(mem memory.Allocator, v values, k *columnar.Conversion, t arrow.Da
 		return stored, nil
 	}
 	defer stored.Release()
-	return k.Apply(mem, stored)
+	return k.Apply(opts.Mem, stored, opts.Cast)
 }

@@ -263,7 +263,7 @@ var errNullKey = errors.New("a key is NULL")
 
 // finish returns the n values that have been collected for a leaf column as an Arrow array. valid has the same meaning as for values.finish.
 func (b *bound) finish(valid []byte, n int) (arrow.Array, error) {
-	return finishAs(b.where.pages.of.opts.Mem, b.where.values, b.where.change, b.typ, valid, n)
+	return finishAs(&b.where.pages.of.opts, b.where.values, b.where.change, b.typ, valid, n)
 }
 
 // dataOf returns the data of a and takes ownership of a.

@@ -18,6 +18,7 @@ import (
 	"github.com/apache/arrow/go/v15/parquet/schema"
 
 	"github.com/winnowdb/winnow/exec/format/columnar"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/exec/values/vec"
@@ -194,7 +195,7 @@ func readAll(t testing.TB, f columnar.File, data []byte, cols []columnar.Column,
 
 // batchesOf reads all rows of a file.
 func batchesOf(f columnar.File, data []byte, cols []columnar.Column, rows int) (out [][]arrow.Array, err error) {
-	r, err := f.NewReader(memorySource(data), cols, columnar.Options{Rows: rows, Piece: 1000})
+	r, err := f.NewReader(memorySource(data), cols, columnar.Options{Rows: rows, Piece: 1000, Cast: funcs.CastStored})
 	if err != nil {
 		return nil, err
 	}
@@ -294,7 +295,7 @@ func TestBounds(t *testing.T) {
 	told := 0
 	for _, g := range f.Groups(0, int64(len(data))) {
 		for i, c := range cols {
-			b := f.Bounds(g, c)
+			b := f.Bounds(g, c, funcs.CastStored)
 			for k := range int(b.Rows) {
 				at := g*100 + k
 				if rec.Column(i).IsNull(at) {

@@ -18,6 +18,7 @@ import (
 	"github.com/apache/arrow/go/v15/parquet/schema"
 
 	"github.com/winnowdb/winnow/exec/format/columnar"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/exec/values/vec"
 )
@@ -199,7 +200,7 @@ func TestWrittenPages(t *testing.T) {
 	f, err := Open("x", memorySource(out.Bytes()), int64(out.Len()), nil)
 	check(t, err)
 	for i, got := range readAll(t, f, out.Bytes(), cols, rows)[0] {
-		if b := f.Bounds(0, cols[i]); !array.Equal(got, want[i]) || b.Nulls != int64(want[i].NullN()) {
+		if b := f.Bounds(0, cols[i], funcs.CastStored); !array.Equal(got, want[i]) || b.Nulls != int64(want[i].NullN()) {
 			t.Errorf("column %d differs, or has not %d NULLs", i, b.Nulls)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // Bounds implements columnar.File.
-func (f *File) Bounds(g int, c columnar.Column) columnar.Bounds {
+func (f *File) Bounds(g int, c columnar.Column, cast columnar.Cast) columnar.Bounds {
 	group := f.meta.RowGroups[g]
 	out := columnar.Bounds{Rows: group.NumRows, Nulls: -1}
 	n := f.find(c.Name)
@@ -39,8 +39,8 @@ func (f *File) Bounds(g int, c columnar.Column) columnar.Bounds {
 	if len(lo) == 0 || len(hi) == 0 || n.col.PhysicalType() == parquet.Types.Int96 || !ordered(n.col.PhysicalType()) && !datatype.IsText(c.Type) {
 		return out
 	}
-	if out.Min = f.bound(n, c.Type, lo); !datatype.IsFloating(c.Type) {
-		out.Max = f.bound(n, c.Type, hi)
+	if out.Min = f.bound(n, c.Type, lo, cast); !datatype.IsFloating(c.Type) {
+		out.Max = f.bound(n, c.Type, hi, cast)
 	}
 	return out
 }
@@ -73,7 +73,7 @@ func ordered(t parquet.Type) bool {
 }
 
 // bound decodes value, the minimum or maximum from the statistics of n, to a one-element Arrow array of type t. It returns nil if that is not possible.
-func (f *File) bound(n *node, t arrow.DataType, value []byte) arrow.Array {
+func (f *File) bound(n *node, t arrow.DataType, value []byte, cast columnar.Cast) arrow.Array {
 	cal := f.calendar()
 	v, change := readAs(n.col, t, cal)
 	if v == nil || change != nil && !change.Ordered || cal.checkZone(n.col) != nil {
@@ -94,7 +94,7 @@ func (f *File) bound(n *node, t arrow.DataType, value []byte) arrow.Array {
 			return nil
 		}
 	}
-	a, err := finishAs(memory.DefaultAllocator, v, change, t, nil, 1)
+	a, err := finishAs(&columnar.Options{Mem: memory.DefaultAllocator, Cast: cast}, v, change, t, nil, 1)
 	if err != nil || a.IsNull(0) {
 		return nil
 	}

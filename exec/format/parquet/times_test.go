@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/parquet/schema"
 
 	"github.com/winnowdb/winnow/exec/format/columnar"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 )
 
@@ -37,7 +38,7 @@ func TestJulianDays(t *testing.T) {
 		}
 		column := columnar.Column{Name: "day", Type: datatype.Date}
 		days := readAll(t, f, out.Bytes(), []columnar.Column{column}, 100)[0][0]
-		got := [...]string{datatype.Text(days, 0), datatype.Text(f.Bounds(0, column).Min, 0), datatype.Text(days, 1)}
+		got := [...]string{datatype.Text(days, 0), datatype.Text(f.Bounds(0, column, funcs.CastStored).Min, 0), datatype.Text(days, 1)}
 		if got != [...]string{c.want, c.want, "2024-01-02"} {
 			t.Errorf("%s=%s: %s", c.key, c.value, got)
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/format/columnar"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/values/datatype"
@@ -397,6 +398,7 @@ func (p *columnarScan) openRange(ctx context.Context, rng *winnowpb.FileRange) e
 		batch = p.batchRows()
 	}
 	rows, err := f.NewReader(src, p.want, columnar.Options{
+		Cast: funcs.CastStored,
 		Rows: batch, Bytes: int(max(op.BatchBytes(p.env.Budget), largeBatch)), Piece: piece,
 		Mem: p.env.Mem, Memory: p.memory, Unfit: p.unfit,
 	})

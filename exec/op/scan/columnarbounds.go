@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/format/columnar"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/prune/bounds"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/exec/values/vec"
@@ -28,7 +29,7 @@ func (p *columnarScan) addGroupFilter(column int, mayPass func(columnar.Bounds) 
 
 // mayHave reports whether a row group may contain rows that pass all filters, judging by the column statistics in the file.
 func (p *columnarScan) mayHave(f columnar.File, group int) bool {
-	rulesOut := func(g groupFilter) bool { return !g.mayPass(f.Bounds(group, p.want[g.column])) }
+	rulesOut := func(g groupFilter) bool { return !g.mayPass(f.Bounds(group, p.want[g.column], funcs.CastStored)) }
 	return !p.open.ruledOut[group] && !slices.ContainsFunc(p.groupFilters, rulesOut)
 }
 
@@ -62,7 +63,7 @@ func zonesOf(f columnar.File, groups []int, column columnar.Column, t arrow.Data
 	nulls := make([]bounds.Verdict, len(groups))
 	least, largest := make([]arrow.Array, len(groups)), make([]arrow.Array, len(groups))
 	for i, g := range groups {
-		b := f.Bounds(g, column)
+		b := f.Bounds(g, column, funcs.CastStored)
 		least[i], largest[i] = b.Min, b.Max
 		switch b.Nulls {
 		case b.Rows:

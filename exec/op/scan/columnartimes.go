@@ -5,6 +5,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"github.com/winnowdb/winnow/exec/funcs"
 )
 
 // This file records the range of the event times in a columnar file, so that later queries need not open it.
@@ -28,7 +30,7 @@ func (p *columnarScan) addGroupBounds(one *summarizer, group int) bool {
 	if _, whole := p.columns.wholeColumn(input.Column); !whole || len(input.Path) > 0 || one.computed != nil {
 		return false
 	}
-	b := p.open.file.Bounds(group, p.want[p.columns.from[input.Column].decoded])
+	b := p.open.file.Bounds(group, p.want[p.columns.from[input.Column].decoded], funcs.CastStored)
 	return one.builder.AddBounds(b.Min, b.Max, b.Rows, b.Nulls)
 }
 

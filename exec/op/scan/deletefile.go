@@ -12,6 +12,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/exec/format/columnar"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -104,6 +105,7 @@ func (p *columnarScan) readDeleteFile(ctx context.Context, rng *winnowpb.FileRan
 		return nil, err
 	}
 	r, err := f.NewReader(src, schema.Columns, columnar.Options{
+		Cast: funcs.CastStored,
 		Rows: deleteBatch, Bytes: largeBatch, Piece: farPiece, Mem: p.env.Mem, Memory: p.memory,
 	})
 	if err != nil {
