@@ -26,6 +26,7 @@ func Session(s *winnowpb.Session) (*funcs.Session, error) {
 func SessionProto(s *funcs.Session) *winnowpb.Session {
 	values := maps.Clone(s.Settings)
 	delete(values, settings.PruneNullTimes.Key) // only the planner reads it, and workers of version 0.1.0 would refuse it
+	delete(values, settings.Compatibility.Key)  // the plan has what follows from it
 	return &winnowpb.Session{
 		NowUnixNanos: s.Now.UnixNano(), TimeZone: s.Zone.String(), User: s.User, Database: s.Database, Settings: values,
 	}

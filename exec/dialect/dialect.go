@@ -7,6 +7,7 @@ package dialect
 import (
 	"strings"
 
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
@@ -102,5 +103,11 @@ func PlainName(function string) string { return strings.TrimPrefix(function, Ath
 
 // DoubleLiterals reports whether 1.5 is a double in the statements of a session with the given settings.
 func DoubleLiterals(values map[string]string) bool {
-	return Of(values) == Athena && settings.DecimalLiterals.Get(values) != settings.AsDecimal
+	if Of(values) != Athena {
+		return false
+	}
+	if rule, isSet := settings.DecimalLiterals.Lookup(values); isSet {
+		return rule == settings.AsDouble
+	}
+	return compat.Of(values).Has(compat.DoubleLiterals)
 }

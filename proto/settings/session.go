@@ -9,7 +9,7 @@ var All = ListOf(
 	Cache, Dialect, Engine, AutoBilled, AutoBytes, ForceOverwrite, GeoDatabase, ExistingPartitions,
 	MaxPartitions, MaxPlanNodes, MaxRecursion, RunTime, MaxScanBytes, OnBadFile, PartitionFilter, RulesOff, RunID, SplitBytes, Strict, Attempts,
 	InferTime, PruneNullTimes, FileBytes,
-	DecimalLiterals, DropMissing, QualifiedNames, CatalogName,
+	DecimalLiterals, DropMissing, QualifiedNames, CatalogName, Compatibility,
 )
 
 // The values of the Archived setting. In order, they mean: read all objects and fail if one is archived; skip archived objects; and skip only the
@@ -36,7 +36,11 @@ const (
 
 // DecimalLiterals chooses between Athena's and Trino's type for 1.5.
 var DecimalLiterals = Enum("winnow.decimal.literals", AsDouble, []string{AsDouble, AsDecimal},
-	"the type of a literal such as 1.5 in the Athena dialect; sessions over Trino's protocol start with decimal")
+	"the type of a literal such as 1.5 in the Athena dialect; sessions over Trino's protocol or at level 0.1 start with decimal")
+
+// Compatibility is read with compat.Of.
+var Compatibility = Enum("winnow.compatibility", "0.2", []string{"0.1", "0.2"},
+	"the release whose behaviour applies where releases differ; sessions start with $WINNOW_COMPATIBILITY")
 
 // AthenaCatalog is Athena's name for its default catalog.
 const AthenaCatalog = "awsdatacatalog"
