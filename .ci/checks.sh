@@ -98,6 +98,7 @@ check hive_clients "$java server:hive_clients" 'integration hive_clients' 'beeli
 check torture_schedulers $torture 'torture killed-schedulers 12' 'scheduled reports write their rows once despite kills'
 check torture_lost_disks $torture 'torture lost-disks 4' 'a take-over after a lost disk loses and repeats no row'
 check torture_writes $torture 'torture killed-writes 60' 'killed writers tear and lose nothing'
+check older_workers 'commit:28bf8d9' 'older_workers 28bf8d9 be8371b' 'workers of earlier releases change no answer (git history)'
 check released_cases '' 'released_cases fc78a00 731670b be8371b' 'the SQL cases of each release still hold (git history)'
 check tpc "$bin bench:tpc" 'python3 .ci/bench/tpc_check.py "$winnow" "$scratch"' 'the results of TPC-H and TPC-DS'
 check dbt "$bin venv:dbt" 'integration dbt_project "$(venv dbt)/dbt"' 'a dbt project with the Trino adapter'

@@ -22,16 +22,14 @@ import (
 
 // Config holds the values that planning depends on besides the statement.
 type Config struct {
-	Source     catalog.Source
-	Size       func(ctx context.Context, s *logical.Scan) (int64, bool)        // optimize.Env.Size
-	Statistics func(ctx context.Context, s *logical.Scan) *optimize.Statistics // optimize.Env.Statistics
-	Sizes      func(ctx context.Context, s *logical.Scan) ([]int64, bool)      // optimize.Env.Sizes
-	Slots      int                                                             // number of concurrent tasks
-	Partitions int                                                             // readers of a hash exchange
-	Workers    int                                                             // number of workers that run the plan
-	Local      bool                                                            // this process is the only worker
-	// Upgrading is set if some workers have the previous protocol. The plan then avoids speed-ups that they refuse.
-	Upgrading      bool
+	Source         catalog.Source
+	Size           func(ctx context.Context, s *logical.Scan) (int64, bool)        // optimize.Env.Size
+	Statistics     func(ctx context.Context, s *logical.Scan) *optimize.Statistics // optimize.Env.Statistics
+	Sizes          func(ctx context.Context, s *logical.Scan) ([]int64, bool)      // optimize.Env.Sizes
+	Slots          int                                                             // number of concurrent tasks
+	Partitions     int                                                             // readers of a hash exchange
+	Workers        int                                                             // number of workers that run the plan
+	Local          bool                                                            // this process is the only worker
 	SplitBytes     int64
 	BroadcastBytes int64
 	RulesOff       []string
@@ -89,7 +87,7 @@ func Plan(ctx context.Context, n logical.Node, session *funcs.Session, cfg Confi
 	mergeDistinct := cfg.Local && cfg.Slots > 2 && !slices.Contains(cfg.RulesOff, "distinct")
 	writers, writerBytes := chooseWriters(ctx, n, cfg)
 	plan, err := fragment.Cut(n, fragment.Config{
-		Upgrading: cfg.Upgrading, Meter: env.Meter, Session: session,
+		Meter: env.Meter, Session: session,
 		Partitions: max(1, cfg.Partitions), MergeDistinct: mergeDistinct, Writers: writers,
 	})
 	if err != nil {

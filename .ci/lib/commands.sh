@@ -90,6 +90,17 @@ upgrade_from() {
   fault rolling_restart "$(earlier "$1")"
 }
 
+# older_workers LAST EARLIER compares one node with the workers of the last release, on a part of the cases. With --long
+# it runs all cases, also with workers of the earlier release, and with a coordinator whose protocol is raised.
+older_workers() {
+  has_commit "$2" || { echo "the history of this clone does not have commit $2"; return 77; }
+  go test ./cmd/winnow -run "TestOlderWorkers/$(amount '(funcs|paths)' .)" -workers "$(earlier "$1")"
+  [ -n "$WINNOW_LONG" ] || return 0
+  need commit "$2"
+  go test ./cmd/winnow -run TestOlderWorkers -workers "$(earlier "$2")"
+  .ci/integration/raised_protocol.sh "$(earlier "$1")"
+}
+
 # released_cases COMMIT… is skipped in a clone without those commits.
 released_cases() {
   local commit

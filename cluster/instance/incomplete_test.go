@@ -216,15 +216,11 @@ func TestWhatNoWorkerCanRunRunsOnTheCoordinator(t *testing.T) {
 	enginetest.Write(t, dir, txtar.File{Name: "t/a", Data: []byte("1\nx\n")})
 	unreachable := func(context.Context, string) error { return os.ErrNotExist }
 	remote := dispatch.NewRemote("coordinator", worker.NewPeers(sys.Host(dir), unreachable))
-	absent := member.Worker{Name: "w", Address: "127.0.0.1:1", Slots: 1, Earlier: true}
+	absent := member.Worker{Name: "w", Address: "127.0.0.1:1", Slots: 1}
 	cluster := instance.Cluster{Remote: remote, Members: member.Fixed{absent}}
 	conn := enginetest.ConnectTo(t, enginetest.Open(t, enginetest.Config(t.TempDir()), cluster))
 	answer(t, conn, "create external table t (n int) location '"+dir+"/t'")
 	if got, _ := answer(t, conn, "select line, n from `t$errors` join t on path = `$path` and n = 1"); got != "2 | 1\n" {
-		t.Error(got)
-	}
-	enginetest.Write(t, dir, txtar.File{Name: "a.csv", Data: []byte("id,amt\n1,$9.50\n2,$10.25\n3,TBD\n4,$3.00\n")})
-	if got, _ := answer(t, conn, "select max(amt) from '"+dir+"/a.csv'"); got != "10.25\n" {
 		t.Error(got)
 	}
 }

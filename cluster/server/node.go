@@ -23,6 +23,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cluster/node/feature"
 	"github.com/winnowdb/winnow/cluster/node/member"
 	"github.com/winnowdb/winnow/cluster/node/worker"
 	"github.com/winnowdb/winnow/cluster/server/athena"
@@ -167,7 +168,7 @@ func (n *Node) start() error {
 	n.gossip, err = member.Join(member.GossipConfig{
 		Name: n.addresses.Name, Bind: n.listeners.gossip, Advertise: at.gossip, Join: n.cfg.Join, Role: n.cfg.Role, RPC: n.addresses.RPC,
 		Flight: n.addresses.Flight, Slots: n.cfg.Engine.TaskSlots(), Memory: budget.LevelsOf(memory).Spill, Version: n.cfg.Version,
-		Protocol: worker.Protocol, Compatible: worker.Compatible, Keys: gossipKeys, Log: n.log,
+		Protocol: worker.Protocol, Compatible: worker.Compatible, Features: feature.Newest, Keys: gossipKeys, Log: n.log,
 	})
 	if err != nil {
 		return err

@@ -42,7 +42,8 @@ type suite struct {
 	serial  bool   // prepare changes the environment
 	prepare func(*testing.T, *stage)
 
-	overAthena bool // statements go through Athena's API if it can run them
+	cluster    instance.Cluster // its workers; the zero value has none
+	overAthena bool             // statements go through Athena's API if it can run them
 }
 
 var suites = withMetastores(map[string]suite{
@@ -82,6 +83,16 @@ func (s suite) test(t *testing.T) {
 
 // each runs the cases below root, each in a subtest that ends with check. It returns their number.
 func (s suite) each(t *testing.T, root string, check func(*testing.T, *sqlCase, *stage)) int {
+	return s.eachFile(t, root, func(t *testing.T, file string) {
+		c := s.read(t, file)
+		on := s.open(t, t.TempDir(), c.data)
+		on.runAll(t, c.steps)
+		check(t, c, on)
+	})
+}
+
+// eachFile starts a subtest for each file of s below root, and returns their number.
+func (s suite) eachFile(t *testing.T, root string, run func(t *testing.T, file string)) int {
 	files, err := filepath.Glob(filepath.Join(root, s.files))
 	if err != nil {
 		t.Fatal(err)
@@ -91,10 +102,7 @@ func (s suite) each(t *testing.T, root string, check func(*testing.T, *sqlCase, 
 			if !s.serial {
 				t.Parallel()
 			}
-			c := s.read(t, file)
-			on := s.open(t, t.TempDir(), c.data)
-			on.runAll(t, c.steps)
-			check(t, c, on)
+			run(t, file)
 		})
 	}
 	return len(files)
@@ -188,7 +196,7 @@ func (s suite) open(t *testing.T, dir string, files []txtar.File) *stage {
 		}
 		enginetest.Write(t, dir, txtar.File{Name: name, Data: []byte(text)})
 	}
-	var cluster instance.Cluster
+	cluster := s.cluster
 	if s.logins {
 		cluster.Rights = func() *privileges.Policy { return policy }
 		cluster.Paths = []string{filepath.Join(dir, "open")}

@@ -21,7 +21,6 @@ type Config struct {
 	// MergeDistinct allows two phases for DISTINCT calls without keys.
 	MergeDistinct bool
 	Writers       Writers
-	Upgrading     bool           // some workers have the previous protocol
 	Meter         *effort.Meter  // may be nil
 	Session       *funcs.Session // nil: scans record no times
 }

@@ -27,7 +27,7 @@ func (c *cutter) scan(n *logical.Scan) (*stageBuilder, error) {
 		DataColumns: catalogFields(n.Table.Columns), PartitionColumns: catalogFields(n.Table.Partition),
 		Filters: filters, Limit: n.Limit, Strict: n.Strict, Guessed: n.Table.Guessed, Named: n.Table.Named,
 	}
-	s.Format = serde.TaskFormat(s.Format, s.Properties, !c.cfg.Upgrading)
+	s.Format = serde.TaskFormat(s.Format, s.Properties)
 	if n.Table.Version != nil {
 		n.Table.Version.Prepare(s)
 	}

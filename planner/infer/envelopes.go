@@ -58,7 +58,7 @@ func unwrapped(samples []Sample, o Options) *Guess {
 	for _, w := range wrappings() {
 		var g *Guess
 		var payloads []Sample
-		joinsParts := w.HasParts() && !o.KeepParts // which changes no column
+		joinsParts := w.HasParts() // which changes no column
 		switch {
 		case o.Plain && !joinsParts:
 		case onlyCRI && w.Format != envelope.CRI:

@@ -149,15 +149,3 @@ func (g *Guess) mostlyProps() (props []Prop) {
 	}
 	return props
 }
-
-// castPlainNumbers leaves plain numbers among words to casts, for workers that lack the function that reads them.
-func (g *Guess) castPlainNumbers() {
-	if propOf(g.Props, property.DecimalSeparator.Key) != "" {
-		return
-	}
-	for i := range g.Columns {
-		if c := &g.Columns[i]; len(c.Mostly) > 0 && isPlainNumber(c.Mostly[0].Value) {
-			c.Mostly, c.Note = nil, "has numbers and words, and sorts as a string until the workers are upgraded"
-		}
-	}
-}

@@ -43,8 +43,6 @@ type Options struct {
 	Exclude []string // patterns of files that are left out, as in property.Exclude
 	// Plain asks for the records as they are stored, without what Guess.Enriched stands for.
 	Plain bool
-	// KeepParts leaves the parts of a container's long lines apart in the plain form, as version 0.1.0 does.
-	KeepParts bool
 
 	// Guess.State applies the rest.
 	Names           []string // of the first columns
@@ -289,9 +287,3 @@ func (o *Options) setTypes(given ast.FileOption) (err error) {
 	}
 	return nil
 }
-
-// NotUpgraded is the warning that goes with ForEarlierWorkers.
-const NotUpgraded = "no worker has been upgraded yet, so paths are read without envelopes and mixed formats"
-
-// ForEarlierWorkers restricts o to tables that workers of version 0.1.0 can read.
-func (o *Options) ForEarlierWorkers() { o.Plain, o.KeepParts = true, true }

@@ -55,9 +55,6 @@ func (g *Guess) State(o Options, location string) error {
 	g.stateTimes("date_format", o.DateFormat, datatype.Date)
 	g.stateTimes("timestamp_format", o.TimestampFormat, datatype.Timestamp)
 	g.declareEventTime()
-	if o.KeepParts {
-		g.castPlainNumbers()
-	}
 	return nil
 }
 

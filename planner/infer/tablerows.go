@@ -277,7 +277,7 @@ func (t *delimitedTable) dropTotals(f delimitedFile, parts [][]csvform.Row) {
 	rows := parts[at]
 	sums := f.Whole && csvform.EndsWithTotals(rows)
 	maySum := at > 0 && len(rows) > 0 && rows[len(rows)-1].IsCalledTotal()
-	scansDecide := (t.detector.Delimiter || t.detector.Header) && !t.options.KeepParts
+	scansDecide := t.detector.Delimiter || t.detector.Header
 	t.totals = sums && t.alone && !scansDecide
 	scansMayDrop := scansDecide && (sums || maySum)
 	if t.totals || scansMayDrop {

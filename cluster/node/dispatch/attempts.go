@@ -112,6 +112,11 @@ func (q *Query) ended(a *attempt, r result) {
 	if r.err != nil {
 		r.out.Release()
 	}
+	if a.link != nil && mayBeTooOld(a.link.release, r.err) {
+		q.needNewerThan(a.link.release)
+		q.q.lose(a, blameVersion, r.err)
+		return
+	}
 	if r.err != nil && diag.KindOf(r.err) != diag.BadFile {
 		if q.tasks.Err() != nil {
 			q.q.close()

@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/files/timeindex"
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/node/exchange"
+	"github.com/winnowdb/winnow/cluster/node/feature"
 	"github.com/winnowdb/winnow/cluster/node/member"
 	"github.com/winnowdb/winnow/cluster/node/worker"
 	"github.com/winnowdb/winnow/connectors"
@@ -42,6 +43,8 @@ type Config struct {
 	Members        member.Members
 	Runner         Runner
 	Remote         *Remote // reaches the workers that are not this process; nil: there are none
+	// Needs is a feature that workers must have besides those that the plan shows. It may be zero.
+	Needs feature.Feature
 	// NoWorkers is how long a query waits when no worker is alive.
 	NoWorkers time.Duration
 	// MaxAttempts bounds the runs of one task that fail, or whose outputs are lost, because of their workers.
@@ -76,6 +79,7 @@ type Query struct {
 	q      *queue
 	pinned *versions
 	damage damage
+	needs  needs
 
 	// These are for the tasks and outputs in this process.
 	budget    *budget.Budget

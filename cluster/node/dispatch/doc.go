@@ -28,6 +28,11 @@
 // A task that is much slower than its stage (see late) gets a speculative attempt, but not on a busy worker, which
 // would worsen the overload.
 //
+// # Older workers
+//
+// A query uses only the workers that have the features of its plan (see package feature). If a task fails on an older
+// worker, the query goes on without the workers of that version. If none is left, the coordinator runs the tasks.
+//
 // # Accepted risks
 //
 // The state of a query is in its coordinator's memory, and is lost with it. A TRANSFORM command can run more than once

@@ -15,7 +15,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/winnowdb/winnow/cluster/node/exchange"
-	"github.com/winnowdb/winnow/cluster/node/worker"
+	"github.com/winnowdb/winnow/cluster/node/feature"
+	"github.com/winnowdb/winnow/cluster/node/member"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -23,12 +24,13 @@ import (
 
 // link is the gRPC stream between a query and one worker. When the stream ends, the worker drops all its state for the query.
 type link struct {
-	q     *Query
-	taker *taker
-	store string // the name under which the worker serves the outputs that it stores
-	ctx   context.Context
-	end   context.CancelCauseFunc
-	ended chan struct{} // closed when the queue knows that the link has ended
+	q       *Query
+	taker   *taker
+	release member.Release // of the worker when the link began
+	store   string         // the name under which the worker serves the outputs that it stores
+	ctx     context.Context
+	end     context.CancelCauseFunc
+	ended   chan struct{} // closed when the queue knows that the link has ended
 
 	// These are guarded by the queue's mutex.
 	holds      []*taskState // tasks whose outputs the worker stores
@@ -73,6 +75,7 @@ func (q *Query) newLink(t *taker) *link {
 	l := &link{
 		q: q, taker: t, store: q.cfg.Remote.storeName(q.cfg.QueryID), ended: make(chan struct{}), posted: make(chan struct{}, 1),
 		sentStages: map[*stageState]bool{}, sentInputs: map[uint32]*winnowpb.Input{}, attempts: map[uint32]*arrival{},
+		release: t.release,
 	}
 	l.ctx, l.end = context.WithCancelCause(q.tasks)
 	q.mu.Lock()
@@ -86,7 +89,7 @@ func (q *Query) newLink(t *taker) *link {
 func (l *link) run(a *attempt) {
 	req := &winnowpb.WorkRequest{Run: a.Assignment}
 	if len(l.sentStages) == 0 {
-		req.Opening = &winnowpb.Opening{Protocol: worker.Protocol, Task: l.q.common, Store: l.store, Coordinator: l.q.holder()}
+		req.Opening = &winnowpb.Opening{Protocol: protocolFor(l.release), Task: l.q.common, Store: l.store, Coordinator: l.q.holder()}
 	}
 	if s := a.task.stage; !l.sentStages[s] {
 		req.Stage, l.sentStages[s] = s.message, true
@@ -279,6 +282,9 @@ func (l *link) handle(reply *winnowpb.WorkReply) error {
 	delete(l.attempts, a.Id)
 	l.mu.Unlock()
 	done.Stats.AddWarningCodes()
+	if done.Stats != nil && !l.release.Has(feature.Warnings.Protocol) {
+		done.Stats.Summaries = nil // later queries would take the files for flawless
+	}
 	l.q.ended(a.attempt, result{
 		out: a.out, kept: done.KeptBytes, stats: cmp.Or(done.Stats, &winnowpb.Stats{}), err: wire.Error(done.Fault), elsewhere: done.Elsewhere,
 	})

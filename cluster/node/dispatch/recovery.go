@@ -12,6 +12,7 @@ const (
 	blameLost                 // the worker, or one whose output it read, is lost, maybe only for a moment
 	blameWorker               // the worker cannot run the tasks of this query, as with a full disk
 	blameService              // the worker cannot reach an outside service despite its retries, but others may
+	blameVersion              // the worker may be too old for the task, which does not count as a failure
 )
 
 // maxUnreached is the number of workers on which a task must miss a service before the service counts as down.
@@ -34,7 +35,7 @@ func (q *queue) loseLocked(a *attempt, b blame, err error) {
 	}
 	it.running = slices.DeleteFunc(it.running, func(other *attempt) bool { return other == a })
 	switch {
-	case b == blameWorker:
+	case b == blameWorker, b == blameVersion:
 		q.exclude(a.taker, err)
 	case b == blameService:
 		it.unreached++
@@ -42,7 +43,10 @@ func (q *queue) loseLocked(a *attempt, b blame, err error) {
 	case b == blameLost && a.losses == q.losses: // else its input may be what was lost
 		q.rest(a.taker)
 	}
-	if it.failures++; b == blameTask || it.failures >= q.maxAttempts || it.unreached >= maxUnreached {
+	if b != blameVersion {
+		it.failures++
+	}
+	if b == blameTask || it.failures >= q.maxAttempts || it.unreached >= maxUnreached {
 		q.fail(err)
 	} else if len(it.running) == 0 {
 		it.queued = q.now()

@@ -16,10 +16,12 @@ const tickEvery = 250 * time.Millisecond
 
 // followMembers passes the current set of live workers to the queue. It returns a channel that is closed when that set changes.
 func (q *Query) followMembers() <-chan struct{} {
+	q.needs.mu.Lock()
+	defer q.needs.mu.Unlock()
 	changed, alive := q.cfg.Members.Changed(), q.cfg.Members.Workers()
 	r := q.cfg.Remote
 	r.forgetOthers(alive)
-	q.q.setWorkers(alive, func(t *taker, w member.Worker) { t.here, t.health = r.isHere(w), r.healthOf(w) })
+	q.q.setWorkers(q.ableWorkers(alive), func(t *taker, w member.Worker) { t.here, t.health = r.isHere(w), r.healthOf(w) })
 	return changed
 }
 

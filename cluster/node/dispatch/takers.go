@@ -17,6 +17,7 @@ type taker struct {
 	health        *health
 	seed          uint64
 
+	release     member.Release // it changes if the worker is upgraded
 	workerSlots int
 	draining    bool // as gossip says
 	gone        bool
@@ -56,6 +57,7 @@ func (q *queue) setWorkers(alive []member.Worker, describe func(*taker, member.W
 			q.takers = append(q.takers, t)
 		}
 		t.gone, t.draining, t.workerSlots = false, w.Draining, w.Slots
+		t.release = w.Release
 	}
 	for _, t := range q.takers {
 		if l := t.link; l != nil {

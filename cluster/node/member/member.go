@@ -3,6 +3,8 @@
 // Read Worker and Members first.
 package member
 
+import "slices"
+
 // Worker is a process that runs tasks.
 type Worker struct {
 	Name    string // unique in the cluster
@@ -11,17 +13,21 @@ type Worker struct {
 	// Draining means that the worker finishes its tasks and accepts no new ones.
 	Draining bool
 	Version  string
-	Earlier  bool // it has the previous protocol
+	Release
 }
 
-// AllEarlier reports whether there are workers, and all have the previous protocol.
-func AllEarlier(workers []Worker) bool {
-	for _, w := range workers {
-		if !w.Earlier {
-			return false
-		}
-	}
-	return len(workers) > 0
+// Release says what the version of a worker can do. The zero value stands for the version of this process.
+type Release struct {
+	Protocol int
+	Features int // the last protocol whose features it has
+}
+
+// Has reports whether r has the features of a protocol.
+func (r Release) Has(protocol int) bool { return r == Release{} || r.Features >= protocol }
+
+// AllHave reports whether no worker lacks the features of a protocol.
+func AllHave(workers []Worker, protocol int) bool {
+	return !slices.ContainsFunc(workers, func(w Worker) bool { return !w.Has(protocol) })
 }
 
 // Members provides the current list of workers and signals when it changes.

@@ -3,7 +3,6 @@ package coord
 import (
 	"context"
 
-	"github.com/winnowdb/winnow/cluster/node/member"
 	"github.com/winnowdb/winnow/cluster/statement/execution"
 	"github.com/winnowdb/winnow/cluster/warehouse/commands"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -19,7 +18,7 @@ func (s *statement) commands() *commands.Statement {
 	withTemporary.Source = s.Source
 	s.writes = &commands.Statement{
 		Host: commandHost{s}, Set: s.conn.coord.cfg.Set, Source: s.Source, Trash: &withTemporary, Session: s.Session, ID: s.Tracked.ID, NextRun: s.conn.Session.NextRun,
-		Inferred: s.InferenceCache(), NotUpgraded: member.AllEarlier(s.conn.coord.cfg.Members.Workers()),
+		Inferred: s.InferenceCache(),
 	}
 	if run := s.scheduled; run != nil {
 		s.writes.Scheduled = &commands.Scheduled{

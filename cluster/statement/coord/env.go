@@ -5,7 +5,6 @@ import (
 	"context"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/cluster/node/member"
 	"github.com/winnowdb/winnow/cluster/statement/access"
 	"github.com/winnowdb/winnow/cluster/statement/pathtables"
 	"github.com/winnowdb/winnow/cluster/statement/systables"
@@ -40,7 +39,6 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 	s.Guesses.Cache = s.InferenceCache()
 	paths := pathtables.Resolver{
 		Set: s.conn.coord.cfg.Set, Source: s.Source, Guesses: &s.Guesses, Env: s.Env, Warn: s.Warn,
-		NotUpgraded: member.AllEarlier(s.conn.coord.cfg.Members.Workers()),
 	}
 	env.Form = func(t *catalog.Table) (*catalog.Table, error) { return paths.Form(ctx, t) }
 	env.File = func(t *ast.Table) (*catalog.Table, *logical.Values, error) {

@@ -43,9 +43,6 @@ func (s *Statement) admit(ctx context.Context, p *planner.Planned) error {
 	if !s.executor.AllowTransform && hasTransform(p.Logical) {
 		return diag.Errorf(diag.Denied, "TRANSFORM is refused, because running external commands is disabled").WithHint("start winnow with --allow-transform")
 	}
-	if s.strict() && s.hasEarlierWorkers() {
-		s.Warn(warning.NotUpgraded.New("some workers have not been upgraded, and check less than strict mode promises"))
-	}
 	if err := s.narrow(ctx, p.Logical); err != nil {
 		return err
 	}

@@ -12,6 +12,8 @@ import (
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/cluster/inference/sample"
 	"github.com/winnowdb/winnow/cluster/node/dispatch"
+	"github.com/winnowdb/winnow/cluster/node/feature"
+	"github.com/winnowdb/winnow/cluster/node/member"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
@@ -39,7 +41,7 @@ func (s *Statement) InferenceCache() sample.Cache {
 // reusesResults reports whether the statement may use and cache results of queries, and outputs of their tasks.
 func (s *Statement) reusesResults() bool {
 	wanted := settings.Cache.Get(s.Session.Settings) && settings.ResultCache.Get(s.Session.Settings)
-	return wanted && !s.hasEarlierWorkers()
+	return wanted && member.AllHave(s.executor.Members.Workers(), feature.Warnings.Protocol)
 }
 
 // runCached runs p, or returns the rows from the result cache if the same plan has already run over the same files. The files are listed each time, so a

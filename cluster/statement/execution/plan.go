@@ -3,7 +3,6 @@ package execution
 import (
 	"cmp"
 	"context"
-	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -14,7 +13,6 @@ import (
 	"github.com/winnowdb/winnow/cluster/files/skipping"
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
-	"github.com/winnowdb/winnow/cluster/node/member"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/connectors/stores/listing"
 	"github.com/winnowdb/winnow/planner"
@@ -57,7 +55,6 @@ func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(opti
 		Workers: len(workers), BroadcastBytes: s.executor.BroadcastBytes, Statistics: s.files.Statistics,
 		RulesOff: settings.RulesOff.Get(s.Session.Settings), EachRule: each, Memory: s.planMemory,
 		Local: s.executor.Remote.AllHere(workers), SplitBytes: s.Splits().TargetBytes,
-		Upgrading: slices.ContainsFunc(workers, func(w member.Worker) bool { return w.Earlier }),
 	}
 	cfg.WarnValues = s.Warn
 	if !s.hidden {

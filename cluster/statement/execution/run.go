@@ -11,6 +11,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/cluster/node/dispatch"
+	"github.com/winnowdb/winnow/cluster/node/feature"
 	"github.com/winnowdb/winnow/cluster/node/member"
 	"github.com/winnowdb/winnow/cluster/statement/tracker"
 	"github.com/winnowdb/winnow/connectors"
@@ -157,7 +158,13 @@ func (s *Statement) queryConfig(p *planner.Planned, set *connectors.Set, listed 
 		Read:  s.Tracked.CountRead,
 		Cache: s.cache(), Fragments: s.cache() != nil && s.reusesResults() && !s.analyzing, Analyze: s.analyzing, Hidden: s.hidden,
 	}
-	if cfg.Remote != nil && s.onlyRunsHere(p) {
+	switch {
+	case s.analyzing:
+		cfg.Needs = feature.RecordedTimes
+	case s.Scheduled: // warnings decide whether the run fails
+		cfg.Needs = feature.Warnings
+	}
+	if cfg.Remote != nil && onlyRunsHere(p) {
 		cfg.Members, cfg.Remote = member.Fixed{{Name: "here", Slots: runtime.GOMAXPROCS(0)}}, nil
 	}
 	return cfg

@@ -51,7 +51,7 @@ func (s *Statement) BuildStatistics(ctx context.Context, t *catalog.Table, query
 	}
 	if lacking > 0 {
 		s.Warn(warning.Statistics.Newf("the statistics of %s of %s were not stored: a file is damaged, "+
-			"the cache is too small or cannot be written, or a worker is not upgraded", countOfFiles(lacking), t.FullName()))
+			"the cache is too small or cannot be written", countOfFiles(lacking), t.FullName()))
 	}
 	if err := s.filterEveryLine(ctx, t, p, query); err != nil {
 		return "", err

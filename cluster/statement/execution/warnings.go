@@ -3,7 +3,6 @@ package execution
 import (
 	"slices"
 
-	"github.com/winnowdb/winnow/cluster/node/member"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -56,8 +55,3 @@ func (s *Statement) RefusalWith(run *winnowpb.Stats) error {
 }
 
 func (s *Statement) strict() bool { return settings.Strict.Get(s.Session.Settings) }
-
-// hasEarlierWorkers reports whether a worker still has the previous version, which gives fewer warnings.
-func (s *Statement) hasEarlierWorkers() bool {
-	return slices.ContainsFunc(s.executor.Members.Workers(), func(w member.Worker) bool { return w.Earlier })
-}

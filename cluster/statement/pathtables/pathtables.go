@@ -29,8 +29,6 @@ type Resolver struct {
 	// Env returns the environment in which an inferred definition is checked.
 	Env  func(context.Context) (*ddl.Env, error)
 	Warn warning.Func
-	// NotUpgraded is set if all workers have the previous protocol, so that none could read an enriched table.
-	NotUpgraded bool
 }
 
 // Resolve resolves a path in a FROM clause. It returns a table inferred from the files. For the functions files('…') and read_text('…'), it returns one
@@ -44,10 +42,6 @@ func (r Resolver) Resolve(ctx context.Context, from *ast.Table) (*catalog.Table,
 	o, err := infer.OptionsOf(from)
 	if err != nil {
 		return nil, nil, err
-	}
-	if r.NotUpgraded {
-		o.ForEarlierWorkers()
-		r.Warn(warning.NotUpgraded.New(infer.NotUpgraded))
 	}
 	// The text of files does not show whether backslashes are escapes, but the catalog may know.
 	if o.Escaped, err = commands.InEscapedTable(ctx, r.Source, location); err != nil {

@@ -13,20 +13,12 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // assign returns e converted for column c of t. Values that do not fit are reported; see funcs.Assign.
 func (s *Statement) assign(e expr.Expr, t *catalog.Table, c catalog.Column) (expr.Expr, error) {
 	instants := funcs.StoresInstants(e.Type(), c.Type, s.Session)
 	if funcs.AlwaysFits(e.Type(), c.Type) && !instants {
-		return expr.NewCast(e, c.Type, e.Span())
-	}
-	_, constant := e.(*expr.Literal)
-	mustCheck := constant || instants || s.Session.Athena() || s.Session.Strict()
-	if s.NotUpgraded && !mustCheck {
-		s.Warn(warning.NotUpgraded.Newf("until a worker is upgraded, values that do not fit column %s are not reported",
-			c.Name).OnTable(t.FullName()).OfColumn(c.Name))
 		return expr.NewCast(e, c.Type, e.Span())
 	}
 	args := []expr.Expr{e}

@@ -66,8 +66,6 @@ type Statement struct {
 	NextRun   func() *winnowpb.Run // identifies the next INSERT into a table with a storage handler
 	Scheduled *Scheduled           // nil unless the statement is a run of a scheduled query
 
-	NotUpgraded bool // all workers have the previous protocol
-
 	Files []string // the data files that it has committed
 
 	Rows    int64 // written so far

@@ -22,10 +22,6 @@ func (s *Statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.Cre
 		return nil, err
 	}
 	o := infer.Options{Escaped: escaped}
-	if s.NotUpgraded && st.Temporary { // a permanent table outlasts the upgrade
-		o.ForEarlierWorkers()
-		s.Warn(warning.NotUpgraded.New(infer.NotUpgraded))
-	}
 	excludes := func(p ast.Property) bool { return p.Key == property.Exclude.Key }
 	stated := slices.Clone(st.Props)
 	if i := slices.IndexFunc(stated, excludes); i >= 0 && st.Location == "" {

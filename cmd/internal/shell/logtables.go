@@ -300,9 +300,6 @@ func (src *logTables) infer(ctx context.Context, kind sample.Named) (made bool, 
 	} else if err != nil {
 		return false, err
 	}
-	for _, w := range warnings.WithCode(warning.NotUpgraded) {
-		src.warn(w)
-	}
 	var refusal error
 	if slices.ContainsFunc(warnings, leavesOutKinds) { // the files of a server are not sorted into kinds
 		const hint = "specify a separate path for each kind"

@@ -7,10 +7,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"github.com/winnowdb/winnow/cluster/client"
-	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
-	"github.com/winnowdb/winnow/cluster/node/dispatch"
-	"github.com/winnowdb/winnow/cluster/node/member"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/local"
 	"github.com/winnowdb/winnow/connectors/sys"
@@ -46,23 +43,6 @@ func TestGrepCountsWhatItPrints(t *testing.T) {
 		if printed != odd+other || counted != "2\n" {
 			t.Errorf("among %s: printed %q, but counted %q", usual, printed, counted)
 		}
-	}
-}
-
-func TestGrepWarnsOfEarlierWorkers(t *testing.T) {
-	dir := t.TempDir()
-	enginetest.Write(t, dir, txtar.File{Name: "t/a.log", Data: []byte("2024-05-01T10:00:00.1Z stdout F ready\n")})
-	engine := enginetest.Open(t, enginetest.Config(dir), instance.Cluster{
-		Members: member.Fixed{{Name: "a", Slots: 1, Earlier: true}},
-		Runner:  func(here dispatch.InProcess) dispatch.Runner { return here },
-	})
-	var out strings.Builder
-	s, err := New(Options{Client: client.Embedded{Conn: enginetest.ConnectTo(t, engine)}, Out: &out, Err: &out})
-	if err == nil {
-		err = s.grep(t.Context(), "-c ready "+dir+"/t")
-	}
-	if err != nil || !strings.Contains(out.String(), "no worker has been upgraded") {
-		t.Errorf("got %q, %v", &out, err)
 	}
 }
 

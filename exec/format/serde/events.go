@@ -110,11 +110,10 @@ const (
 	entriesSuffix = " with entries (upgrade this worker)" // it would lose an entry that begins exactly at a split
 )
 
-// TaskFormat returns the name by which a task refers to the format of a table. Lookup accepts it. splitEntries
-// lets files with record.start be split.
-func TaskFormat(name string, properties map[string]string, splitEntries bool) string {
+// TaskFormat returns the name by which a task refers to the format of a table. Lookup accepts it.
+func TaskFormat(name string, properties map[string]string) string {
 	p := newProps(properties)
-	if splitEntries && p.has(property.RecordStart.Key) {
+	if p.has(property.RecordStart.Key) {
 		return name + entriesSuffix
 	}
 	if p.hasEvents() || property.RegexFurther.Get(p) == property.FurtherCEF {

@@ -249,18 +249,8 @@ func TestSplittable(t *testing.T) {
 		{"", "/x/a", map[string]string{"serialization.encoding": "UTF-16"}, false},
 		{"nosuch", "/x/a", nil, false},
 	} {
-		if got := Splittable(TaskFormat(c.format, c.props, true), c.props, c.path); got != c.want {
+		if got := Splittable(TaskFormat(c.format, c.props), c.props, c.path); got != c.want {
 			t.Errorf("%+v: %v", c, got)
-		}
-	}
-}
-
-func TestEntriesStayWholeForEarlierWorkers(t *testing.T) {
-	props := map[string]string{"record.start": `\d`}
-	for _, split := range []bool{false, true} {
-		format := TaskFormat("regex", props, split)
-		if known := format == "regex"; known == split || Splittable(format, props, "a.log") != split {
-			t.Errorf("split %t: the format is %q", split, format)
 		}
 	}
 }

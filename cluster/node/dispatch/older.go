@@ -1,0 +1,77 @@
+package dispatch
+
+import (
+	"runtime"
+	"slices"
+	"sync"
+
+	"github.com/winnowdb/winnow/cluster/node/feature"
+	"github.com/winnowdb/winnow/cluster/node/member"
+	"github.com/winnowdb/winnow/cluster/node/worker"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
+)
+
+// This file keeps a query away from the workers that are too old for it.
+
+// standInName is the name of this process as a worker, if it is not one of the members.
+const standInName = "coordinator"
+
+// needs is what a query asks of its workers.
+type needs struct {
+	mu       sync.Mutex // held until the queue has the workers that follow from the fields
+	protocol int        // workers must have its features
+	ofPlan   bool       // protocol covers the plan; finding that takes reflection, so it waits for an older worker
+	standIn  bool       // this process runs tasks, because all workers were too old at some time
+}
+
+// ableWorkers returns the workers that may run tasks of the query. The caller holds q.needs.mu.
+func (q *Query) ableWorkers(alive []member.Worker) []member.Worker {
+	n := &q.needs
+	if !n.ofPlan && !member.AllHave(alive, feature.Newest) {
+		n.protocol = max(n.protocol, q.cfg.Needs.Protocol, feature.Needed(q.plan))
+		n.ofPlan = true
+	}
+	able := slices.DeleteFunc(slices.Clone(alive), func(w member.Worker) bool { return !w.Has(n.protocol) })
+	takesTasks := func(w member.Worker) bool { return !w.Draining || q.cfg.Remote.isHere(w) }
+	if len(able) < len(alive) && !slices.ContainsFunc(able, takesTasks) {
+		n.standIn = true
+	}
+	if n.standIn {
+		able = append(able, member.Worker{Name: standInName, Slots: runtime.GOMAXPROCS(0)})
+	}
+	if !member.AllHave(able, feature.Warnings.Protocol) {
+		q.Warn(warning.NotUpgraded.New("some workers have not been upgraded, and give fewer warnings"))
+	}
+	return able
+}
+
+// mayBeTooOld reports whether a newer worker than one of the release r might not fail with err. That includes errors
+// about data, which a later version may accept. It excludes what the limits and permissions of a worker refuse.
+func mayBeTooOld(r member.Release, err error) bool {
+	if err == nil || r.Has(feature.Newest) {
+		return false
+	}
+	switch diag.KindOf(err) {
+	case diag.Protocol, diag.Unknown, diag.Type, diag.Unsupported, diag.Config, diag.Syntax, diag.BadValue, diag.BadFile:
+		return true
+	}
+	return false
+}
+
+// needNewerThan gives the remaining tasks to workers that are newer than the release r.
+func (q *Query) needNewerThan(r member.Release) {
+	q.needs.mu.Lock()
+	q.needs.protocol = max(q.needs.protocol, r.Features+1)
+	q.needs.mu.Unlock()
+	q.followMembers()
+}
+
+// protocolFor returns the protocol that this coordinator states to a worker of the release r. A worker looks for fields
+// and settings that it does not know only if that is later than its own.
+func protocolFor(r member.Release) uint32 {
+	if r.Has(feature.Newest) {
+		return worker.Protocol
+	}
+	return uint32(r.Protocol + 1)
+}

@@ -1,0 +1,130 @@
+// Package feature lists what workers do differently from one protocol on, and finds the protocol that a plan needs.
+// An older worker may cost speed, but never changes an answer: plans do not depend on the versions of the workers, and
+// package dispatch runs a plan only where its features exist.
+//
+// New functions, types, fields of messages and winnow.* settings need no entry, because an older worker refuses them,
+// and the task then runs on a newer node. The list is for what it would accept and get wrong: corrected functions and
+// readers, and new table properties.
+//
+// Read all first, then Needed.
+package feature
+
+import (
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/winnowdb/winnow/cluster/wire"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/format/serde"
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/prune/scantimes"
+	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// Newest is the last protocol whose features this version has. It is one more than worker.Protocol until that is
+// raised, which ends the support for the oldest workers.
+const Newest = 13
+
+// Feature is a behaviour of tasks.
+type Feature struct {
+	Name     string
+	Protocol int // the first that has it
+
+	usedBy func(part proto.Message) bool // part is the session of a plan, or any message in a stage
+}
+
+// The features that other packages ask for.
+var (
+	// Warnings have codes, cover all that strict mode promises, and are part of the statistics of files.
+	Warnings = Feature{"complete warnings", 12, isStrict}
+	// RecordedTimes are the ranges of event times in files, which overrule the dates in their paths.
+	RecordedTimes = Feature{"recorded event times", 13, recordsTimes}
+)
+
+var all = []Feature{
+	Warnings,
+	{"the corrected results of 0.2.0", 12, differsIn11},
+	RecordedTimes,
+	{"INSERT converts as CAST does", 13, calls(funcs.Assign)},
+}
+
+// Needed returns the first protocol that has all features of the tasks of a plan, or 0 if they use none.
+func Needed(plan *winnowpb.Plan) (protocol int) {
+	visit := func(part proto.Message) bool {
+		for _, f := range all {
+			if f.Protocol > protocol && f.usedBy(part) {
+				protocol = f.Protocol
+			}
+		}
+		return protocol < Newest
+	}
+	visit(plan.Session)
+	for _, stage := range plan.Stages[:len(plan.Stages)-1] { // the last runs on the coordinator
+		wire.EachMessage(&winnowpb.Stage{Root: stage.Root, Output: stage.Output}, visit)
+	}
+	return protocol
+}
+
+func calls(functions ...string) func(proto.Message) bool {
+	return func(part proto.Message) bool { return slices.Contains(functions, functionOf(part)) }
+}
+
+// functionOf returns the name of the function of any kind that part calls, or "".
+func functionOf(part proto.Message) string {
+	switch part := part.(type) {
+	case *winnowpb.Call:
+		return part.Name
+	case *winnowpb.AggCall:
+		return part.Name
+	case *winnowpb.WindowCall:
+		return part.Name
+	case *winnowpb.Generate:
+		return part.Function
+	}
+	return ""
+}
+
+func isStrict(part proto.Message) bool {
+	switch part := part.(type) {
+	case *winnowpb.Session:
+		return settings.Strict.Get(part.GetSettings())
+	case *winnowpb.Scan:
+		return part.Strict
+	}
+	return false
+}
+
+// recordsTimes reports whether the times that scans record can add late rows to the answers of later queries.
+// Older workers record only the plain fields of text files, and give other warnings in a pruned scan.
+func recordsTimes(part proto.Message) bool {
+	if session, ok := part.(*winnowpb.Session); ok {
+		trustsAllPaths, _ := settings.InferTime.Lookup(session.GetSettings())
+		return trustsAllPaths
+	}
+	scan, ok := part.(*winnowpb.Scan)
+	if !ok {
+		return false
+	}
+	if scan.Time != nil {
+		return true
+	}
+	if !hasTimesForPaths(scan) {
+		return false
+	}
+	isComputed := func(time expr.Expr) bool {
+		_, isField := scantimes.FieldOf(time)
+		return !isField
+	}
+	times, err := scantimes.Of(scan) // only a newer worker would report the error
+	return err != nil || !serde.HasRecords(scan.Format) || slices.ContainsFunc(times, isComputed)
+}
+
+// hasTimesForPaths reports whether a scan records times of a table that the dates in its paths may prune.
+func hasTimesForPaths(scan *winnowpb.Scan) bool {
+	isInferred := scan.Path != "" || property.Exact.Get(scan.Properties)
+	isDeclared := property.TimeColumn.Get(scan.Properties) != ""
+	return scantimes.Has(scan) && (isInferred || isDeclared)
+}

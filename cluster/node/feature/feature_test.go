@@ -1,0 +1,38 @@
+package feature
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/winnowdb/winnow/cluster/node/worker"
+	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+func TestFeaturesAreCurrent(t *testing.T) {
+	if Newest != worker.Protocol && Newest != worker.Protocol+1 {
+		t.Errorf("Newest is %d, but the protocol is %d", Newest, worker.Protocol)
+	}
+	for _, f := range all {
+		if f.Protocol > Newest {
+			t.Errorf("%s: raise Newest to %d", f.Name, f.Protocol)
+		}
+		if f.Protocol < worker.Protocol {
+			t.Errorf("%s: all supported workers have it, so remove it and the code for those that do not", f.Name)
+		}
+	}
+}
+
+// TestIgnoredKeysArePinned fails for a new table property, or a new setting outside winnow.*, because older workers
+// ignore those. If tasks read it, add a feature before you change the digest.
+func TestIgnoredKeysArePinned(t *testing.T) {
+	const pinned = "5a720432eba5b9c4"
+	keys := append(slices.DeleteFunc(settings.All.Keys(), settings.Own), property.Tables.Keys()...)
+	slices.Sort(keys)
+	if got := fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(keys, " ")))); got != pinned {
+		t.Errorf("the keys have the digest %s; pinned is %s", got, pinned)
+	}
+}
