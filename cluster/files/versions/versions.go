@@ -31,9 +31,6 @@ type Pins struct {
 // key identifies a table. Without an attached catalog its location alone decides the version.
 type key struct{ name, location string }
 
-// Forget lets a statement that starts again see newer versions.
-func (p *Pins) Forget() { p.pinned = nil }
-
 // Pin returns a copy of t with the Version and the columns that the statement reads. allow, which may be nil, is asked
 // about each file that the metadata names.
 func (p *Pins) Pin(ctx context.Context, t *catalog.Table, allow func(path string) error, warn warning.Func) (*catalog.Table, error) {

@@ -33,13 +33,12 @@ func (s *statement) withRetries(ctx context.Context, run func() (*Result, error)
 			if err := s.Correct(ctx, err, tookEffect); err != nil {
 				return res, err
 			}
-			s.DropMetrics()
 			if s.writes != nil {
 				s.writes = nil
 				rewind()
 			}
 		}
-		s.Reset(warnings)
+		s.Restart(warnings)
 	}
 }
 
@@ -56,8 +55,7 @@ func (s *statement) restartOf(ctx context.Context, q *ast.Query) restart {
 			if err := s.ForgetFiles(ctx); err != nil {
 				return nil, err
 			}
-			s.DropMetrics()
-			s.Reset(warnings)
+			s.Restart(warnings)
 			s.params = params
 			again, err := s.withRetries(ctx, func() (*Result, error) { return s.query(ctx, q) })
 			if err == nil && !again.Schema.Equal(r.Schema) { // the client already has the columns

@@ -12,12 +12,10 @@ import (
 	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/cluster/cache/resultcache"
 	"github.com/winnowdb/winnow/cluster/doctor"
-	"github.com/winnowdb/winnow/cluster/files/estimator"
 	"github.com/winnowdb/winnow/cluster/files/pinned"
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/cluster/files/versions"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
-	"github.com/winnowdb/winnow/cluster/inference/sample"
 	"github.com/winnowdb/winnow/cluster/node/dispatch"
 	"github.com/winnowdb/winnow/cluster/node/member"
 	"github.com/winnowdb/winnow/cluster/offload"
@@ -30,11 +28,8 @@ import (
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/privileges"
-	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/settings"
-	"github.com/winnowdb/winnow/proto/warning"
-	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // Cluster holds the machines, stores and limits with which plans run.
@@ -116,61 +111,38 @@ type Request struct {
 	Once func(topic string) bool
 }
 
-// Statement plans and runs the queries of one statement, on one snapshot of the catalog.
+// Statement plans and runs the queries of one statement, on one snapshot of the catalog. Its own fields last through
+// restarts. All other state belongs to attempt or fileFacts, which restarts replace.
 type Statement struct {
 	Request
-	Warnings warning.List    // for the user
-	Stats    *winnowpb.Stats // metrics of the plans that have run to their end, such as those of an INSERT
-	Guesses  sample.Guesses  // the tables that were inferred for its paths
-	Stores   bool            // it writes the rows of its queries, or explains such a statement
-	// LocalOnly names an input that no other engine has: a file, or a table such as sys.queries. The binder sets it.
-	LocalOnly string
+	attempt
+	fileFacts
 
 	executor *Executor
-	snap     *catalog.Snapshot // nil before the first use
-	reads    reads             // with snap
-	pinned   catalog.Warehouse // where plans find partitions, if the statement has several plans
-	stores   *connectors.Set   // caches the listings that were made for the last plan
-	folders  *pinned.Folders   // nil unless it may replace files that it reads
-	versions versions.Pins     // of the tables whose metadata lists their files
-	files    *estimator.Lister // of the last plan
+	folders  *pinned.Folders    // nil unless it may replace files that it reads; each attempt builds on the last
+	archives map[string]archive // the tables of a TAIL, by archiveKey
 
-	times    map[string]*timecolumn.Column // those that were inferred, by the definitions of their tables
-	archives map[string]archive            // the tables of a TAIL, by archiveKey
+	// The context of the statement refers to these.
+	stepTables *stepTables
+	judge      *tableformat.Judge
 
 	spooled    *budget.Budget // of its spools; nil before the first
-	stepTables *stepTables
-	aborted    error // see Abort
-
-	remoteOnly error                // why only another engine can read one of its tables; nil: winnow reads all
-	remote     *offload.RemoteQuery // the remote query whose rows the plan reads, or nil
-
 	planMemory *budget.Budget // what the last plan itself takes
 
-	repeated  bool             // see RepeatedTasks
-	restarts  int              // see MayRestart
-	delivered bool             // the client has got a row
-	attached  []*catalog.Table // the tables of a metastore that its plans have read
-
-	unforeseeable bool // a wrong forecast has made it start again
-	admittedEarly bool // Arrive has taken the slot, so the quota of bytes is still to be checked
-
-	hidden      bool // see HideStatistics
-	planned     bool // planning has begun, so the names are bound
-	continues   bool // the statement goes on after its plan has run
-	analyzing   bool // the plan runs only to build statistics
-	preliminary bool // the rows of the plan are needed to make another one
-	isPart      bool // this is a copy of the statement that runs a part of its plan first, with the same listings
-
-	judge *tableformat.Judge
+	aborted       error // see Abort
+	restarts      int   // see MayRestart
+	delivered     bool  // the client has got a row
+	unforeseeable bool  // a wrong forecast has made it start again
+	admittedEarly bool  // Arrive has taken the slot, so the quota of bytes is still to be checked
+	hidden        bool  // see HideStatistics
+	planned       bool  // planning has begun in some attempt, so errors may reveal data
 }
 
 // NewStatement returns a Statement that plans and runs the queries of the request r.
 func (e *Executor) NewStatement(r Request) *Statement {
 	return &Statement{
-		Request: r, Stats: &winnowpb.Stats{}, executor: e, times: map[string]*timecolumn.Column{}, stepTables: &stepTables{},
-		versions: versions.Pins{Set: e.Set, Attached: e.metastore},
-		judge:    &tableformat.Judge{},
+		Request: r, attempt: newAttempt(nil), fileFacts: e.newFileFacts(),
+		executor: e, stepTables: &stepTables{}, judge: &tableformat.Judge{},
 	}
 }
 
@@ -213,16 +185,4 @@ func (s *Statement) Context(ctx context.Context) context.Context {
 		snap, err := s.Source.Load(ctx) // listings run in goroutines that must not touch the statement's snapshot
 		return err == nil && s.Policy().Of(s.Session.User, snap).Admin(), err
 	})
-}
-
-// Reset prepares the statement to be bound and planned again on the newest snapshot. It replaces the statement's warnings with the given ones.
-func (s *Statement) Reset(warnings warning.List) {
-	s.Release()
-	s.Warnings, s.LocalOnly, s.remoteOnly, s.remote = warnings, "", nil, nil
-}
-
-// DropMetrics discards the metrics of an attempt that failed without any effect.
-func (s *Statement) DropMetrics() {
-	s.Tracked.Rows.Store(0)
-	s.Stats = &winnowpb.Stats{}
 }

@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"github.com/winnowdb/winnow/cluster/inference/sample"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 const (
@@ -40,12 +40,16 @@ func (s *Statement) ForgetFiles(ctx context.Context) error {
 		return context.Cause(ctx)
 	}
 	s.restarts++
-	s.Guesses = sample.Guesses{}
-	s.versions.Forget()
-	clear(s.times)
 	for _, t := range s.attached {
 		s.executor.metastore.Refresh(t)
 	}
-	s.attached = nil
+	s.fileFacts = s.executor.newFileFacts()
 	return nil
+}
+
+// Restart discards an attempt that has failed without any effect. The statement can then be bound again on the newest
+// snapshot. warnings are those that it had before that attempt.
+func (s *Statement) Restart(warnings warning.List) {
+	s.Tracked.Rows.Store(0)
+	s.nextAttempt(warnings)
 }

@@ -238,7 +238,7 @@ func (t *tail) nextRound(ctx context.Context) error {
 	defer cancel()
 	ctx, release := forOnePlan(ctx) // the charges of the first round stand for what remains of this one
 	defer release()
-	t.s.Reset(nil)
+	t.s.nextAttempt(nil)
 	n, err := t.Bind(ctx)
 	if d, ok := errors.AsType[*diag.Error](err); ok && !mayPass(err) {
 		kind := d.Kind
