@@ -11,6 +11,7 @@ package feature
 
 import (
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -49,6 +50,7 @@ var all = []Feature{
 	{"the corrected results of 0.2.0", 12, differsIn11},
 	RecordedTimes,
 	{"INSERT converts as CAST does", 13, calls(funcs.Assign)},
+	{"tables with a compatibility level", 13, readsProperty(settings.Compatibility.Key)},
 }
 
 // Needed returns the first protocol that has all features of the tasks of a plan, or 0 if they use none.
@@ -70,6 +72,21 @@ func Needed(plan *winnowpb.Plan) (protocol int) {
 
 func calls(functions ...string) func(proto.Message) bool {
 	return func(part proto.Message) bool { return slices.Contains(functions, functionOf(part)) }
+}
+
+func readsProperty(key string) func(proto.Message) bool {
+	return func(part proto.Message) bool {
+		scan, ok := part.(*winnowpb.Scan)
+		if !ok {
+			return false
+		}
+		for stated := range scan.Properties {
+			if strings.EqualFold(stated, key) {
+				return true
+			}
+		}
+		return false
+	}
 }
 
 // functionOf returns the name of the function of any kind that part calls, or "".

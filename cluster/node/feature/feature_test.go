@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/node/worker"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 func TestFeaturesAreCurrent(t *testing.T) {
@@ -34,5 +35,23 @@ func TestIgnoredKeysArePinned(t *testing.T) {
 	slices.Sort(keys)
 	if got := fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(keys, " ")))); got != pinned {
 		t.Errorf("the keys have the digest %s; pinned is %s", got, pinned)
+	}
+}
+
+func TestNeededByScans(t *testing.T) {
+	for _, c := range []struct {
+		scan *winnowpb.Scan
+		want int
+	}{
+		{&winnowpb.Scan{Format: "json"}, 0},
+		{&winnowpb.Scan{Format: "json", Strict: true}, 12},
+		{&winnowpb.Scan{Properties: map[string]string{property.RecordStart.Key: "a"}}, 12},
+		{&winnowpb.Scan{Time: &winnowpb.TimeColumn{}}, 13},
+		{&winnowpb.Scan{Properties: map[string]string{settings.Compatibility.Key: "0.1"}}, 13},
+	} {
+		stage := &winnowpb.Stage{Root: &winnowpb.Node{Op: &winnowpb.Node_Scan{Scan: c.scan}}}
+		if got := Needed(&winnowpb.Plan{Stages: []*winnowpb.Stage{stage, {}}}); got != c.want {
+			t.Errorf("%v needs protocol %d, want %d", c.scan, got, c.want)
+		}
 	}
 }
