@@ -128,7 +128,7 @@ func (p *pipeSearch) Write(chunk []byte) (int, error) {
 
 func (p *pipeSearch) addLine(line []byte) error {
 	if p.entries != nil && (p.entries.Begins(line) || p.bytes > p.longest) {
-		if err := p.endRecord(); err != nil {
+		if err := cmp.Or(p.entries.Err(), p.endRecord()); err != nil {
 			return err
 		}
 	}

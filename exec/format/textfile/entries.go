@@ -34,6 +34,9 @@ func NewEntries(pattern string) (Entries, error) {
 	return f, err
 }
 
+// Err returns an error if the pattern could not decide a line, so that records may have been cut wrongly.
+func (f Entries) Err() error { return f.start.Err() }
+
 // lineEnd returns the index of the last byte of the first line ending in b, or -1.
 func (f Entries) lineEnd(b []byte) int {
 	if !f.Events {

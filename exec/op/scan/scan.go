@@ -328,6 +328,9 @@ func (s *scan) step(ctx context.Context) error {
 	} else if changed := m.Use(int(s.mappedBytes(s.file)), func() { ended, err = s.decodeSeveral() }); changed != nil {
 		return s.file.located(changed)
 	}
+	if entries, ok := s.table.Framing.(textfile.Entries); ok && entries.Err() != nil {
+		return s.file.located(entries.Err())
+	}
 	if ended != nil {
 		return s.endFile(ended)
 	}

@@ -59,20 +59,22 @@ func (d *dfa) run(line []byte) state {
 	return d.table[s]
 }
 
+// undecided returns an automaton that always answers unbuilt.
+func undecided() *dfa { return &dfa{table: []state{unbuilt}, bounds: []rune{0}, columns: []state{0}} }
+
 // newDFA returns the automaton for expr. It answers unbuilt wherever it cannot decide.
 func newDFA(expr string) *dfa {
-	undecided := &dfa{table: []state{unbuilt}, bounds: []rune{0}, columns: []state{0}}
 	tree, err := syntax.Parse(expr, syntax.Perl)
 	if err != nil {
-		return undecided
+		return undecided()
 	}
 	prog, err := syntax.Compile(tree.Simplify())
 	if err != nil || prog.StartCond()&syntax.EmptyBeginText == 0 {
-		return undecided
+		return undecided()
 	}
 	d := &dfa{bounds: boundsOf(prog)}
 	if len(d.bounds)*len(prog.Inst) > 4*maxWork {
-		return undecided
+		return undecided()
 	}
 	b := builder{prog: prog, samples: d.classify(prog), byKey: map[string]state{}, seen: make([]int, len(prog.Inst))}
 	b.subsets = []subset{{endOfLine, []uint32{uint32(prog.Start)}}}

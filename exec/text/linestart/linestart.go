@@ -1,5 +1,6 @@
-// Package linestart decides whether a line begins with a match of a regular expression in Go's syntax. It gives the
-// answers of package regexp, but is fast enough to be asked about every line of a log.
+// Package linestart decides whether a line begins with a match of a regular expression. For Go's syntax it gives the
+// answers of package regexp, but is fast enough to be asked about every line of a log. Only what that package refuses
+// is read in Java's syntax, because stored patterns rely on Go's meaning.
 //
 // Read Pattern first.
 package linestart
@@ -15,6 +16,7 @@ import (
 // Pattern is a compiled pattern. It is safe for concurrent use.
 type Pattern struct {
 	plain   *regexp.Regexp
+	java    *javaPattern // set instead of plain
 	dfa     func() *dfa
 	usual   atomic.Pointer[shape]
 	matches atomic.Uint32
@@ -23,10 +25,14 @@ type Pattern struct {
 // Compile returns the pattern that matches the lines which begin with a match of expr.
 func Compile(expr string) (*Pattern, error) {
 	plain, err := regexp.Compile("^(?:" + expr + ")")
+	if err == nil {
+		return &Pattern{plain: plain, dfa: sync.OnceValue(func() *dfa { return newDFA(plain.String()) })}, nil
+	}
+	java, err := compileJava(expr)
 	if err != nil {
 		return nil, err
 	}
-	return &Pattern{plain: plain, dfa: sync.OnceValue(func() *dfa { return newDFA(plain.String()) })}, nil
+	return &Pattern{java: java, dfa: sync.OnceValue(undecided)}, nil
 }
 
 // relearnAfter is the number of matches after which a Pattern replaces its shape.
@@ -39,6 +45,9 @@ func (p *Pattern) Match(line []byte) bool {
 	case rejected:
 		return false
 	case unbuilt:
+		if p.java != nil {
+			return p.java.match(line)
+		}
 		return p.plain.Match(line)
 	}
 	if p.matches.Add(1)%relearnAfter == 1 {
