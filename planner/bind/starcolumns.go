@@ -8,6 +8,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // starColumn is one of the columns that a star stands for.
@@ -207,8 +208,8 @@ func (b *binder) matches(match ast.Expr, name string) (bool, error) {
 // starColumns returns the values of a star in an argument list.
 func (p *exprContext) starColumns(e *ast.Star) ([]expr.Expr, error) {
 	if len(e.Rename) > 0 {
-		return nil, diag.At(e.Rename[0].Span(), diag.Syntax, "RENAME has no effect here, because arguments have no names").
-			WithHint("named_struct(* RENAME (…)) keeps the names")
+		p.b.warn(warning.NoEffect.New("RENAME has no effect here, because arguments have no names: " +
+			"named_struct(* RENAME (…)) keeps the names"))
 	}
 	return p.starArguments(e, false)
 }

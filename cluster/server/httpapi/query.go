@@ -267,7 +267,7 @@ func (q *request) errorLine(err error) []byte {
 }
 
 // applyParameters applies the database and the settings in a request's URL parameters to conn. Any other parameter
-// causes a warning.
+// causes a warning. After a misspelt one nothing is written, because it could go to another table than was meant.
 func applyParameters(conn *coord.Conn, query url.Values) {
 	const database = "database"
 	for _, key := range slices.Sorted(maps.Keys(query)) {
@@ -280,6 +280,10 @@ func applyParameters(conn *coord.Conn, query url.Values) {
 			similar := diag.DidYouMean(key, append(settings.All.Keys(), database))
 			hint := cmp.Or(similar, "a request accepts only database and settings")
 			conn.Session.Warn(warning.IgnoredOption.Newf("the parameter %q has no effect: %s", key, hint))
+			meansDatabase := strings.EqualFold(key, database) || diag.DidYouMean(strings.ToLower(key), []string{database}) != ""
+			if meansSetting := misspelt && similar != ""; meansDatabase || meansSetting {
+				conn.Session.RefuseWrites(diag.Errorf(diag.Config, "unknown parameter %q", key).WithHint("%s", hint))
+			}
 		}
 	}
 	if db := query.Get(database); db != "" {

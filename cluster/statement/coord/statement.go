@@ -45,7 +45,7 @@ func (s *statement) run(ctx context.Context, text string, st ast.Statement) (*Re
 	if err := s.checker().Check(ctx, st); err != nil {
 		return nil, err
 	}
-	if err := s.conn.Session.CheckTransaction(st); err != nil {
+	if err := s.conn.Session.CheckWrite(st); err != nil {
 		return nil, err
 	}
 	if err := refuseStoredParams(st); err != nil {

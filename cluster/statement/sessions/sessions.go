@@ -53,6 +53,7 @@ type Session struct {
 	run      connectors.Run      // see BeginRun
 	inserts  int                 // number of INSERTs of the run into tables with a handler
 
+	noWrites      error // see RefuseWrites
 	inTransaction bool
 	advised       sync.Map // the topics of Once
 }

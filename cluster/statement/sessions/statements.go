@@ -114,12 +114,22 @@ func (s *Session) transaction(st *ast.Transaction) (out Outcome, _ error) {
 	return out, nil
 }
 
-// CheckTransaction returns an error if st writes while a transaction is open, since ROLLBACK could not undo the write.
-func (s *Session) CheckTransaction(st ast.Statement) error {
+// RefuseWrites makes every statement that writes fail with err.
+func (s *Session) RefuseWrites(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.inTransaction || onlyReads(st) {
+	s.noWrites = err
+}
+
+// CheckWrite returns an error if st writes after RefuseWrites, or in a transaction, where ROLLBACK could not undo it.
+func (s *Session) CheckWrite(st ast.Statement) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if onlyReads(st) {
 		return nil
+	}
+	if !s.inTransaction {
+		return s.noWrites
 	}
 	return diag.Errorf(diag.Unsupported, "a write inside a transaction is refused, because it could not be rolled back").
 		WithHint("end the transaction with COMMIT, or turn autocommit on: each statement is then atomic")

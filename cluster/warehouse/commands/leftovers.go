@@ -9,7 +9,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -23,7 +22,7 @@ const (
 )
 
 // checkLeftovers warns if a managed table or partition is assigned a folder that still contains files from earlier winnow writes, and the transaction
-// does not replace those files. It refuses to write a new partition there, because nobody has asked for that folder.
+// does not replace those files. It is no error, because a job that starts with an empty warehouse appends in this way.
 func (t *transaction) checkLeftovers(ctx context.Context) error {
 	folders, err := t.newFolders(ctx)
 	if err != nil {
@@ -46,10 +45,6 @@ func (t *transaction) checkLeftovers(ctx context.Context) error {
 			continue
 		}
 		left, err := t.hasLeftovers(ctx, folder)
-		if left && t.writesTo(folder) && t.chosen()[folder].IsPartitioned() {
-			return diag.Errorf(diag.Exists, "the folder for a new partition still has files of an earlier table or partition: %s", folder).
-				WithHint("INSERT OVERWRITE replaces their rows; ALTER TABLE … ADD PARTITION keeps them")
-		}
 		if left {
 			t.s.Warn(warning.SharedFolder.New(folder + " contains files that winnow wrote for another table or partition: " +
 				"their rows now belong to this one").InFile(folder))
