@@ -105,7 +105,7 @@ func (b *binder) readCTE(c *cte, alias string) (relation, error) {
 	if err := b.rename(cols[:min(len(cols), len(c.def.Columns))], c.def.Columns, c.def.Span()); err != nil {
 		return relation{}, err
 	}
-	unlike(cols)
+	unlike(cols, listedAliases(c.def.Columns, c.def.Query))
 	return relation{node: s, cols: cols}, nil
 }
 

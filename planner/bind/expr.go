@@ -24,7 +24,7 @@ type exprContext struct {
 	with   *ctes
 	// aliases returns the expression of an alias, or nil. If aliasFirst is set, an alias shadows a column of the same name.
 	aliases    func(name string) expr.Expr
-	aliasFirst func(name string) bool
+	aliasFirst func(name ast.Ident) bool
 	groups     *grouping // nil: aggregates are not allowed
 	keysOf     *grouping // the grouping whose key this expression is, or nil
 	windows    *windows  // nil: window calls are not allowed
@@ -223,7 +223,7 @@ func (p *exprContext) name(parts []ast.Ident) (expr.Expr, error) {
 		return p.groups.groupingID(parts[0].Span())
 	}
 	bare := p.aliases != nil && len(parts) == 1 || p.aliases != nil && len(p.scope.match(parts[:2])) == 0
-	if bare && p.aliasFirst != nil && p.aliasFirst(first) {
+	if bare && p.aliasFirst != nil && p.aliasFirst(parts[0]) {
 		if x := p.aliases(first); x != nil {
 			return fieldsOf(x, parts[1:])
 		}
@@ -242,6 +242,9 @@ func (p *exprContext) name(parts []ast.Ident) (expr.Expr, error) {
 		}
 		if p.b.paths > 0 && p.b.env.Outer != nil && len(parts) == len(fields)+1 && len(p.scope.match(parts[:1])) == 0 {
 			p.b.env.Outer(first)
+		}
+		if err := p.b.checkRepeated(p.scope.column(col.ID), col.At); err != nil {
+			return nil, err
 		}
 		return fieldsOf(col, fields)
 	}

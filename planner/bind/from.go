@@ -1,8 +1,6 @@
 package bind
 
 import (
-	"strconv"
-
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -71,20 +69,8 @@ func (b *binder) subqueryTable(t *ast.SubqueryTable, c fromCtx) (relation, error
 	if err := b.rename(rel.cols, t.Columns, t.Span()); err != nil {
 		return relation{}, err
 	}
-	unlike(rel.cols)
+	unlike(rel.cols, listedAliases(t.Columns, t.Query))
 	return b.sampled(rel, t.Sample)
-}
-
-// unlike makes the column names of a subquery unique by renaming each column that has the same name as an earlier one. As in Hive, the new name is _col
-// followed by the position.
-func unlike(cols []column) {
-	seen := map[string]bool{}
-	for i := range cols {
-		if seen[cols[i].Name] {
-			cols[i].Name, cols[i].Title = "_col"+strconv.Itoa(i), ""
-		}
-		seen[cols[i].Name] = true
-	}
 }
 
 // rename renames cols to the names in AS t(a, b). Without names they stay unchanged.

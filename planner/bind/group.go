@@ -86,6 +86,9 @@ func (p *exprContext) aggregateArgs(f *funcs.Aggregate, e *ast.Call) ([]expr.Exp
 		return nil, diag.At(e.Span(), diag.Syntax, "count takes * or an argument")
 	}
 	if len(e.Args) == 1 && f.Name == "count" {
+		if !e.Distinct && ast.Equal(e.Args[0], &ast.Star{}) { // count(all *), count(* order by a)
+			return nil, nil
+		}
 		if star, ok := e.Args[0].(*ast.Star); ok { // count(distinct *), count(t.*)
 			return p.starColumns(star)
 		}

@@ -155,6 +155,10 @@ func (g *grouping) keyExpr(e ast.Expr) (expr.Expr, error) {
 				failed = err
 				return nil
 			}
+			differs := func(other *item) bool { return other.alias == name && !ast.Equal(other.e, it.e) }
+			if slices.ContainsFunc(g.s.itemsCalled(name), differs) {
+				g.s.warnAmbiguous(name, "the first item of the select list with that name")
+			}
 			return x
 		}
 		return nil
@@ -235,4 +239,33 @@ func (g *grouping) groupAll() {
 		}
 		g.addKey(it.raw)
 	}
+}
+
+// namesInKeys returns the places of the names in those parts of cond that repeat a computed key.
+func (g *grouping) namesInKeys(cond ast.Expr) map[diag.Span]bool {
+	if g.s.sel.GroupBy == nil {
+		return nil
+	}
+	keys := slices.Clone(g.s.sel.GroupBy.Exprs)
+	for _, it := range g.s.items {
+		if it.e != nil && g.known.Has(it.raw) {
+			keys = append(keys, it.e)
+		}
+	}
+	keys = slices.DeleteFunc(keys, func(key ast.Expr) bool { _, isName := key.(*ast.Name); return isName })
+	places := map[diag.Span]bool{}
+	note := func(n ast.Node) bool {
+		if name, ok := n.(*ast.Name); ok {
+			places[name.Parts[0].Span()] = true
+		}
+		return true
+	}
+	ast.Walk(cond, func(n ast.Node) bool {
+		isKey := slices.ContainsFunc(keys, func(key ast.Expr) bool { return ast.Equal(key, n) })
+		if isKey {
+			ast.Walk(n, note)
+		}
+		return !isKey
+	})
+	return places
 }

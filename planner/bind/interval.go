@@ -36,6 +36,13 @@ func (p *exprContext) interval(e *ast.Interval) (expr.Expr, error) {
 		}
 		return parts[0], nil
 	}
+	if unsigned := withoutMinus(e); unsigned != nil {
+		x, err := p.callOf("negative", e.Span(), unsigned)
+		if err != nil {
+			return nil, err
+		}
+		return p.b.fold(x), nil
+	}
 	x, err := p.expr(e.Value)
 	if err != nil {
 		return nil, err
@@ -71,6 +78,20 @@ func (p *exprContext) interval(e *ast.Interval) (expr.Expr, error) {
 		return nil, diag.At(e.Value.Span(), diag.Syntax, "%s is not an interval of %s", expr.Print(lit), unit)
 	}
 	return out, nil
+}
+
+// withoutMinus returns e without the sign if it is like INTERVAL -'4:30' HOUR TO MINUTE, and otherwise nil. That sign
+// applies to the interval, because the string is no number.
+func withoutMinus(e *ast.Interval) *ast.Interval {
+	minus, ok := e.Value.(*ast.Unary)
+	if !ok || minus.Op != ast.OpNeg {
+		return nil
+	}
+	lit, ok := minus.X.(*ast.Literal)
+	if isString := ok && lit.Kind == ast.LitString; !isString && e.To == "" {
+		return nil
+	}
+	return &ast.Interval{Pos: e.Pos, Value: minus.X, Unit: e.Unit, To: e.To}
 }
 
 // computedInterval binds an interval whose value x is not constant. The result is NULL for rows in which x is not valid for the unit.

@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/winnowdb/winnow/exec/expr"
@@ -260,6 +261,9 @@ func (b *binder) using(n *logical.Join, left, right relation, j *ast.Join, c fro
 		}
 		r, err := sideOf(rcols, name, "right")
 		if err != nil {
+			return relation{}, err
+		}
+		if err := cmp.Or(b.checkRepeated(*l, name.Span()), b.checkRepeated(*r, name.Span())); err != nil {
 			return relation{}, err
 		}
 		le, re := l.Column(name.Span()), r.Column(name.Span())

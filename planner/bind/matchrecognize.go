@@ -40,7 +40,7 @@ func (b *binder) matchRecognize(t *ast.MatchRecognize, c fromCtx) (relation, err
 	if err := b.rename(rel.cols, t.Columns, t.Span()); err != nil {
 		return relation{}, err
 	}
-	unlike(rel.cols)
+	unlike(rel.cols, t.Columns)
 	return rel, nil
 }
 

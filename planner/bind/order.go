@@ -119,7 +119,7 @@ func (s *block) bindOrder() ([]orderKey, error) {
 func (s *block) orderPlace() *exprContext {
 	p := s.listPlace("ORDER BY", s.windows)
 	p.aliases = s.aliasOf
-	p.aliasFirst = func(string) bool { return true }
+	p.aliasFirst = func(ast.Ident) bool { return true }
 	return p
 }
 

@@ -23,7 +23,7 @@ func (p *exprContext) scalar(q *ast.Query, at diag.Span) (expr.Expr, error) {
 		if !p.b.d.TrinoWords {
 			return nil, diag.At(q.Span(), diag.Type, "a scalar subquery must return one column, not %d", len(cols))
 		}
-		unlike(cols)
+		unlike(cols, nil)
 		var names []string
 		for _, c := range cols {
 			names = append(names, c.Name)

@@ -25,7 +25,8 @@ type column struct {
 	logical.Field
 	db string // database of a table without alias, for db.table.column
 	// side is set if USING has merged the column with another one. The column is then accessible only as table.column, and is not part of *.
-	side bool
+	side     bool
+	repeated repetition
 }
 
 // label returns the column name qualified with its table.
@@ -104,6 +105,16 @@ func (s *scope) has(id uint32) bool {
 		}
 	}
 	return false
+}
+
+// column returns the column of s or of a scope around it that has the given ID, or the zero value.
+func (s *scope) column(id uint32) column {
+	for ; s != nil; s = s.outer {
+		if i := s.position(id); i >= 0 {
+			return s.cols[i]
+		}
+	}
+	return column{}
 }
 
 // match returns the columns called [[db.]table.]column.

@@ -69,6 +69,9 @@ func (b *binder) selectBlock(sel *ast.Select, q *ast.Query, c queryCtx) (logical
 	if err := s.bindItems(); err != nil {
 		return nil, err
 	}
+	if s.sel.GroupBy != nil && s.sel.GroupBy.Mode == ast.GroupAll {
+		s.groups.groupAll()
+	}
 	return s.finishBlock()
 }
 
@@ -85,9 +88,6 @@ func (s *block) finishBlock() (logical.Node, error) {
 	order, err := s.bindOrder()
 	if err != nil {
 		return nil, err
-	}
-	if s.sel.GroupBy != nil && s.sel.GroupBy.Mode == ast.GroupAll {
-		s.groups.groupAll()
 	}
 	if s.sel.Having != nil {
 		s.groups.explicit = true
@@ -169,6 +169,7 @@ func (s *block) aliasOf(name string) expr.Expr {
 			continue
 		}
 		if found != nil && !expr.Equal(found, it.raw) {
+			s.warnAmbiguous(name, "the column in FROM, and not as an item of the select list")
 			return nil
 		}
 		found = it.raw
@@ -176,16 +177,18 @@ func (s *block) aliasOf(name string) expr.Expr {
 	return found
 }
 
-// filterClause binds HAVING or QUALIFY. Both can use aliases of the select list. A GROUP BY column takes precedence over an alias with the same name.
+// filterClause binds HAVING or QUALIFY. Both can use aliases of the select list. A key of GROUP BY takes precedence over an alias with the same name.
 func (s *block) filterClause(e ast.Expr, clause string, w *windows) ([]expr.Expr, error) {
 	if e == nil {
 		return nil, nil
 	}
 	p := s.listPlace(clause, w)
 	p.aliases = s.aliasOf
-	p.aliasFirst = func(name string) bool {
-		cols := s.scope.match([]ast.Ident{{Name: name}})
-		return len(cols) != 1 || !s.groups.known.Has(cols[0].Column(diag.Span{}))
+	inKeys := s.groups.namesInKeys(e)
+	p.aliasFirst = func(name ast.Ident) bool {
+		cols := s.scope.match([]ast.Ident{name})
+		isGrouped := len(cols) == 1 && (inKeys[name.Span()] || s.groups.known.Has(cols[0].Column(diag.Span{})))
+		return !isGrouped
 	}
 	conds, err := p.conjuncts(e)
 	if err != nil || w != nil {
