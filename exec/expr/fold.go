@@ -108,7 +108,9 @@ func foldCall(x *Call, c *funcs.Ctx, warn warning.Func) Expr {
 	if err != nil {
 		return x
 	}
-	aboutValue := func(w warning.Warning) bool { return w.AffectsResult() || w.Code == warning.TwoDigitYear }
+	aboutValue := func(w warning.Warning) bool {
+		return w.AffectsResult() || w.Code == warning.TwoDigitYear || x.countsRows()
+	}
 	for _, w := range all.Where(aboutValue) {
 		if warn == nil || x.countsRows() {
 			a.Release()

@@ -13,18 +13,34 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/timezone"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
-// Assign is the name of the function (x, type, table, column, dialect) that converts x for a column that stores it. It
-// returns what CAST does, but reports the values that wrap around, are cut or become NULL: in Athena's dialect with an
-// error, otherwise with a warning. Rounding to the precision of the column is not reported. Unlike CAST,
-// it keeps the instant of a timestamp with time zone.
+// Assign is the name of the function (x, type, table, column, dialect[, 'insert']) that converts x for a column that
+// stores it. It returns what the dialect's CAST does, but reports the values that wrap around, are cut or become NULL:
+// in Athena's dialect with an error, otherwise with a warning. Rounding to the precision of the column is not reported.
+//
+// Without the last argument, a timestamp with time zone keeps its instant.
+// That is for statements that choose the type of the column themselves, and for the tasks of a 0.2.0 coordinator.
 const Assign = "winnow:assign"
+
+// ForInsert is the last argument of Assign.
+const ForInsert = "insert"
 
 var assignments = []Scalar{{Name: Assign, Bind: bindAssign}}
 
-// AlwaysFits reports whether Assign has nothing to report for any value of a type.
+// NeedsAssign reports whether Assign may do more for a column of the type to than an implicit cast.
+func NeedsAssign(from, to arrow.DataType, s *Session) bool {
+	if datatype.Equal(from, to) {
+		return false
+	}
+	mayRepeat := datatype.IsZoned(from) && timezone.ChangesClocks(s.Zone)
+	pads := s.Athena() && paddedCharTo(from, to) != nil
+	return !AlwaysFits(from, to) || datatype.HasOwnZones(from) || mayRepeat || pads
+}
+
+// AlwaysFits reports whether the type to can hold every value of the type from.
 func AlwaysFits(from, to arrow.DataType) bool {
 	exact := datatype.IsInteger(from) || datatype.IsDecimal(from)
 	switch {
@@ -45,12 +61,12 @@ func AlwaysFits(from, to arrow.DataType) bool {
 // assignment is the column of one call of Assign.
 type assignment struct {
 	table, column string
-	athena        bool // numbers are rounded as in that dialect, and a loss is an error
-	rounds        bool // the cast can only round a value or return NULL
+	athena        bool // a loss is an error
+	inserts       bool // the user has chosen the type of the column
 }
 
 func bindAssign(args []Arg) (Bound, error) {
-	if err := wantArgs(Assign, args, 5, 5); err != nil {
+	if err := wantArgs(Assign, args, 5, 6); err != nil {
 		return Bound{}, err
 	}
 	text := func(i int) string {
@@ -65,7 +81,9 @@ func bindAssign(args []Arg) (Bound, error) {
 	if err != nil {
 		return Bound{}, err
 	}
-	k := assignment{table: text(2), column: text(3), athena: text(4) == dialect.Athena.Name}.kernel(from, to)
+	a := assignment{table: text(2), column: text(3), athena: text(4) == dialect.Athena.Name}
+	a.inserts = len(args) == 6 && text(5) == ForInsert
+	k := a.kernel(from, to)
 	return Bound{Type: to, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		in := args[0]
 		// A constant counts in each row, and the parts of a nested array can hold values of other rows.
@@ -83,12 +101,16 @@ func bindAssign(args []Arg) (Bound, error) {
 
 // kernel returns the kernel of a cast that exists, for an argument that is not constant.
 func (a assignment) kernel(from, to arrow.DataType) Kernel {
-	cast := castKernel(from, to)
+	cast, check := a.cast(from, to), a.check
 	switch {
+	case isTZ(from) && isTimestamp(to) && !a.inserts:
+		return then(castKernel(from, datatype.TimestampLTZ), a.kernel(datatype.TimestampLTZ, to))
 	case (isTZ(from) || isLTZ(from)) && isTimestamp(to):
-		return then(castKernel(from, datatype.TimestampLTZ), a.sessionClock(to))
+		check = a.checkClocks
 	case isTZ(from) && datatype.Equal(to, datatype.String):
 		return then(unambiguous(from), cast)
+	case a.athena && paddedCharTo(from, to) != nil:
+		check = a.checkPadding
 	case AlwaysFits(from, to):
 		return cast
 	case datatype.IsNested(from) && datatype.IsNested(to):
@@ -98,20 +120,34 @@ func (a assignment) kernel(from, to arrow.DataType) Kernel {
 		}
 		return parts
 	}
-	if rounding := roundingCast(from, to); a.athena && rounding != nil {
-		cast, a.rounds = rounding, true
-	}
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		out, err := cast(c, args, n)
 		if err != nil {
 			return nil, err
 		}
-		if err := a.check(c, args[0].Array, out); err != nil {
+		if err := check(c, args[0].Array, out); err != nil {
 			out.Release()
 			return nil, err
 		}
 		return out, nil
 	}
+}
+
+// cast returns the dialect's CAST, with NULL for a value that does not fit. Athena inserts no string into a column of
+// another type, nor the reverse. winnow always has, in Hive's spelling, which existing tables therefore contain.
+func (a assignment) cast(from, to arrow.DataType) Kernel {
+	if a.athena && a.inserts && datatype.IsText(from) == datatype.IsText(to) {
+		return athenaCastOrNull(from, to)
+	}
+	return castKernel(from, to)
+}
+
+// rounds reports whether the cast can only round a value or return NULL, although Hive's could change it.
+func (a assignment) rounds(from, to arrow.DataType) bool {
+	if !a.athena || !a.inserts || datatype.IsText(from) {
+		return false
+	}
+	return isDate(to) || to.ID() == arrow.BOOL || (datatype.IsNumeric(from) && datatype.IsInteger(to))
 }
 
 // check reports the values of in that out does not preserve.
@@ -120,6 +156,28 @@ func (a assignment) check(c *Ctx, in, out arrow.Array) error {
 	a.warn(c, nulls, out.DataType(), "became NULL")
 	a.warn(c, changed, out.DataType(), "were changed")
 	return err
+}
+
+// checkPadding is like check, but also warns of char values that have become longer.
+func (a assignment) checkPadding(c *Ctx, in, out arrow.Array) error {
+	before, after := bytesOf(Vec{Array: in}), bytesOf(Vec{Array: out})
+	var padded int64
+	for i := range in.Len() {
+		if in.IsValid(i) && len(after.at(i)) > len(before.at(i)) {
+			padded++
+		}
+	}
+	a.warnCorrected(c, padded, "char values with their padding, which winnow 0.2.0 removed: "+
+		"write CAST(x AS varchar) to confirm that, or rtrim(x)")
+	return a.check(c, in, out)
+}
+
+// warnCorrected warns of values that an earlier version stored differently, so that the column may have both kinds.
+func (a assignment) warnCorrected(c *Ctx, count int64, what string) {
+	if count > 0 {
+		w := warning.SuspiciousSQL.Newf("column %s of %s stores %s", a.column, a.table, what)
+		c.Warn(w.OnTable(a.table).OfColumn(a.column).Counting(count))
+	}
 }
 
 // CastChanged reports whether the cast of the primitive values in to out has changed any, other than to NULL or by
@@ -132,7 +190,7 @@ func CastChanged(c *Ctx, in, out arrow.Array) (bool, error) {
 // losses counts the values of in that are NULL in out, and those that are different.
 func (a assignment) losses(c *Ctx, in, out arrow.Array) (nulls, changed int64, err error) {
 	before, kept := in, func(int) bool { return true }
-	if common := comparedAs(in.DataType(), out.DataType()); common != nil && !a.rounds {
+	if common := comparedAs(in.DataType(), out.DataType()); common != nil && !a.rounds(in.DataType(), out.DataType()) {
 		var sides [2]arrow.Array
 		for i, side := range []arrow.Array{in, out} {
 			if sides[i], err = comparingCast(side.DataType(), common)(c, []Vec{{Array: side}}, side.Len()); err != nil {

@@ -5,32 +5,33 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
 	"github.com/winnowdb/winnow/exec/values/datatype"
-	"github.com/winnowdb/winnow/proto/timezone"
 )
 
-// StoresInstants reports whether a cast for a column of the type to could lose instants, so that Assign is needed.
-func StoresInstants(from, to arrow.DataType, s *Session) bool {
-	if datatype.Equal(from, to) {
-		return false
+// checkClocks warns of the instants of in whose timestamps in out are read back as other instants. A timestamp counts
+// as the session's local time.
+func (a assignment) checkClocks(c *Ctx, in, out arrow.Array) error {
+	cast, err := castKernel(in.DataType(), datatype.TimestampLTZ)(c, []Vec{{Array: in}}, in.Len())
+	if err != nil {
+		return err
 	}
-	return datatype.HasOwnZones(from) || datatype.IsZoned(from) && timezone.ChangesClocks(s.Zone)
-}
-
-// sessionClock returns a kernel that converts instants to the session's local time, which is how a timestamp is
-// compared with them. It warns of those that are read back as another instant.
-func (a assignment) sessionClock(to arrow.DataType) Kernel {
-	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		var repeated int64
-		out, err := tryFixed(to, func(v decimal128.Num) (decimal128.Num, bool) {
-			local := toLocal(v, c.Session.Zone)
-			if fromLocal(local, c.Session.Zone) != v {
-				repeated++
-			}
-			return local, true
-		})(c, args, n)
-		a.warn(c, repeated, to, "lost their offset in an hour that repeats: write them with SET TIME ZONE 'UTC'")
-		return out, err
+	defer cast.Release()
+	instants, stored := operand[decimal128.Num](Vec{Array: cast}), operand[decimal128.Num](Vec{Array: out})
+	var otherZone, repeated int64
+	for i := range in.Len() {
+		if in.IsNull(i) {
+			continue
+		}
+		switch local := toLocal(instants[i], c.Session.Zone); {
+		case isTZ(in.DataType()) && stored[i] != local:
+			otherZone++
+		case fromLocal(local, c.Session.Zone) != instants[i]:
+			repeated++
+		}
 	}
+	a.warn(c, repeated, out.DataType(), "lost their offset in an hour that repeats: write them with SET TIME ZONE 'UTC'")
+	a.warnCorrected(c, otherZone, "each time in its own zone, which winnow 0.2.0 converted to the session's: "+
+		"write CAST(x AS timestamp) to confirm that, or convert it with AT TIME ZONE")
+	return nil
 }
 
 // unambiguous returns a kernel that replaces the region of a timestamp by its offset if its text would be read as an

@@ -45,10 +45,6 @@ func isJSON(t arrow.DataType) bool { return datatype.Equal(t, datatype.JSON) }
 
 // athenaCast returns the kernel of a cast, or nil if there is no such cast. The kernel returns an error for a value that the type cannot represent.
 func athenaCast(from, to arrow.DataType) Kernel {
-	if padding := paddedCharTo(from, to); padding != nil {
-		return padding
-	}
-	var k Kernel
 	switch {
 	case datatype.Equal(from, to):
 		return sameKernel
@@ -63,38 +59,39 @@ func athenaCast(from, to arrow.DataType) Kernel {
 	case isJSON(from), datatype.IsText(from) && datatype.IsNested(to):
 		return FromJSON(to)
 	case datatype.IsNested(from) && datatype.IsNested(to):
-		k = castParts(from, to, athenaCast)
+		k := castParts(from, to, athenaCast)
 		if k != nil && to.ID() == arrow.MAP {
 			return keepingEntries("the cast", k)
 		}
 		return k
-	case datatype.IsText(from):
-		k = textTo(to)
-	case datatype.IsText(to):
-		k = valueToText(from, to)
-	default:
-		k = roundingCast(from, to)
 	}
+	k := athenaCastOrNull(from, to)
 	if k == nil {
-		if k = castKernel(from, to); k == nil {
-			return nil
-		}
+		return nil
 	}
 	return orFail(k, `"%[1]s" cannot be cast to `+athenaName(to))
 }
 
-// roundingCast returns the kernel of a cast between numbers that rounds differently in Hive, or else nil. Its result is
-// NULL for a value that does not fit.
-func roundingCast(from, to arrow.DataType) Kernel {
+// athenaCastOrNull is athenaCast for primitive types, but its result is NULL for a value that does not fit.
+func athenaCastOrNull(from, to arrow.DataType) Kernel {
+	k := paddedCharTo(from, to)
 	switch {
+	case k != nil:
+	case datatype.IsText(from):
+		k = textTo(to)
+	case datatype.IsText(to):
+		k = valueToText(from, to)
 	case datatype.IsInteger(to):
-		return roundedTo(from, to)
+		k = roundedTo(from, to)
 	case datatype.IsDecimal(to) && from.ID() == arrow.FLOAT32:
-		return shortestDecimal[float32](to, 32)
+		k = shortestDecimal[float32](to, 32)
 	case datatype.IsDecimal(to) && from.ID() == arrow.FLOAT64:
-		return shortestDecimal[float64](to, 64)
+		k = shortestDecimal[float64](to, 64)
 	}
-	return nil
+	if k == nil {
+		return castKernel(from, to)
+	}
+	return k
 }
 
 func athenaName(t arrow.DataType) string { return datatype.TrinoName(t, false) }

@@ -396,7 +396,7 @@ func (b *binder) toColumns(t *ast.InsertTarget, out *Target, n logical.Node) (*l
 				return nil, diag.At(at, diag.Type, "column %q of %s is %s, but the query returns %s", c.Name, out.Table.FullName(),
 					datatype.Name(c.Type), datatype.Name(src.T))
 			}
-			if !funcs.AlwaysFits(value.Type(), c.Type) || funcs.StoresInstants(value.Type(), c.Type, b.env.Session) {
+			if funcs.NeedsAssign(value.Type(), c.Type, b.env.Session) {
 				e, f.T = value, value.Type()
 			}
 			if col, ok := e.(*expr.Column); ok && !used[col.ID] {

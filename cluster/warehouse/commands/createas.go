@@ -111,7 +111,11 @@ func (s *Statement) inOrder(n logical.Node, t *catalog.Table, names []ast.Column
 		if meanings != nil {
 			value = meanings[from[i]].Operand(value, c.Type)
 		}
-		e, err := s.assign(value, t, c)
+		types := derivedTypes
+		if from[i] < len(names) && names[from[i]].Type != nil {
+			types = declaredTypes
+		}
+		e, err := s.assign(value, t, c, types)
 		if err != nil {
 			return nil, err
 		}

@@ -21,7 +21,7 @@ func (s *Statement) writeDirectory(ctx context.Context, tx *transaction, b *bind
 		return err
 	}
 	to := target{table: t, location: t.Location, overwrite: true}
-	plan, err := s.assignAll(b.Plan, to)
+	plan, err := s.assignAll(b.Plan, to, derivedTypes)
 	if err != nil {
 		return err
 	}

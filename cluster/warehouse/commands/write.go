@@ -161,7 +161,7 @@ func (s *Statement) insert(ctx context.Context, tx *transaction, b *bind.Target,
 	if err != nil {
 		return err
 	}
-	if plan, err = s.assignAll(plan, t); err != nil {
+	if plan, err = s.assignAll(plan, t, declaredTypes); err != nil {
 		return err
 	}
 	if err := s.write(ctx, tx, plan, t); err != nil {
