@@ -31,7 +31,7 @@ func hiveFamilies() []family[Scalar] {
 		{"Mathematics", slices.Concat(mathematics, rounding, numerals, floatTests, distributions, betaDistributions, vectors)},
 		{"Hashes and ciphers", slices.Concat(hashes, digests, bloomTests)},
 		{"Conversion", slices.Concat(conversions, formattedCasts)},
-		{"Dates and times", slices.Concat(dateParts, dateShifts, dateFloors, dateFormats, dateZones)},
+		{"Dates and times", timeFuncs()},
 		{"Strings", slices.Concat(stringFuncs, byteTexts, byteCodes, textCodes, textSearch, textChecks, fileLookups, formatting, sentenceFuncs, masks)},
 		{"Patterns", regexes},
 		{"JSON and XML", slices.Concat(jsonText, xpaths)},

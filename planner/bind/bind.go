@@ -162,6 +162,7 @@ type binder struct {
 	partial []string
 	// foreignText is set while a row filter, a mask or a view of another user is being bound.
 	foreignText   bool
+	conversions   conversions
 	compared      map[*ast.Literal]bool    // the constants of the comparisons that are being bound
 	decimalParams map[*ast.Param]bool      // see inferDecimals
 	warned        map[warning.Warning]bool // the warnings so far
@@ -176,7 +177,8 @@ type binder struct {
 func newBinder(env *Env) *binder {
 	return &binder{env: env, d: dialect.Of(env.Session.Settings), db: strings.ToLower(env.Session.Database),
 		fractions: newFractions(), growth: newGrowth(env.Context),
-		compared: map[*ast.Literal]bool{}, warned: map[warning.Warning]bool{}, partitionKeys: map[uint32]bool{},
+		conversions: conversions{inspected: map[expr.Expr]bool{}},
+		compared:    map[*ast.Literal]bool{}, warned: map[warning.Warning]bool{}, partitionKeys: map[uint32]bool{},
 		textTimes: map[uint32]bool{}, session: env.Session, decimalParams: map[*ast.Param]bool{},
 		mostly: map[uint32]*mostly{}}
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
-	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -165,10 +164,8 @@ func (b *binder) watched(e *ast.Literal, x expr.Expr) expr.Expr {
 				"if the other side is a string such as '%[1]s', cast it to boolean", lit.Value.ValueStr(0)))
 			return
 		}
-		cast, err := expr.NewCast(&expr.Literal{Value: lit.Value}, t, diag.Span{})
-		if err == nil && e.Kind == ast.LitString && expr.IsNull(expr.Fold(cast, b.env.Session)) {
-			b.warn(warning.SuspiciousSQL.Newf("%s cannot be read as %s, so it is compared as NULL",
-				ast.Quote(e.Text), wanted(t)))
+		if e.Kind == ast.LitString && b.castFails(lit, t) {
+			b.warnUnreadable(lit, t, "it is compared as NULL")
 			if b.env.Incomparable != nil {
 				b.env.Incomparable(e.Text)
 			}

@@ -43,7 +43,7 @@ func (p *exprContext) expr(e ast.Expr) (expr.Expr, error) {
 	if err := p.b.descend(); err != nil {
 		return nil, err
 	}
-	x, err := p.exprByKind(e)
+	x, err := p.checkingConversions(e)
 	if err != nil {
 		return nil, err
 	}

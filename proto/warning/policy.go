@@ -1,7 +1,6 @@
 package warning
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/winnowdb/winnow/proto/diag"
@@ -30,12 +29,16 @@ func Refusal(l List) error { return RefusalBy("the setting winnow.strict", l) }
 
 // RefusalBy is like Refusal, but names what has asked for strictness.
 func RefusalBy(cause string, l List) error {
-	refused := l.Where(func(w Warning) bool { return w.AffectsResult() || w.Code == IgnoredOption })
+	refused := l.Where(func(w Warning) bool { return w.AffectsResult() || w.Code == IgnoredOption || w.mistake })
 	if len(refused) == 0 {
 		return nil
 	}
 	w := refused.Grouped()[0]
-	return diag.Errorf(cmp.Or(errorKinds[w.Class], diag.BadValue), "%s", w.Text).
+	kind, known := errorKinds[w.Class]
+	if !known || w.mistake {
+		kind = diag.BadValue
+	}
+	return diag.Errorf(kind, "%s", w.Text).
 		WithReason(diag.Reason(w.Code)).WithHint("without %s this is the warning %s", cause, w.Code)
 }
 

@@ -33,6 +33,8 @@ type Warning struct {
 	Count  int64  `json:"count,omitempty"` // of the affected values, rows or files; 0: not known
 	Text   string `json:"message"`         // one sentence that names the place, in lower case, without a full stop
 	More   int64  `json:"more,omitempty"`  // the number of similar warnings that a full List folded into this one
+
+	mistake bool // see AsMistake
 }
 
 // Func receives warnings.
@@ -79,6 +81,13 @@ func (w Warning) OfColumn(name string) Warning {
 // Counting returns w with its count set.
 func (w Warning) Counting(n int64) Warning {
 	w.Count = n
+	return w
+}
+
+// AsMistake returns w as advice that strict mode refuses, because the statement cannot mean what was intended. The mark
+// does not leave the process.
+func (w Warning) AsMistake() Warning {
+	w.mistake = true
 	return w
 }
 

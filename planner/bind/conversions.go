@@ -1,0 +1,249 @@
+package bind
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/warning"
+)
+
+// This file warns of conversions that give NULL whatever the rows are. They keep Hive's result, but strict mode refuses
+// those of times, which leave a report empty.
+
+// conversions is the state of those checks.
+type conversions struct {
+	precaution precaution         // the strongest around the expression that is being bound
+	operands   []*expr.Literal    // constants of the expressions that are being bound, which report their casts
+	inspected  map[expr.Expr]bool // so that each call is checked once
+}
+
+// precaution is how far an expression expects a conversion in it to fail.
+type precaution uint8
+
+const (
+	noPrecaution precaution = iota
+	hasFallback             // the result may be right, so strict mode accepts it
+	onlyTries               // there is no warning
+)
+
+// precautionOf returns the precaution that e takes for its operands. A constant condition counts, because scripts guard
+// their variables with one: '${day}' = 'all' OR day = '${day}'.
+func precautionOf(e ast.Expr) precaution {
+	var tries, fallsBack bool
+	switch e := e.(type) {
+	case *ast.Cast:
+		tries = e.Try
+	case *ast.Is:
+		fallsBack = true
+	case *ast.Logical:
+		fallsBack = e.Op == ast.OpOr && slices.ContainsFunc(e.Args, hasNoNames)
+	case *ast.Case:
+		isConstant := func(w ast.When) bool { return hasNoNames(w.Cond) }
+		fallsBack = hasNoNames(e.Operand) && slices.ContainsFunc(e.Whens, isConstant)
+	case *ast.Call:
+		name := e.Name.Name()
+		tries = name == "try" || strings.HasPrefix(name, "try_")
+		isConstantIf := name == "if" && len(e.Args) > 0 && hasNoNames(e.Args[0])
+		fallsBack = isConstantIf || name == "coalesce" || name == "nvl" || name == "ifnull"
+	}
+	switch {
+	case tries:
+		return onlyTries
+	case fallsBack:
+		return hasFallback
+	}
+	return noPrecaution
+}
+
+func hasNoNames(e ast.Expr) bool {
+	found := false
+	ast.Walk(e, func(n ast.Node) bool {
+		_, isName := n.(*ast.Name)
+		found = found || isName
+		return !found
+	})
+	return !found
+}
+
+// checkingConversions is exprByKind with the checks of this file.
+func (p *exprContext) checkingConversions(e ast.Expr) (expr.Expr, error) {
+	b, c := p.b, &p.b.conversions
+	if !b.ownText() {
+		return p.exprByKind(e)
+	}
+	outer, first := c.precaution, len(c.operands)
+	c.precaution = max(outer, precautionOf(e))
+	if b.exprDepth == 1 && hasNoNames(e) { // it hides no values of a column
+		c.precaution = max(c.precaution, hasFallback)
+	}
+	x, err := p.exprByKind(e)
+	for _, lit := range c.operands[first:] {
+		lit.OnCast = nil
+	}
+	c.operands = c.operands[:first]
+	if err == nil {
+		b.inspect(x)
+		b.watchOperand(x)
+	}
+	c.precaution = outer
+	return x, err
+}
+
+// watchOperand makes x report its casts if it is a constant. They are computed at once, so inspect cannot see them.
+func (b *binder) watchOperand(x expr.Expr) {
+	lit, ok := x.(*expr.Literal)
+	if isOperand := b.exprDepth > 1; !ok || !isOperand || lit.OnCast != nil {
+		return
+	}
+	lit.OnCast = func(t arrow.DataType) { b.checkConstant(lit, t) }
+	b.conversions.operands = append(b.conversions.operands, lit)
+}
+
+// inspect checks the calls in x that are new.
+func (b *binder) inspect(x expr.Expr) {
+	if !isComputed(x) || b.conversions.inspected[x] {
+		return
+	}
+	b.conversions.inspected[x] = true
+	for _, operand := range expr.Children(x) {
+		b.inspect(operand)
+	}
+	call, ok := x.(*expr.Call)
+	switch {
+	case !ok || b.conversions.precaution == onlyTries:
+	case call.Name == expr.CastName && !isComputed(call.Args[0]): // see watchOperand
+	case isCast(call) && call.Name == dialect.PlainName(call.Name): // Athena's fails by itself
+		b.checkCast(call.Args[0], call.T)
+	case funcs.IsOfTimes(call.Name):
+		b.checkTimeCall(call)
+	default:
+		b.checkTimeText(call)
+	}
+}
+
+// quietConstant returns the value of x if it is constant, and otherwise nil. Unlike constant, it gives no warnings.
+func (b *binder) quietConstant(x expr.Expr) *expr.Literal {
+	if len(expr.Columns(x)) > 0 {
+		return nil
+	}
+	lit, _ := b.folder.Fold(b.stop, x, b.env.Session, nil).(*expr.Literal)
+	return lit
+}
+
+func (b *binder) isAlwaysNull(x expr.Expr) bool {
+	lit := b.quietConstant(x)
+	return lit != nil && expr.IsNull(lit)
+}
+
+// castFails reports whether the cast of lit to t turns a value into NULL.
+func (b *binder) castFails(lit *expr.Literal, t arrow.DataType) bool {
+	if expr.IsNull(lit) || funcs.AlwaysFits(lit.Type(), t) {
+		return false
+	}
+	cast, err := expr.NewCast(&expr.Literal{Value: lit.Value}, t, lit.At)
+	return err == nil && b.isAlwaysNull(cast)
+}
+
+func (b *binder) checkConstant(lit *expr.Literal, t arrow.DataType) {
+	if b.conversions.precaution != onlyTries && b.castFails(lit, t) {
+		b.warnUnreadable(lit, t, "it is NULL")
+	}
+}
+
+// warnUnreadable warns that lit is no value of the type t. The empty string is a usual way to write a missing time.
+func (b *binder) warnUnreadable(lit *expr.Literal, t arrow.DataType, effect string) {
+	what := wanted(t)
+	if datatype.IsNumeric(t) && !b.castFails(lit, datatype.Double) {
+		what = datatype.Name(t)
+	}
+	text := datatype.Text(lit.Value, 0)
+	w := warning.SuspiciousSQL.Newf("%s cannot be read as %s, so %s", ast.Quote(text), what, effect)
+	if isDateOrTimestamp(t) && text != "" {
+		w = b.asMistake(w)
+	}
+	b.warn(w)
+}
+
+// asMistake returns w as a warning that strict mode refuses, unless the statement may have allowed for it.
+func (b *binder) asMistake(w warning.Warning) warning.Warning {
+	if b.conversions.precaution != noPrecaution || b.macros > 0 {
+		return w
+	}
+	return w.AsMistake()
+}
+
+func isDateOrTimestamp(t arrow.DataType) bool {
+	isInstant := datatype.IsZoned(t) && !datatype.IsTimeOfDay(t)
+	return t.ID() == arrow.DATE32 || datatype.IsTimestamp(t) || isInstant
+}
+
+// isCast reports whether call is a CAST of either dialect, or a function with the name of its type, such as date(x).
+func isCast(call *expr.Call) bool {
+	mayBeNamed := len(call.Args) == 1 && !datatype.IsNested(call.T)
+	return dialect.PlainName(call.Name) == expr.CastName || (mayBeNamed && call.Name == datatype.Name(call.T))
+}
+
+// checkCast checks Hive's cast of x to t.
+func (b *binder) checkCast(x expr.Expr, t arrow.DataType) {
+	if funcs.AlwaysFits(x.Type(), t) {
+		return
+	}
+	if lit := b.quietConstant(x); lit != nil {
+		b.checkConstant(lit, t)
+		return
+	}
+	from := beforeText(x).Type()
+	timeToNumber := isDateOrTimestamp(from) && datatype.IsNumeric(t)
+	numberToTime := datatype.IsNumeric(from) && isDateOrTimestamp(t)
+	truthToValue := from.ID() == arrow.BOOL && (datatype.IsNumeric(t) || isDateOrTimestamp(t))
+	if datatype.IsText(x.Type()) && (timeToNumber || numberToTime || truthToValue) {
+		b.warn(b.asMistake(warning.SuspiciousSQL.Newf("the text of any %s cannot be read as %s, so it is always NULL",
+			datatype.Name(from), wanted(t))))
+	}
+}
+
+// beforeText returns the operand of x if x is a cast to string, and otherwise x.
+func beforeText(x expr.Expr) expr.Expr {
+	call, ok := x.(*expr.Call)
+	if ok && isCast(call) && datatype.Equal(call.T, datatype.String) {
+		return call.Args[0]
+	}
+	return x
+}
+
+// sampleTime stands for any value of a column of dates or timestamps.
+const sampleTime = "2024-03-17 21:30:00"
+
+// checkTimeCall warns if a function of times cannot use its constant strings, be they times, patterns or units.
+func (b *binder) checkTimeCall(call *expr.Call) {
+	if !slices.ContainsFunc(call.Args, func(x expr.Expr) bool { return datatype.IsText(x.Type()) }) {
+		return
+	}
+	m := build(call.At)
+	var args []expr.Expr
+	var texts []string
+	for _, arg := range call.Args {
+		switch lit := b.quietConstant(arg); {
+		case lit == nil && isDateOrTimestamp(arg.Type()):
+			args = append(args, m.Cast(expr.String(sampleTime), arg.Type()))
+		case lit == nil || expr.IsNull(lit):
+			return
+		default:
+			args = append(args, &expr.Literal{Value: lit.Value})
+			if text, ok := literalText(lit); ok {
+				texts = append(texts, ast.Quote(text))
+			}
+		}
+	}
+	if sample := m.Call(call.Name, args...); m.Err == nil && b.isAlwaysNull(sample) {
+		b.warn(b.asMistake(warning.SuspiciousSQL.Newf("%s cannot read %s, so it is always NULL",
+			dialect.PlainName(call.Name), strings.Join(texts, " with "))))
+	}
+}
