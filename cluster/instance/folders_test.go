@@ -44,7 +44,7 @@ func TestWarningOfLeftovers(t *testing.T) {
 		{outside + "alter table t drop partition (k = 1)", "alter table t add partition (k = 1) location '$/x'", true},
 		{outside + "alter table t drop partition (k = 1); alter table t add partition (k = 2)", "alter table t partition (k = 2) set location '$/x'", true},
 		{partitioned + "insert into t values (1, 1); alter table t set location '$/u'; alter table t drop partition (k = 1); alter table t set location '$/t'",
-			"alter table t add partition (k = 1)", true},
+			"insert into t values (2, 1)", true},
 		{partitioned + "insert into t values (1, 1); alter table t set location '$/u'; alter table t drop partition (k = 1); alter table t set location '$/t'",
 			"msck repair table t", true},
 		{"create table t location '$/x' as select 1 a", "create table u (a int) location '$/x'", true},
