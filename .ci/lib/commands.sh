@@ -52,10 +52,10 @@ race() {
 random_tests() {
   local cheap=(PruningChangesNoResult ValuesFirst RandomQueries RandomRotations RandomFilesByPath ScanOfCachedColumns
     VerdictsAgreeWithRows JSONCorrectsItself AbsorbEqualsAppending BlocksReturn CompactKeeps KeepOfTexts OpenChecksDamaged
-    TypesRoundTrip)
+    TypesRoundTrip DeclaredTraits)
   local costly=(BackupsDuringWrites WriteLaw KindsInRandomTrees PlainOperators ValuesComeBack
     Aggregates CorrelatedSubqueries GuardedExpressions RowPatterns AggregateOverJoin ExactlyOnce ListingOrders
-    FilesAreThoseThatThePatternNames PathPrefixesChangeNoResult ArchivesAreExact)
+    FilesAreThoseThatThePatternNames PathPrefixesChangeNoResult ArchivesAreExact DeclaredOrders)
   scaled "$(amount 4 75)" "${cheap[@]}"
   scaled "$(amount 4 15)" "${costly[@]}"
   [ -z "$WINNOW_LONG" ] || scaled 15 DamageIsReported

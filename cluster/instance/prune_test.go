@@ -175,6 +175,9 @@ func timeTables(berlin *time.Location) []timeTable {
 	plain := []string{"ts"}
 	parsed, tried := []string{"cast(ts as timestamp)", "from_iso8601_timestamp(ts)", "cast(from_unixtime(unix_timestamp(ts)) as timestamp)", "cast(substr(ts, 1, 19) as timestamp)"},
 		[]string{"try_cast(ts as timestamp)", "try_cast(ts as date)", "try_cast(ts as timestamp with time zone)"}
+	parsed = append(parsed, `to_timestamp(ts, "yyyy-MM-dd'T'HH:mm:ssXXX")`, "date_parse(ts, '%Y-%m-%dT%T.%fZ')",
+		"to_timestamp(unix_timestamp(replace(replace(ts, 'T', ' '), 'Z', '')))")
+	tried = append(tried, "try(parse_datetime(ts, 'yyyy-MM-dd''T''HH:mm:ssZ'))", "try(cast(replace(ts, 'T', ' ') as timestamp))")
 	return []timeTable{
 		{"timestamp", "year string, month string, day string, hour string", "", "year=2006/month=01/day=02/hour=15", in(time.DateTime, time.UTC), time.UTC, plain, plain, quoted(time.DateTime)},
 		{"timestamp", "year int, month int, day int, hr int", ", 'winnow.time.zone'='Europe/Berlin'", "year=2006/month=1/day=2/hr=15", in(time.DateTime, time.UTC, berlin), berlin,
@@ -218,7 +221,7 @@ func (tt timeTable) predicate(r *rand.Rand, athena bool, depth int) string {
 		shifts = append(shifts, "from_utc_timestamp(%s, 'Europe/Berlin')", "to_utc_timestamp(%s, 'Europe/Berlin')", "to_date(%s)")
 	}
 	x = fmt.Sprintf(oneOf(r, shifts...), x)
-	switch r.IntN(10) {
+	switch r.IntN(12) {
 	case 0:
 		return "n" + op + strconv.Itoa(r.IntN(4))
 	case 1:
@@ -230,6 +233,10 @@ func (tt timeTable) predicate(r *rand.Rand, athena bool, depth int) string {
 		return "ts" + op + tt.raw(at)
 	case 5:
 		return x + oneOf(r, "", " not") + " between " + stamp + " and " + stamp + " + interval '1' hour"
+	case 6:
+		return fmt.Sprintf("%[1]s(%s)%s%[1]s(%[4]s)", oneOf(r, "month", "day", "hour"), x, op, stamp)
+	case 7:
+		return fmt.Sprintf("date_diff('%s', %s, %s)%s1", oneOf(r, "hour", "day"), x, stamp, op)
 	}
 	return x + op + stamp
 }

@@ -61,12 +61,16 @@ func scalarNames() []string {
 func Args(args []Expr) []funcs.Arg {
 	out := make([]funcs.Arg, len(args))
 	for i, a := range args {
-		out[i].Type = a.Type()
-		if l, ok := a.(*Literal); ok {
-			out[i].Const = l.Value
-		}
+		out[i] = argOf(a)
 	}
 	return out
+}
+
+func argOf(e Expr) funcs.Arg {
+	if l, ok := e.(*Literal); ok {
+		return funcs.Arg{Type: l.Type(), Const: l.Value}
+	}
+	return funcs.Arg{Type: e.Type()}
 }
 
 // CastArgs casts each argument to the corresponding type in casts, unless that type is nil or the argument already has it. casts is the Casts field of a

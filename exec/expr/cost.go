@@ -1,47 +1,28 @@
 package expr
 
 import (
+	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 )
 
-// Costs are rough estimates in nanoseconds per row. They are only used to choose between strategies that give the same result.
-const (
-	cheapCost   = 2   // arithmetic, a comparison
-	textCost    = 20  // one pass over a short text
-	parseCost   = 60  // parsing or formatting a string
-	patternCost = 200 // a regular expression, a lambda
-	maxCost     = 1 << 20
-)
+// maxCost limits sums of costs, which are in the unit of funcs.Cost.
+const maxCost = 1 << 20
 
 // callCost returns the cost of e without its arguments.
 func callCost(e *Call) int {
 	fixed := func(t arrow.DataType) bool { _, ok := t.(arrow.FixedWidthDataType); return ok }
 	if len(e.Lambdas) > 0 {
-		return patternCost
+		return funcs.PatternCost
 	}
 	if fixed(e.T) && !slices.ContainsFunc(e.Args, func(a Expr) bool { return !fixed(a.Type()) }) {
-		return cheapCost
+		return funcs.CheapCost
 	}
-	switch name := strings.TrimPrefix(e.Name, dialect.Athena.Functions); name {
-	case "=", "<>", "<", "<=", ">", ">=", "<=>", "isnull", "isnotnull", "getfield", "size", "cardinality", "octet_length":
-		return cheapCost
-	case CastName, "in", "like", "lower", "upper", "length", "substr", "substring", "trim", "ltrim", "rtrim", "concat", "instr", "locate", "strpos",
-		"plain_like", "starts_with", "coalesce", "nullif", "index", "element_at":
-		return textCost
-	case "rlike", "parse_user_agent", "grok", "cel":
-		return patternCost
-	default:
-		if strings.HasPrefix(name, "regexp") || strings.HasPrefix(name, "xpath") || strings.HasPrefix(name, "geo") {
-			return patternCost
-		}
-	}
-	return parseCost
+	return cmp.Or(int(e.Traits().Cost), funcs.ParseCost)
 }
 
 // lookupCost returns the per-row overhead of evaluating an expression only once per distinct value of type t. The overhead consists of looking up the
@@ -76,25 +57,7 @@ func (in *input) harmless(e Expr) bool {
 	if _, ok := in.values[e]; ok {
 		return true
 	}
-	if notesOf(e) == nil {
-		return false
-	}
-	switch call.Operator() {
-	case "and", "or", "not", "isnull", "isnotnull":
-	case CastName:
-		from := call.Args[0].Type()
-		if !(datatype.IsDecimal(from) && datatype.IsDecimal(call.T) || datatype.IsInteger(from) && datatype.IsNumeric(call.T)) {
-			return false
-		}
-	case "=", "<>", "<", "<=", ">", ">=", "in":
-		if datatype.IsText(call.Args[0].Type()) != datatype.IsText(call.Args[1].Type()) || datatype.IsNested(call.Args[0].Type()) {
-			return false
-		}
-	case "+", "-", "*":
-		if !datatype.IsFloating(call.T) { // the others warn of overflow
-			return false
-		}
-	default:
+	if notesOf(e) == nil || !call.Traits().Trivial.Holds(call) {
 		return false
 	}
 	return !slices.ContainsFunc(call.Args, func(a Expr) bool { return !in.harmless(a) })

@@ -77,15 +77,20 @@ func MapOpened(call *Call, newID func() uint32, f func(Expr) (Expr, error)) (Exp
 				values = append(values, p)
 			}
 			values = append(values, call.Args[len(args):]...)
-			return f(Rewrite(l.Body, func(e Expr) Expr {
-				if c, ok := e.(*Column); ok {
-					return values[c.Index]
-				}
-				return e
-			}))
+			return f(l.over(values))
 		}
 	}
 	return NewLambdaCall(call.Name, args, sources, call.At)
+}
+
+// over returns the body with values in the places of the parameters and the captured values.
+func (l Lambda) over(values []Expr) Expr {
+	return Rewrite(l.Body, func(e Expr) Expr {
+		if c, ok := e.(*Column); ok {
+			return values[c.Index]
+		}
+		return e
+	})
 }
 
 func lambdaFunctions() []string {

@@ -102,7 +102,7 @@ func (p *preparer) unify(e Expr) Expr {
 		}
 	case *Case:
 		choice := *x
-		e, choice.notes = &choice, &notes{of: &choice, cost: cheapCost * len(x.Whens)}
+		e, choice.notes = &choice, &notes{of: &choice, cost: funcs.CheapCost * len(x.Whens)}
 		p.annotate(choice.notes)
 	}
 	p.number[e] = len(p.number)

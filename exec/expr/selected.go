@@ -56,7 +56,7 @@ func (in *input) selectedField(c *funcs.Ctx, e *Call) (arrow.Array, error) {
 // avoids copying the column, so it pays off even for a string comparison.
 func (in *input) selectedDictionary(n *notes) *dictionary {
 	col, ok := n.source.(*Column)
-	if !ok || n.cost < textCost && !datatype.IsText(col.T) {
+	if !ok || n.cost < funcs.TextCost && !datatype.IsText(col.T) {
 		return nil
 	}
 	if d := in.dictionaries[col]; d != nil {

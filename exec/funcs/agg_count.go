@@ -16,6 +16,7 @@ var counts = []Aggregate{
 		Bind: func(args []Arg) (AggBound, error) {
 			return AggBound{Type: datatype.BigInt, Partial: datatype.BigInt, Adds: true, New: func(*Ctx) State { return &countState{} }}, nil
 		},
+		Traits: AggTraits{IgnoresOrder: true, MergedBy: "sum", Counts: true},
 	},
 	{
 		Name: "regr_count",
@@ -39,6 +40,7 @@ var counts = []Aggregate{
 				New: func(*Ctx) State { return &countIfState{} },
 			}, nil
 		},
+		Traits: AggTraits{IgnoresOrder: true, MergedBy: "sum", Counts: true},
 	},
 	boolAggregate("bool_and", []string{"every"}, "bool_and(c): whether c is true for all rows; NULLs are skipped", true),
 	boolAggregate("bool_or", nil, "bool_or(c): whether c is true for any row; NULLs are skipped", false),
@@ -137,6 +139,7 @@ func (s *countIfState) Update(groups []uint32, args []Vec) error {
 func boolAggregate(name string, aliases []string, doc string, all bool) Aggregate {
 	return Aggregate{
 		Name: name, Aliases: aliases, Doc: doc, IgnoresDistinct: true,
+		Traits: AggTraits{IgnoresOrder: true, MergedBy: name},
 		Bind: func(args []Arg) (AggBound, error) {
 			if err := wantBool(name, args); err != nil {
 				return AggBound{}, err

@@ -165,6 +165,7 @@ func mergeLaw(t *testing.T, r *rand.Rand, name string, kinds []string) {
 		vecs[0] = Vec{Array: vecs[1].Array} // so that ties do not matter
 	}
 	b := bindAgg(t, name, args)
+	checkAggTraits(t, r, name, b, vecs, rows)
 	c := newTestCtx()
 	want := finalOf(t, onePass(t, b, c, groups, vecs, rows, groupCount))
 	for range 4 {

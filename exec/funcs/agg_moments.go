@@ -124,13 +124,13 @@ func (m *Moment) Merge(o Moment) {
 func momentAggregate(name string, aliases []string, doc string, result func(Moment) (float64, bool)) Aggregate {
 	return Aggregate{Name: name, Aliases: aliases, Doc: doc, Bind: func(args []Arg) (AggBound, error) {
 		return bindMoment(name, args, 1, result)
-	}}
+	}, Traits: AggTraits{IgnoresOrder: true}}
 }
 
 func pairAggregate(name, doc string, result func(Moment) (float64, bool)) Aggregate {
 	return Aggregate{Name: name, Doc: doc, Bind: func(args []Arg) (AggBound, error) {
 		return bindMoment(name, args, 2, result)
-	}}
+	}, Traits: AggTraits{IgnoresOrder: true}}
 }
 
 func bindMoment(name string, args []Arg, n int, result func(Moment) (float64, bool)) (AggBound, error) {

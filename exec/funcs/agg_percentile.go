@@ -45,6 +45,7 @@ var exactPercentiles = []Aggregate{
 			}
 			return tallyBound(args, []float64{0.5}, false, false, interpolate), nil
 		},
+		Traits: AggTraits{IgnoresOrder: true},
 	},
 }
 

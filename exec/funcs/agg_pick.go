@@ -24,6 +24,7 @@ var anyValueFuncs = []Aggregate{
 			t := args[0].Type
 			return AggBound{Type: t, Partial: t, New: func(*Ctx) State { return &anyState{valuePerGroup{t: t}} }}, nil
 		},
+		Traits: AggTraits{MergedBy: "any_value"},
 	},
 	bestAggregate("max_by", []string{"arg_max"}, "max_by(x, y): the x of the row with the greatest y", true),
 	bestAggregate("min_by", []string{"arg_min"}, "min_by(x, y): the x of the row with the least y", false),

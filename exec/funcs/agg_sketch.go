@@ -25,6 +25,7 @@ var sketches = []Aggregate{
 			}
 			return AggBound{Type: datatype.BigInt, Partial: datatype.Binary, New: func(*Ctx) State { return &distinctState{} }}, nil
 		},
+		Traits: AggTraits{IgnoresOrder: true},
 	},
 	{
 		Name: "checksum", KeepsNulls: 1,

@@ -12,14 +12,16 @@ import (
 // sums lists the aggregates sum and avg.
 var sums = []Aggregate{
 	{
-		Name: "sum",
-		Doc:  "sum(x): the sum of x. The result is bigint for integers, decimal(p+10,s) for decimals, an interval for intervals, and otherwise double. A bigint overflow causes an error",
-		Bind: bindSum,
+		Name:   "sum",
+		Doc:    "sum(x): the sum of x. The result is bigint for integers, decimal(p+10,s) for decimals, an interval for intervals, and otherwise double. A bigint overflow causes an error",
+		Bind:   bindSum,
+		Traits: AggTraits{IgnoresOrder: true, MergedBy: "sum"},
 	},
 	{
-		Name: "avg",
-		Doc:  "avg(x): the mean of x. The result is decimal(p+4,s+4) for decimals, an interval for intervals, and otherwise double",
-		Bind: bindAvg,
+		Name:   "avg",
+		Doc:    "avg(x): the mean of x. The result is decimal(p+4,s+4) for decimals, an interval for intervals, and otherwise double",
+		Bind:   bindAvg,
+		Traits: AggTraits{IgnoresOrder: true},
 	},
 }
 

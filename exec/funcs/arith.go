@@ -14,18 +14,24 @@ import (
 // arithmetic lists the numeric operators. + and - also accept dates, timestamps and intervals.
 var arithmetic = []Scalar{
 	{Name: "+", Doc: "a + b: the sum (integers wrap around on overflow). Also adds days to a date, or an interval to a date or timestamp; 2 + 3 is 5",
-		Bind: bindArith("+")},
+		Bind: bindArith("+"), Traits: Traits{NeverFails: always, Trivial: returnsFloat, Nulls: NullIfAny, Order: sumOrder}},
 	{Name: "-", Doc: "a - b: the difference (integers wrap around on overflow). Subtracting two dates returns an interval; 2 - 3 is -1",
-		Bind: bindArith("-")},
-	{Name: "*", Doc: "a * b: the product (integers wrap around on overflow); 2 * 3 is 6", Bind: bindArith("*")},
+		Bind:   bindArith("-"),
+		Traits: Traits{NeverFails: always, Trivial: returnsFloat, Nulls: NullIfAny, Order: differenceOrder}},
+	{Name: "*", Doc: "a * b: the product (integers wrap around on overflow); 2 * 3 is 6", Bind: bindArith("*"),
+		Traits: Traits{NeverFails: always, Trivial: returnsFloat, Nulls: NullIfAny, Order: productOrder}},
 	{Name: "/", Doc: "a / b: the quotient, or NULL if b is 0. The result is decimal if one operand is decimal and neither is floating-point, and otherwise double; 1 / 2 is 0.5",
-		Bind: bindArith("/")},
+		Bind: bindArith("/"), Traits: Traits{NeverFails: always, Nulls: NullIfAny, Order: quotientOrder}},
 	{Name: "%", Aliases: []string{"mod"}, Doc: "a % b: the remainder of the division, with the sign of a; NULL if b is 0; -7 % 3 is -1",
-		Bind: bindArith("%")},
-	{Name: "pmod", Doc: "pmod(a, b): the positive remainder, ((a % b) + b) % b; pmod(-7, 3) is 2", Bind: bindArith("pmod")},
-	{Name: "div", Doc: "a div b: the quotient truncated toward zero, as bigint; NULL if b is 0; -7 div 2 is -3", Bind: bindDiv},
-	{Name: "negative", Doc: "negative(a): -a; negative(1) is -1", Bind: bindSign("negative")},
-	{Name: "positive", Doc: "positive(a): a unchanged, for a number or a string; positive(-1) is -1", Bind: bindSign("positive")},
+		Bind: bindArith("%"), Traits: Traits{NeverFails: always}},
+	{Name: "pmod", Doc: "pmod(a, b): the positive remainder, ((a % b) + b) % b; pmod(-7, 3) is 2", Bind: bindArith("pmod"),
+		Traits: Traits{NeverFails: always}},
+	{Name: "div", Doc: "a div b: the quotient truncated toward zero, as bigint; NULL if b is 0; -7 div 2 is -3", Bind: bindDiv,
+		Traits: Traits{NeverFails: always, Order: quotientOrder}},
+	{Name: "negative", Doc: "negative(a): -a; negative(1) is -1", Bind: bindSign("negative"),
+		Traits: Traits{NeverFails: always, Order: negativeOrder}},
+	{Name: "positive", Doc: "positive(a): a unchanged, for a number or a string; positive(-1) is -1", Bind: bindSign("positive"),
+		Traits: Traits{NeverFails: always}},
 }
 
 // realNumber is the constraint for the types that support +, - and *.

@@ -16,25 +16,31 @@ import (
 // athenas lists the functions and operators that behave differently in the Athena dialect. The binder finds them by the dialect's function name prefix;
 // testdata/athena/functions.tsv accounts for the others. A value that cannot be computed is an error, not NULL.
 var athenas = slices.Concat(athenaWidths, athenaNumbers, athenaRounding, athenaEqual, athenaCasts, athenaTimes, athenaZoned, athenaJSON, sqlJSON, athenaTexts, athenaURLs, athenaMaps, []Scalar{
-	{Name: "split", Bind: strictBind(datatype.Array(datatype.String), splitByText, onlyText, onlyText, whole.optional())},
-	{Name: "element_at", Bind: bindElementOrNull},
+	{Name: "split", Bind: strictBind(datatype.Array(datatype.String), splitByText, onlyText, onlyText, whole.optional()),
+		Traits: Traits{NeverFails: withConstants}},
+	{Name: "element_at", Bind: bindElementOrNull, Traits: Traits{NeverFails: withConstants, Cost: TextCost}},
 	{Name: "cardinality", Bind: func(args []Arg) (Bound, error) {
 		b, err := hiveScalar("size").Bind(args)
 		if err == nil && !isHyperLogLog(args[0].Type) {
 			b.Type, b.Kernel = datatype.BigInt, then(b.Kernel, tryFixed(datatype.BigInt, func(v int32) (int64, bool) { return int64(v), v >= 0 }))
 		}
 		return b, err
-	}},
-	{Name: "regexp_extract", Bind: withRegex(regexpFind, onlyText, onlyText, whole.optional())},
-	{Name: "replace", Bind: defaulting(3, datatype.String, "", hiveBind("replace"))},
-	{Name: "substr", Bind: bindAthenaSubstr}, {Name: "substring", Bind: bindAthenaSubstr},
-	{Name: "strpos", Bind: strict("strpos", "", datatype.BigInt, strposKernel[int64](datatype.BigInt), onlyText, onlyText, whole.optional()).Bind},
+	}, Traits: Traits{NeverFails: always, Cost: CheapCost}},
+	{Name: "regexp_extract", Bind: withRegex(regexpFind, onlyText, onlyText, whole.optional()),
+		Traits: Traits{NeverFails: withConstants, Cost: PatternCost}},
+	{Name: "replace", Bind: defaulting(3, datatype.String, "", hiveBind("replace")),
+		Traits: Traits{NeverFails: always, Cost: TextCost, Order: replaceOrder}},
+	{Name: "substr", Bind: bindAthenaSubstr, Traits: Traits{NeverFails: always, Cost: TextCost, Order: prefixOrder(1)}},
+	{Name: "substring", Bind: bindAthenaSubstr,
+		Traits: Traits{NeverFails: always, Cost: TextCost, Order: prefixOrder(1)}},
+	{Name: "strpos", Bind: strict("strpos", "", datatype.BigInt, strposKernel[int64](datatype.BigInt), onlyText, onlyText, whole.optional()).Bind,
+		Traits: Traits{NeverFails: withConstants, Cost: TextCost}},
 	{Name: "map", Bind: bindMapOfArrays},
 	{Name: "repeat", Bind: bindRepeatArray},
 	{Name: "array_min", Bind: nullWhere(hiveBind("array_min"), hasNullElement)},
 	{Name: "ngrams", Bind: bindArrayNgrams},
 	{Name: "xxhash64", Bind: xxhash64},
-	{Name: "concat", Bind: bindConcatArrays},
+	{Name: "concat", Bind: bindConcatArrays, Traits: Traits{Cost: TextCost}},
 	{Name: "reverse", Bind: bindReverseArray},
 	{Name: "contains", Bind: bindContainsOrNull},
 	{Name: "array_position", Bind: bindPositionOfEqual},
@@ -42,9 +48,11 @@ var athenas = slices.Concat(athenaWidths, athenaNumbers, athenaRounding, athenaE
 	{Name: "arrays_overlap", Bind: bindOverlapOrNull},
 	{Name: "array_intersect", Bind: bindArraySet("array_intersect", 2, keepPresent, true)},
 	{Name: "array_join", Bind: bindJoinAsCast},
-	{Name: "index", Bind: bindSubscript},
-	{Name: "md5", Bind: digestOf("md5")}, {Name: "sha1", Bind: digestOf("sha1")},
-	{Name: "try", Guards: true, Params: func([]Arg, int, int) ([]arrow.DataType, error) { return nil, nil }, Bind: bindTry},
+	{Name: "index", Bind: bindSubscript, Traits: Traits{Cost: TextCost}},
+	{Name: "md5", Bind: digestOf("md5")},
+	{Name: "sha1", Bind: digestOf("sha1")},
+	{Name: "try", Guards: true, Params: func([]Arg, int, int) ([]arrow.DataType, error) { return nil, nil }, Bind: bindTry,
+		Traits: Traits{NeverFails: always, Order: castOrder}},
 })
 
 // named returns a copy of list in which each function name has the Athena dialect's prefix. The binder looks the functions up by these names.

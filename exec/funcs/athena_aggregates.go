@@ -12,8 +12,10 @@ import (
 
 // athenaAggregates lists the aggregates that behave differently in the Athena dialect.
 var athenaAggregates = []Aggregate{
-	{Name: dialect.Athena.Functions + "stddev", Bind: hiveAggregate("stddev_samp")},
-	{Name: dialect.Athena.Functions + "variance", Bind: hiveAggregate("var_samp")},
+	{Name: dialect.Athena.Functions + "stddev", Bind: hiveAggregate("stddev_samp"),
+		Traits: AggTraits{IgnoresOrder: true}},
+	{Name: dialect.Athena.Functions + "variance", Bind: hiveAggregate("var_samp"),
+		Traits: AggTraits{IgnoresOrder: true}},
 	{Name: dialect.Athena.Functions + "avg", Bind: func(args []Arg) (AggBound, error) {
 		b, err := hiveAggregate("avg")(args)
 		if err == nil && datatype.IsDecimal(args[0].Type) {
@@ -65,7 +67,7 @@ func finiteMoment(name string) Aggregate {
 			v, ok := hive.OfMoment(m)
 			return v, ok && math.Abs(v) <= math.MaxFloat64
 		})
-	}}
+	}, Traits: AggTraits{IgnoresOrder: true}}
 }
 
 // recast returns b with its results cast to the given type.

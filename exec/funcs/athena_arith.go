@@ -16,8 +16,15 @@ var athenaNumbers = slices.Concat(athenaOperators, athenaComparisons, athenaGrea
 // athenaOperators are the arithmetic operators for numbers and times. The result for integers is an integer. Overflow and division by zero are errors.
 // Doubles follow IEEE 754, and decimals have the precision and scale of Trino.
 var athenaOperators = []Scalar{
-	{Name: "+", Bind: bindAthenaArith("+")}, {Name: "-", Bind: bindAthenaArith("-")}, {Name: "*", Bind: bindAthenaArith("*")},
-	{Name: "/", Bind: bindAthenaArith("/")}, {Name: "%", Bind: bindAthenaArith("%")}, {Name: "mod", Bind: bindAthenaArith("%")},
+	{Name: "+", Bind: bindAthenaArith("+"), Traits: Traits{NeverFails: returnsFloat, Nulls: NullIfAny, Order: sumOrder}},
+	{Name: "-", Bind: bindAthenaArith("-"),
+		Traits: Traits{NeverFails: returnsFloat, Nulls: NullIfAny, Order: differenceOrder}},
+	{Name: "*", Bind: bindAthenaArith("*"),
+		Traits: Traits{NeverFails: returnsFloat, Nulls: NullIfAny, Order: productOrder}},
+	{Name: "/", Bind: bindAthenaArith("/"),
+		Traits: Traits{NeverFails: returnsFloat, Nulls: NullIfAny, Order: quotientOrder}},
+	{Name: "%", Bind: bindAthenaArith("%")},
+	{Name: "mod", Bind: bindAthenaArith("%")},
 }
 
 // bindAthenaArith binds an arithmetic operator of Athena's dialect.

@@ -17,7 +17,7 @@ var athenaEqual = []Scalar{
 			b.Kernel, b.Plain = equalParts, false
 		}
 		return b, err
-	}},
+	}, Traits: ieeeTraits},
 	{Name: "nullif", Bind: func(args []Arg) (Bound, error) {
 		return bindNullifBy(args, func(t arrow.DataType) Kernel {
 			if datatype.IsNested(t) {
@@ -25,7 +25,7 @@ var athenaEqual = []Scalar{
 			}
 			return ieeeKernel("=", t)
 		})
-	}},
+	}, Traits: Traits{NeverFails: always, Cost: TextCost}},
 }
 
 // equalParts is the kernel of Athena's = for two arguments of the same nested type.

@@ -13,12 +13,13 @@ import (
 // rows. Those for the least value do so in both dialects.
 
 var athenaGreatest = []Scalar{
-	{Name: "greatest", Bind: bindAthenaGreatest},
+	{Name: "greatest", Bind: bindAthenaGreatest, Traits: Traits{NeverFails: always}},
 	{Name: "array_max", Bind: nullWhere(bindAthenaArrayMax, hasNullElement)},
 }
 
 var athenaMaxima = []Aggregate{
-	{Name: dialect.Athena.Functions + "max", IgnoresDistinct: true, Bind: bindAthenaMax},
+	{Name: dialect.Athena.Functions + "max", IgnoresDistinct: true, Bind: bindAthenaMax,
+		Traits: AggTraits{IgnoresOrder: true, MergedBy: dialect.Athena.Functions + "max", Extreme: Largest}},
 	byRank(bestAggregate("max_by", []string{dialect.Athena.Functions + "arg_max"}, "", true), 1),
 	byRank(severalAggregate("several max", true), 2),
 }

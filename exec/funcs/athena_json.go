@@ -20,7 +20,7 @@ var athenaJSON = []Scalar{
 	})},
 	{Name: "json_extract_scalar", Bind: bindAtPath("json_extract_scalar", datatype.String, func(_ *jsonWriter, dst, doc []byte, v span) ([]byte, bool) {
 		return scalarAsWritten(dst, doc[v.from:v.to])
-	})},
+	}), Traits: Traits{NeverFails: withConstants}},
 	{Name: "json_size", Bind: bindJSONSize},
 	{Name: "json_array_length", Bind: strictBind(datatype.BigInt, textToFixed(datatype.BigInt, func(b []byte) (int64, bool) {
 		v, ok := jsonPlace(nil).find(b)

@@ -12,12 +12,13 @@ import (
 // athenaComparisons follow IEEE 754: NaN is neither equal to, less than nor greater than anything. Hive's operators
 // order it after all numbers, so except for <> they are true wherever these are. The = is in athenaEqual.
 var athenaComparisons = []Scalar{
-	{Name: "<>", Bind: bindIEEE("<>")},
-	{Name: "<", Bind: bindIEEE("<")},
-	{Name: "<=", Bind: bindIEEE("<=")},
-	{Name: ">", Bind: bindIEEE(">")},
-	{Name: ">=", Bind: bindIEEE(">=")},
-	{Name: "in", Bind: bindAthenaIn},
+	{Name: "<>", Bind: bindIEEE("<>"), Traits: ieeeTraits},
+	{Name: "<", Bind: bindIEEE("<"), Traits: ieeeTraits},
+	{Name: "<=", Bind: bindIEEE("<="), Traits: ieeeTraits},
+	{Name: ">", Bind: bindIEEE(">"), Traits: ieeeTraits},
+	{Name: ">=", Bind: bindIEEE(">="), Traits: ieeeTraits},
+	{Name: "in", Bind: bindAthenaIn,
+		Traits: Traits{NeverFails: always, Trivial: takesFloats, OnlyCompares: takesFloats, Nulls: NullIfFirst, Cost: TextCost}},
 }
 
 // bindIEEE binds the comparison op, which is Hive's unless a NaN could change its result.
@@ -84,3 +85,9 @@ func compareFloats[T floating](op string) Kernel {
 		return o.finish(), nil
 	}
 }
+
+var ieeeTraits = Traits{
+	NeverFails: always, Trivial: takesFloats, OnlyCompares: takesFloats, Nulls: NullIfAny, Cost: CheapCost,
+}
+
+func takesFloats(c Call) bool { return datatype.IsFloating(c.Arg(0).Type) }

@@ -18,21 +18,25 @@ var athenaStrings = []Scalar{
 	strict("chr", "", datatype.String, orFail(codePointKernel, "%[1]s is not a Unicode code point"), anyWhole),
 	strict("codepoint", "", datatype.Int,
 		orFail(textToFixed(datatype.Int, firstCodePoint), "codepoint takes one character, not %[1]q"), onlyText),
-	strict("lower", "", datatype.String, simpleLowerCase.kernel, anyText),
-	strict("upper", "", datatype.String, simpleUpperCase.kernel, anyText),
-	athenaTrim("trim", bytes.TrimFunc),
-	athenaTrim("ltrim", bytes.TrimLeftFunc),
-	athenaTrim("rtrim", bytes.TrimRightFunc),
+	strict("lower", "", datatype.String, simpleLowerCase.kernel, anyText).
+		with(Traits{NeverFails: always, Cost: TextCost}),
+	strict("upper", "", datatype.String, simpleUpperCase.kernel, anyText).
+		with(Traits{NeverFails: always, Cost: TextCost}),
+	athenaTrim("trim", bytes.TrimFunc).with(Traits{NeverFails: always, Cost: TextCost}),
+	athenaTrim("ltrim", bytes.TrimLeftFunc).with(Traits{NeverFails: always, Cost: TextCost}),
+	athenaTrim("rtrim", bytes.TrimRightFunc).with(Traits{NeverFails: always, Cost: TextCost}),
 	athenaPad("lpad", true),
 	athenaPad("rpad", false),
-	strict("split_part", "", datatype.String, splitPartOrNull, onlyText, onlyText, whole),
-	{Name: "concat_ws", Bind: bindAthenaConcatWS},
+	strict("split_part", "", datatype.String, splitPartOrNull, onlyText, onlyText, whole).
+		with(Traits{NeverFails: withConstants, Order: splitPartOrder}),
+	{Name: "concat_ws", Bind: bindAthenaConcatWS, Traits: Traits{NeverFails: always}},
 	{Name: "format", Bind: bindFormat(true)},
 	strict("luhn_check", "", datatype.Bool,
 		orFail(textToBool(luhnOfDigits), "luhn_check takes digits, not %[1]q"), anyText),
 	strict("soundex", "", datatype.String,
 		orFail(tryText(datatype.String, appendSoundexOfLetters), "soundex takes the letters A to Z, not %[1]q"), anyText),
-	strict("plain_like", "", datatype.Bool, likeKernel(noEscape), anyText, anyText),
+	strict("plain_like", "", datatype.Bool, likeKernel(noEscape), anyText, anyText).
+		with(Traits{NeverFails: always, Cost: TextCost}),
 }
 
 // anyWhole accepts what numeric does, as bigint.

@@ -26,16 +26,17 @@ var athenaTexts = slices.Concat(athenaStrings, athenaBytes, []Scalar{
 			return nil, diag.Errorf(diag.Type, "regexp_replace takes a string, a pattern and one lambda, regexp_replace(s, p, x -> …)")
 		}
 		return []arrow.DataType{datatype.Array(datatype.String)}, nil
-	}, Bind: bindReplaceByLambda},
+	}, Bind: bindReplaceByLambda, Traits: Traits{Cost: PatternCost, Order: replaceOrder}},
 	{Name: JavaPattern, Bind: bindJavaPattern},
-	regexFunc("regexp_split", "", datatype.Array(datatype.String), splitAtEveryMatch, anyText, anyText),
-	{Name: "regexp_groups", Bind: bindRegexGroups(false)},
+	regexFunc("regexp_split", "", datatype.Array(datatype.String), splitAtEveryMatch, anyText, anyText).
+		with(Traits{Cost: PatternCost}),
+	{Name: "regexp_groups", Bind: bindRegexGroups(false), Traits: Traits{Cost: PatternCost}},
 	{Name: "regexp_like", Bind: func(args []Arg) (Bound, error) { // the empty pattern is in every text
 		if p, ok := constText(args, 1); ok && p == "" && len(args) == 2 {
 			return strictBind(datatype.Bool, textToBool(func([]byte) (bool, bool) { return true, true }), onlyText, onlyText)(args)
 		}
 		return hiveScalar("regexp_like").Bind(args)
-	}},
+	}, Traits: Traits{Cost: PatternCost}},
 	{Name: "parse_duration", Bind: failingBind(`"%[1]s" is not a duration such as '1.5 s'`, func(args []Arg) (Bound, error) {
 		b, err := hiveScalar("parse_duration").Bind(args)
 		if err == nil {
@@ -54,7 +55,7 @@ var athenaTexts = slices.Concat(athenaStrings, athenaBytes, []Scalar{
 			return hiveScalar("length").Bind(args)
 		}
 		return Bound{Type: datatype.BigInt, Kernel: textToFixed(datatype.BigInt, func([]byte) (int64, bool) { return int64(char.N), true })}, nil
-	}},
+	}, Traits: Traits{Cost: TextCost}},
 })
 
 // appendShortNumber appends v with three significant digits and a magnitude suffix, such as 123K or 1.23M.

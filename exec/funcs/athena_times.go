@@ -12,12 +12,16 @@ import (
 
 // athenaTimes are the functions for times that differ from Hive's functions of the same name.
 var athenaTimes = []Scalar{
-	{Name: "date_format", Bind: bindAthenaFormat("date_format", aTimestamp, javatime.NewMySQL)},
-	{Name: "date_parse", Bind: failingBind(mismatch, bindAthenaDateParse)},
+	{Name: "date_format", Bind: bindAthenaFormat("date_format", aTimestamp, javatime.NewMySQL),
+		Traits: Traits{Order: patternOrder(javatime.NewMySQL)}},
+	{Name: "date_parse", Bind: failingBind(mismatch, bindAthenaDateParse),
+		Traits: Traits{Order: patternOrder(javatime.NewMySQL)}},
 	{Name: "from_iso8601_date", Bind: failingBind(`"%[1]s" is not an ISO 8601 date`,
-		strictBind(datatype.Date, textToFixed(datatype.Date, wholeISODay), onlyText))},
+		strictBind(datatype.Date, textToFixed(datatype.Date, wholeISODay), onlyText)),
+		Traits: Traits{Order: orderedAs(Order{NeedsISO: true})}},
 	{Name: "human_readable_seconds", Bind: failingBind("%[1]s is not a number of seconds", hiveBind("human_readable_seconds"))},
-	{Name: TeradataFormat, Bind: failingBind(mismatch, bindTeradataFormat)},
+	{Name: TeradataFormat, Bind: failingBind(mismatch, bindTeradataFormat),
+		Traits: Traits{Order: patternOrder(javatime.NewTeradata)}},
 	{Name: "date", Bind: func(args []Arg) (Bound, error) {
 		if err := wantArgs("date", args, 1, 1); err != nil {
 			return Bound{}, err
@@ -27,7 +31,7 @@ var athenaTimes = []Scalar{
 			return Bound{}, badArg("date", 0, "a date, timestamp or string", args[0].Type)
 		}
 		return Bound{Type: datatype.Date, Kernel: k}, nil
-	}},
+	}, Traits: Traits{Order: castOrder}},
 }
 
 const (

@@ -8,10 +8,14 @@ import (
 
 // bitwise lists the bitwise operators on integers.
 var bitwise = []Scalar{
-	{Name: "&", Aliases: []string{"bitwise_and"}, Doc: "a & b: bitwise and; 5 & 3 is 1", Bind: bindBits("&")},
-	{Name: "|", Aliases: []string{"bitwise_or"}, Doc: "a | b: bitwise or; 1 | 4 is 5", Bind: bindBits("|")},
-	{Name: "^", Aliases: []string{"bitwise_xor"}, Doc: "a ^ b: bitwise exclusive or; 5 ^ 1 is 4", Bind: bindBits("^")},
-	{Name: "~", Aliases: []string{"bitwise_not"}, Doc: "~a: bitwise not; ~0 is -1", Bind: bindNot},
+	{Name: "&", Aliases: []string{"bitwise_and"}, Doc: "a & b: bitwise and; 5 & 3 is 1", Bind: bindBits("&"),
+		Traits: Traits{NeverFails: always}},
+	{Name: "|", Aliases: []string{"bitwise_or"}, Doc: "a | b: bitwise or; 1 | 4 is 5", Bind: bindBits("|"),
+		Traits: Traits{NeverFails: always}},
+	{Name: "^", Aliases: []string{"bitwise_xor"}, Doc: "a ^ b: bitwise exclusive or; 5 ^ 1 is 4", Bind: bindBits("^"),
+		Traits: Traits{NeverFails: always}},
+	{Name: "~", Aliases: []string{"bitwise_not"}, Doc: "~a: bitwise not; ~0 is -1", Bind: bindNot,
+		Traits: Traits{NeverFails: always}},
 	{Name: "shiftleft", Doc: "shiftleft(a, n): a shifted left by n bits, n modulo the width of a; shiftleft(1, 33) is 2", Bind: bindShiftBits("shiftleft")},
 	{Name: "shiftright", Doc: "shiftright(a, n): a shifted right by n bits, keeping its sign; shiftright(-8, 1) is -4", Bind: bindShiftBits("shiftright")},
 	{Name: "shiftrightunsigned", Doc: "shiftrightunsigned(a, n): a shifted right by n bits, filling with zeros; shiftrightunsigned(-8, 1) is 2147483644", Bind: bindShiftBits("shiftrightunsigned")},

@@ -11,7 +11,8 @@ import (
 
 // formattedCasts implements CAST(x AS t FORMAT 'pattern').
 var formattedCasts = []Scalar{
-	{Name: "cast_format", Doc: "cast_format(x, pattern, type): CAST(x AS type FORMAT pattern) with an SQL:2016 datetime pattern; cast_format(date '2020-01-05', 'DD/MM/YYYY', 'string') is '05/01/2020'", Bind: bindCastFormat},
+	{Name: "cast_format", Doc: "cast_format(x, pattern, type): CAST(x AS type FORMAT pattern) with an SQL:2016 datetime pattern; cast_format(date '2020-01-05', 'DD/MM/YYYY', 'string') is '05/01/2020'", Bind: bindCastFormat,
+		Traits: Traits{Order: patternOrder(javatime.NewTeradata)}}, // it differs only for patterns without a full year
 }
 
 // TeradataFormat is the name of the function (x, pattern, type) that implements to_char, to_date and to_timestamp of

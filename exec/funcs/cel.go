@@ -23,7 +23,7 @@ import (
 // counts the cost of an expression while it runs, and is known from Kubernetes and cloud policies.
 var userCode = []Scalar{
 	{Name: "cel", Doc: "cel(expression, type, names, a, …): evaluates a Common Expression Language (CEL) expression over the named arguments and returns the given type. Returns NULL if an argument is NULL or the evaluation fails; cel('n > 5 ? s + \"!\" : s', 'string', 's,n', 'a', 7) is 'a!'",
-		Bind: bindCEL},
+		Bind: bindCEL, Traits: Traits{Cost: PatternCost}},
 }
 
 // CELCall returns a SQL call of the function cel that evaluates the CEL expression source over params. It is stored as the body of a user-defined

@@ -18,13 +18,20 @@ import (
 
 // comparisons lists the operators that compare two values, and BETWEEN.
 var comparisons = []Scalar{
-	{Name: "=", Aliases: []string{"=="}, Doc: "a = b: whether a and b are equal, NULL if either is NULL; NaN equals NaN; '10.0' = 10 is true", Bind: bindCompare("=")},
-	{Name: "<>", Aliases: []string{"!="}, Doc: "a <> b: whether a and b differ, NULL if either is NULL; 1 <> 2 is true", Bind: bindCompare("<>")},
-	{Name: "<", Doc: "a < b: whether a is less than b. Strings compare byte by byte, and NaN is greater than all numbers; '10' < '9' is true", Bind: bindCompare("<")},
-	{Name: "<=", Doc: "a <= b: whether a is less than or equal to b; 2 <= 2 is true", Bind: bindCompare("<=")},
-	{Name: ">", Doc: "a > b: whether a is greater than b; 2 > 1 is true", Bind: bindCompare(">")},
-	{Name: ">=", Doc: "a >= b: whether a is greater than or equal to b; 2 >= 3 is false", Bind: bindCompare(">=")},
-	{Name: "<=>", Aliases: []string{"is_not_distinct_from"}, Doc: "a <=> b: null-safe equality: like =, but NULL equals NULL; NULL <=> NULL is true", Bind: bindNullSafe},
+	{Name: "=", Aliases: []string{"=="}, Doc: "a = b: whether a and b are equal, NULL if either is NULL; NaN equals NaN; '10.0' = 10 is true", Bind: bindCompare("="),
+		Traits: comparisonTraits},
+	{Name: "<>", Aliases: []string{"!="}, Doc: "a <> b: whether a and b differ, NULL if either is NULL; 1 <> 2 is true", Bind: bindCompare("<>"),
+		Traits: comparisonTraits},
+	{Name: "<", Doc: "a < b: whether a is less than b. Strings compare byte by byte, and NaN is greater than all numbers; '10' < '9' is true", Bind: bindCompare("<"),
+		Traits: comparisonTraits},
+	{Name: "<=", Doc: "a <= b: whether a is less than or equal to b; 2 <= 2 is true", Bind: bindCompare("<="),
+		Traits: comparisonTraits},
+	{Name: ">", Doc: "a > b: whether a is greater than b; 2 > 1 is true", Bind: bindCompare(">"),
+		Traits: comparisonTraits},
+	{Name: ">=", Doc: "a >= b: whether a is greater than or equal to b; 2 >= 3 is false", Bind: bindCompare(">="),
+		Traits: comparisonTraits},
+	{Name: "<=>", Aliases: []string{"is_not_distinct_from"}, Doc: "a <=> b: null-safe equality: like =, but NULL equals NULL; NULL <=> NULL is true", Bind: bindNullSafe,
+		Traits: Traits{NeverFails: always, OnlyCompares: always, Cost: CheapCost}},
 }
 
 func bindCompare(op string) func([]Arg) (Bound, error) {
@@ -394,4 +401,14 @@ func bindNullSafe(args []Arg) (Bound, error) {
 		return o.finish(), nil
 	}
 	return bound, nil
+}
+
+var comparisonTraits = Traits{
+	NeverFails: always, Trivial: comparesDirectly, OnlyCompares: always, Nulls: NullIfAny, Cost: CheapCost,
+}
+
+// comparesDirectly holds if the operands are neither nested nor converted in the kernel.
+func comparesDirectly(c Call) bool {
+	a, b := c.Arg(0).Type, c.Arg(1).Type
+	return datatype.IsText(a) == datatype.IsText(b) && !datatype.IsNested(a)
 }

@@ -26,13 +26,17 @@ var conversions = []Scalar{
 }
 
 func castFunction(name string, t arrow.DataType, example string) Scalar {
+	order := OrderRule(unordered)
+	if datatype.IsNumeric(t) || datatype.IsText(t) || isMoment(t) {
+		order = castOrder
+	}
 	return Scalar{Name: name, Doc: name + "(x): x cast to " + name + ", or NULL if it cannot be converted; " + example, Bind: func(args []Arg) (Bound, error) {
 		if err := wantArgs(name, args, 1, 1); err != nil {
 			return Bound{}, err
 		}
 		k, err := CastKernel(args[0].Type, t)
 		return Bound{Type: t, Kernel: k}, err
-	}}
+	}, Traits: Traits{Order: order}}
 }
 
 func bindTypeof(args []Arg) (Bound, error) {

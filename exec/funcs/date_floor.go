@@ -13,11 +13,16 @@ import (
 // dateFloors are the functions that round times down or up to a unit.
 var dateFloors = []Scalar{
 	floorTo("year"), floorTo("quarter"), floorTo("month"), floorTo("week"), floorTo("day"), floorTo("hour"), floorTo("minute"), floorTo("second"),
-	{Name: "floor_unit", Doc: "floor_unit(t, unit): FLOOR(t TO unit), which rounds t down to the start of the unit; floor_unit(timestamp '2020-05-06 07:08:09', 'week') is timestamp '2020-05-04 00:00:00'", Bind: bindFloorUnit("floor_unit", 1, false)},
-	{Name: "ceil_unit", Doc: "ceil_unit(t, unit): CEIL(t TO unit), which rounds t up to the start of the next unit unless t is already on a boundary; ceil_unit(timestamp '2020-05-06 07:08:09', 'day') is timestamp '2020-05-07 00:00:00'", Bind: bindFloorUnit("ceil_unit", 1, true)},
-	{Name: "date_trunc", Doc: "date_trunc(unit, t): t truncated to the start of the unit; date_trunc('hour', timestamp '2020-05-06 07:08:09') is timestamp '2020-05-06 07:00:00'", Bind: bindFloorUnit("date_trunc", 0, false)},
-	{Name: "tumbling_window", Doc: "tumbling_window(t, width[, origin]): the start of the fixed-width window that contains t. Windows are aligned to origin (default 1970-01-01); tumbling_window(timestamp '2020-05-06 07:08:09', interval '5' minute) is timestamp '2020-05-06 07:05:00'", Bind: bindWindowStart("tumbling_window", 0, 1, datatype.DaysOf(1970, 1, 1))},
-	{Name: "time_bucket", Doc: "time_bucket(width, t[, origin]): the start of the time bucket that contains t. Buckets are aligned to origin (default Monday 2000-01-03, or 2000-01-01 for months); time_bucket(interval '5' minute, timestamp '2020-05-06 07:08:09') is timestamp '2020-05-06 07:05:00'", Bind: bindWindowStart("time_bucket", 1, 0, datatype.DaysOf(2000, 1, 3))},
+	{Name: "floor_unit", Doc: "floor_unit(t, unit): FLOOR(t TO unit), which rounds t down to the start of the unit; floor_unit(timestamp '2020-05-06 07:08:09', 'week') is timestamp '2020-05-04 00:00:00'", Bind: bindFloorUnit("floor_unit", 1, false),
+		Traits: Traits{Order: floorOrder}},
+	{Name: "ceil_unit", Doc: "ceil_unit(t, unit): CEIL(t TO unit), which rounds t up to the start of the next unit unless t is already on a boundary; ceil_unit(timestamp '2020-05-06 07:08:09', 'day') is timestamp '2020-05-07 00:00:00'", Bind: bindFloorUnit("ceil_unit", 1, true),
+		Traits: Traits{Order: floorOrder}},
+	{Name: "date_trunc", Doc: "date_trunc(unit, t): t truncated to the start of the unit; date_trunc('hour', timestamp '2020-05-06 07:08:09') is timestamp '2020-05-06 07:00:00'", Bind: bindFloorUnit("date_trunc", 0, false),
+		Traits: Traits{Order: floorOrder}},
+	{Name: "tumbling_window", Doc: "tumbling_window(t, width[, origin]): the start of the fixed-width window that contains t. Windows are aligned to origin (default 1970-01-01); tumbling_window(timestamp '2020-05-06 07:08:09', interval '5' minute) is timestamp '2020-05-06 07:05:00'", Bind: bindWindowStart("tumbling_window", 0, 1, datatype.DaysOf(1970, 1, 1)),
+		Traits: Traits{Order: floorOrder}},
+	{Name: "time_bucket", Doc: "time_bucket(width, t[, origin]): the start of the time bucket that contains t. Buckets are aligned to origin (default Monday 2000-01-03, or 2000-01-01 for months); time_bucket(interval '5' minute, timestamp '2020-05-06 07:08:09') is timestamp '2020-05-06 07:05:00'", Bind: bindWindowStart("time_bucket", 1, 0, datatype.DaysOf(2000, 1, 3)),
+		Traits: Traits{Order: floorOrder}},
 }
 
 const (
@@ -131,7 +136,7 @@ func floorTo(unit string) Scalar {
 	u := timeUnits[unit]
 	f := strict(name, name+"(t): t truncated to the start of its "+unit, datatype.Timestamp, mapFixed(datatype.Timestamp, u.floor), aTimestamp)
 	f.Bind = keepingZone(0, u.rule(), f.Bind)
-	return f
+	return f.with(Traits{Order: floorOrder})
 }
 
 // bindFloorUnit binds a function that rounds a time down to a unit, or up if up is set. unitAt is the index of the unit argument. For a date and a unit

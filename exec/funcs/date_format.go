@@ -16,15 +16,24 @@ import (
 
 // dateFormats are the functions that format and parse times with patterns.
 var dateFormats = []Scalar{
-	{Name: "date_format", Aliases: []string{"format_datetime"}, Doc: "date_format(t, pattern): formats t with a Java DateTimeFormatter pattern; date_format('2020-01-05 13:00:00', 'hh:mm a') is '01:00 PM'", Bind: bindDateFormat},
-	{Name: "from_unixtime", Doc: "from_unixtime(seconds[, pattern]): formats a Unix time (seconds since 1970-01-01 UTC) as a string in the session time zone", Bind: bindFromUnixtime},
-	{Name: "unix_timestamp", Doc: "unix_timestamp([t[, pattern]]): the Unix time (seconds since 1970-01-01 UTC) of t, which is interpreted in the session time zone. Without arguments, the current Unix time", Bind: bindUnixTimestamp("unix_timestamp", 0)},
-	{Name: "to_unix_timestamp", Doc: "to_unix_timestamp(t[, pattern]): like unix_timestamp, but t is required", Bind: bindUnixTimestamp("to_unix_timestamp", 1)},
-	{Name: "try_strptime", Aliases: []string{"strptime"}, Doc: "try_strptime(s, format, …): parses s as a timestamp with the first strptime format that matches, or returns NULL if none does; try_strptime('5/Jan/2020', '%Y-%m-%d', '%d/%b/%Y') is timestamp '2020-01-05 00:00:00'", Bind: bindPercentParse("try_strptime", javatime.NewPercent, -1)},
-	{Name: "date_parse", Doc: "date_parse(s, format): parses s as a timestamp with a MySQL format; date_parse('2020-01-05 10:11', '%Y-%m-%d %H:%i') is timestamp '2020-01-05 10:11:00'", Bind: bindPercentParse("date_parse", javatime.NewMySQL, 2)},
-	{Name: "parse_datetime", Doc: "parse_datetime(s, pattern): parses s as a timestamp with a Java pattern; parse_datetime('05.01.2020', 'dd.MM.yyyy') is timestamp '2020-01-05 00:00:00'", Bind: bindParseDatetime},
-	{Name: "to_timestamp", Doc: "to_timestamp(x[, pattern]): parses a string as a timestamp, with a Spark pattern if one is given. A number is interpreted as seconds since 1970; to_timestamp('05.01.2020 10', 'dd.MM.yyyy HH') is timestamp '2020-01-05 10:00:00'", Bind: bindToTimestamp},
-	{Name: "strftime", Doc: "strftime(t, format): formats t with a strftime format; strftime(timestamp '2020-01-05 13:00:00', '%d.%m.%y %H') is '05.01.20 13'", Bind: bindStrftime},
+	{Name: "date_format", Aliases: []string{"format_datetime"}, Doc: "date_format(t, pattern): formats t with a Java DateTimeFormatter pattern; date_format('2020-01-05 13:00:00', 'hh:mm a') is '01:00 PM'", Bind: bindDateFormat,
+		Traits: Traits{NeverFails: withConstants, Order: javaPatternOrder}},
+	{Name: "from_unixtime", Doc: "from_unixtime(seconds[, pattern]): formats a Unix time (seconds since 1970-01-01 UTC) as a string in the session time zone", Bind: bindFromUnixtime,
+		Traits: Traits{NeverFails: withConstants, Order: fromUnixOrder}},
+	{Name: "unix_timestamp", Doc: "unix_timestamp([t[, pattern]]): the Unix time (seconds since 1970-01-01 UTC) of t, which is interpreted in the session time zone. Without arguments, the current Unix time", Bind: bindUnixTimestamp("unix_timestamp", 0),
+		Traits: Traits{NeverFails: withConstants, Order: toUnixOrder}},
+	{Name: "to_unix_timestamp", Doc: "to_unix_timestamp(t[, pattern]): like unix_timestamp, but t is required", Bind: bindUnixTimestamp("to_unix_timestamp", 1),
+		Traits: Traits{Order: toUnixOrder}},
+	{Name: "try_strptime", Aliases: []string{"strptime"}, Doc: "try_strptime(s, format, …): parses s as a timestamp with the first strptime format that matches, or returns NULL if none does; try_strptime('5/Jan/2020', '%Y-%m-%d', '%d/%b/%Y') is timestamp '2020-01-05 00:00:00'", Bind: bindPercentParse("try_strptime", javatime.NewPercent, -1),
+		Traits: Traits{Order: strptimeOrder}},
+	{Name: "date_parse", Doc: "date_parse(s, format): parses s as a timestamp with a MySQL format; date_parse('2020-01-05 10:11', '%Y-%m-%d %H:%i') is timestamp '2020-01-05 10:11:00'", Bind: bindPercentParse("date_parse", javatime.NewMySQL, 2),
+		Traits: Traits{Order: patternOrder(javatime.NewMySQL)}},
+	{Name: "parse_datetime", Doc: "parse_datetime(s, pattern): parses s as a timestamp with a Java pattern; parse_datetime('05.01.2020', 'dd.MM.yyyy') is timestamp '2020-01-05 00:00:00'", Bind: bindParseDatetime,
+		Traits: Traits{Order: javaPatternOrder}},
+	{Name: "to_timestamp", Doc: "to_timestamp(x[, pattern]): parses a string as a timestamp, with a Spark pattern if one is given. A number is interpreted as seconds since 1970; to_timestamp('05.01.2020 10', 'dd.MM.yyyy HH') is timestamp '2020-01-05 10:00:00'", Bind: bindToTimestamp,
+		Traits: Traits{Order: toTimeOrder}},
+	{Name: "strftime", Doc: "strftime(t, format): formats t with a strftime format; strftime(timestamp '2020-01-05 13:00:00', '%d.%m.%y %H') is '05.01.20 13'", Bind: bindStrftime,
+		Traits: Traits{Order: patternOrder(javatime.NewPercent)}},
 }
 
 // simpleDates reports whether the session's settings select the syntax of Java's SimpleDateFormat for date patterns.

@@ -10,10 +10,12 @@ import (
 // dateParts are the functions that extract a field from a date or time. Strings are parsed as by CAST.
 var dateParts = []Scalar{
 	datePart("year", "year(d): the year; year('2020-05-06') is 2020", func(d int32) int32 { y, _, _ := datatype.Civil(d); return int32(y) },
-		func(months int32) int32 { return months / 12 }),
+		func(months int32) int32 { return months / 12 }).with(Traits{NeverFails: always, Order: ascending}),
 	datePart("month", "month(d): the month, 1 to 12; month('2020-05-06') is 5", func(d int32) int32 { _, m, _ := datatype.Civil(d); return int32(m) },
-		func(months int32) int32 { return months % 12 }),
-	datePart("quarter", "quarter(d): the quarter, 1 to 4; quarter('2020-05-06') is 2", quarterOf, nil),
+		func(months int32) int32 { return months % 12 }).
+		with(Traits{NeverFails: always, Order: cyclic(1, 12, 334*secondsInDay)}),
+	datePart("quarter", "quarter(d): the quarter, 1 to 4; quarter('2020-05-06') is 2", quarterOf, nil).
+		with(Traits{NeverFails: always, Order: cyclic(1, 4, 273*secondsInDay)}),
 	{
 		Name: "day", Aliases: []string{"dayofmonth", "day_of_month"}, Doc: "day(d): the day of the month; day('2020-05-06') is 6",
 		Bind: func(args []Arg) (Bound, error) {
@@ -22,22 +24,30 @@ var dateParts = []Scalar{
 			}
 			return bindDatePart("day", args, func(d int32) int32 { _, _, day := datatype.Civil(d); return int32(day) })
 		},
+		Traits: Traits{NeverFails: always, Order: cyclic(1, 31, 27*secondsInDay)},
 	},
-	datePart("weekofyear week week_of_year", "weekofyear(d): the ISO week number. Weeks begin on Monday, and week 1 is the first with at least four days in the year; weekofyear('2021-01-03') is 53", isoWeek, nil),
-	datePart("dayofweek", "dayofweek(d): 1 for Sunday to 7 for Saturday; dayofweek('2020-01-05') is 1", func(d int32) int32 { return weekday(d)%7 + 1 }, nil),
-	datePart("day_of_week dow", "day_of_week(d): 1 for Monday to 7 for Sunday; day_of_week('2020-01-05') is 7", weekday, nil),
+	datePart("weekofyear week week_of_year", "weekofyear(d): the ISO week number. Weeks begin on Monday, and week 1 is the first with at least four days in the year; weekofyear('2021-01-03') is 53", isoWeek, nil).
+		with(Traits{NeverFails: always, Order: cyclic(1, 53, 357*secondsInDay)}),
+	datePart("dayofweek", "dayofweek(d): 1 for Sunday to 7 for Saturday; dayofweek('2020-01-05') is 1", func(d int32) int32 { return weekday(d)%7 + 1 }, nil).
+		with(Traits{NeverFails: always, Order: cyclic(1, 7, 6*secondsInDay)}),
+	datePart("day_of_week dow", "day_of_week(d): 1 for Monday to 7 for Sunday; day_of_week('2020-01-05') is 7", weekday, nil).
+		with(Traits{NeverFails: always, Order: cyclic(1, 7, 6*secondsInDay)}),
 	datePart("year_of_week yow", "year_of_week(d): the year of the ISO week; year_of_week('2021-01-03') is 2020", func(d int32) int32 {
 		y, _, _ := datatype.Civil(d + 4 - weekday(d)) // its Thursday
 		return int32(y)
-	}, nil),
+	}, nil).with(Traits{NeverFails: always, Order: ascending}),
 	datePart("dayofyear day_of_year doy", "dayofyear(d): the day of the year, counted from 1; dayofyear('2020-12-31') is 366", func(d int32) int32 {
 		y, _, _ := datatype.Civil(d)
 		return d - datatype.DaysOf(y, 1, 1) + 1
-	}, nil),
-	clockPart("hour", "hour(t): the hour, 0 to 23, of a timestamp or of a string such as 01:02:03; hour('2020-05-06 13:02:03') is 13", 3600, 24),
-	clockPart("minute", "minute(t): the minute; minute('2020-05-06 13:02:03') is 2", 60, 60),
-	clockPart("second", "second(t): the second; second('2020-05-06 13:02:03.9') is 3", 1, 60),
-	{Name: "millisecond", Doc: "millisecond(t): the millisecond within the second; millisecond('2020-05-06 13:02:03.9') is 900", Bind: bindMillisecond},
+	}, nil).with(Traits{NeverFails: always, Order: cyclic(1, 366, 364*secondsInDay)}),
+	clockPart("hour", "hour(t): the hour, 0 to 23, of a timestamp or of a string such as 01:02:03; hour('2020-05-06 13:02:03') is 13", 3600, 24).
+		with(Traits{NeverFails: always, Order: cyclic(0, 23, 23*3600)}),
+	clockPart("minute", "minute(t): the minute; minute('2020-05-06 13:02:03') is 2", 60, 60).
+		with(Traits{NeverFails: always, Order: cyclic(0, 59, 59*60)}),
+	clockPart("second", "second(t): the second; second('2020-05-06 13:02:03.9') is 3", 1, 60).
+		with(Traits{NeverFails: always, Order: unordered}),
+	{Name: "millisecond", Doc: "millisecond(t): the millisecond within the second; millisecond('2020-05-06 13:02:03.9') is 900", Bind: bindMillisecond,
+		Traits: Traits{Order: unordered}},
 }
 
 // timeAs returns a parameter that accepts text, dates and timestamps. The function gets them as type t.

@@ -14,27 +14,37 @@ import (
 
 // dateShifts are the functions for date arithmetic.
 var dateShifts = []Scalar{
-	{Name: "to_date", Doc: "to_date(x[, pattern]): the date part of x. With a Spark pattern, parses the string x as a date; to_date('05.01.2020', 'dd.MM.yyyy') is date '2020-01-05'", Bind: bindToDate},
-	{Name: "date_add", Doc: "date_add(d, n): n days after d; date_add(unit, n, t): n units after t; date_add('2020-02-28', 2) is date '2020-03-01'", Bind: bindDateAdd("date_add", 1)},
-	{Name: "date_sub", Doc: "date_sub(d, n): n days before d; date_sub('2020-03-01', 1) is date '2020-02-29'", Bind: bindDateAdd("date_sub", -1)},
+	{Name: "to_date", Doc: "to_date(x[, pattern]): the date part of x. With a Spark pattern, parses the string x as a date; to_date('05.01.2020', 'dd.MM.yyyy') is date '2020-01-05'", Bind: bindToDate,
+		Traits: Traits{NeverFails: withConstants, Order: toTimeOrder}},
+	{Name: "date_add", Doc: "date_add(d, n): n days after d; date_add(unit, n, t): n units after t; date_add('2020-02-28', 2) is date '2020-03-01'", Bind: bindDateAdd("date_add", 1),
+		Traits: Traits{Order: dateAddOrder}},
+	{Name: "date_sub", Doc: "date_sub(d, n): n days before d; date_sub('2020-03-01', 1) is date '2020-02-29'", Bind: bindDateAdd("date_sub", -1),
+		Traits: Traits{Order: dateSubOrder}},
 	strict("datediff", "datediff(a, b): the number of calendar days from b to a; datediff('2020-03-01', '2020-02-28') is 2", datatype.Int,
-		tryFixed2(datatype.Int, func(a, b int32) (int32, bool) { return a - b, true }), aDay, aDay),
-	{Name: "date_diff", Doc: "date_diff(unit, a, b): the number of whole units from a to b; date_diff('day', '2020-02-28', '2020-03-01') is 2", Bind: bindDateDiff},
-	{Name: "add_months", Doc: "add_months(d, n[, pattern]): n months after d; the last day of a month maps to the last day of the resulting month; add_months('2020-02-29', 1) is '2020-03-31'", Bind: bindAddMonths},
-	{Name: "months_between", Doc: "months_between(a, b[, round]): the number of months from b to a. The fraction assumes 31 days per month; months_between('1997-02-28 10:30:00', '1996-10-30') is 3.94959677", Bind: bindMonthsBetween},
+		tryFixed2(datatype.Int, func(a, b int32) (int32, bool) { return a - b, true }), aDay, aDay).
+		with(Traits{NeverFails: always, Order: daysBetweenOrder}),
+	{Name: "date_diff", Doc: "date_diff(unit, a, b): the number of whole units from a to b; date_diff('day', '2020-02-28', '2020-03-01') is 2", Bind: bindDateDiff,
+		Traits: Traits{Order: dateDiffOrder}},
+	{Name: "add_months", Doc: "add_months(d, n[, pattern]): n months after d; the last day of a month maps to the last day of the resulting month; add_months('2020-02-29', 1) is '2020-03-31'", Bind: bindAddMonths,
+		Traits: Traits{Order: isoTextOrder}},
+	{Name: "months_between", Doc: "months_between(a, b[, round]): the number of months from b to a. The fraction assumes 31 days per month; months_between('1997-02-28 10:30:00', '1996-10-30') is 3.94959677", Bind: bindMonthsBetween,
+		Traits: Traits{Order: monthsBetweenOrder}},
 	strict("last_day", "last_day(d): the last day of d's month; last_day('2020-02-10') is '2020-02-29'", datatype.String,
 		fixedToText(datatype.String, func(dst []byte, d int32) []byte {
 			y, m, _ := datatype.Civil(d)
 			return datatype.AppendDate(dst, datatype.DaysOf(y, m, datatype.DaysIn(y, m)))
-		}), aDay),
+		}), aDay).with(Traits{Order: isoTextOrder}),
 	strict("last_day_of_month", "last_day_of_month(d): the last day of d's month, as a date; last_day_of_month('2020-02-10') is date '2020-02-29'", datatype.Date,
 		mapFixed(datatype.Date, func(d int32) int32 {
 			y, m, _ := datatype.Civil(d)
 			return datatype.DaysOf(y, m, datatype.DaysIn(y, m))
-		}), aDay),
-	strict("next_day", "next_day(d, weekday): the first date after d that falls on the weekday, given as its full name or its first 2 or 3 letters; next_day('2020-01-01', 'MO') is '2020-01-06'", datatype.String, nextDay, aDay, onlyText),
-	{Name: "trunc", Doc: "trunc(d, 'MM' | 'Q' | 'YEAR'): the first day of d's month, quarter or year; trunc('2020-05-06', 'Q') is '2020-04-01'. trunc(x[, n]): x truncated to n decimal places; trunc(1234.567D, 2) is 1234.56", Bind: bindTrunc},
-	{Name: "datetime_legacy_hybrid_calendar", Doc: "datetime_legacy_hybrid_calendar(d): d converted to the hybrid calendar, which is Julian before 1582-10-15; datetime_legacy_hybrid_calendar(date '1582-10-14') is date '1582-10-04'", Bind: bindHybrid},
+		}), aDay).with(Traits{Order: ascending}),
+	strict("next_day", "next_day(d, weekday): the first date after d that falls on the weekday, given as its full name or its first 2 or 3 letters; next_day('2020-01-01', 'MO') is '2020-01-06'", datatype.String, nextDay, aDay, onlyText).
+		with(Traits{Order: isoTextOrder}),
+	{Name: "trunc", Doc: "trunc(d, 'MM' | 'Q' | 'YEAR'): the first day of d's month, quarter or year; trunc('2020-05-06', 'Q') is '2020-04-01'. trunc(x[, n]): x truncated to n decimal places; trunc(1234.567D, 2) is 1234.56", Bind: bindTrunc,
+		Traits: Traits{Order: isoTextOrder}},
+	{Name: "datetime_legacy_hybrid_calendar", Doc: "datetime_legacy_hybrid_calendar(d): d converted to the hybrid calendar, which is Julian before 1582-10-15; datetime_legacy_hybrid_calendar(date '1582-10-14') is date '1582-10-04'", Bind: bindHybrid,
+		Traits: Traits{Order: unordered}},
 }
 
 // bindDateAdd binds date_add(d, n) and, for queries copied from other engines, Presto's date_add(unit, n, t).

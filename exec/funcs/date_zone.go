@@ -23,20 +23,29 @@ var dateZones = []Scalar{
 	{Name: "current_timezone", Doc: "current_timezone(): the session's time zone", Bind: bindNow("current_timezone", datatype.String, func(c *Ctx, _ []Vec, n int) (arrow.Array, error) {
 		return textRows(c, datatype.String, nil, n, func(dst []byte, _ int) ([]byte, bool) { return append(dst, c.Session.Zone.String()...), true })
 	})},
-	{Name: "from_utc_timestamp", Doc: "from_utc_timestamp(t, zone): converts t from UTC to local time in zone; from_utc_timestamp('2020-07-01 12:00:00', 'PST') is timestamp '2020-07-01 05:00:00'", Bind: bindZoneShift("from_utc_timestamp", toLocal)},
-	{Name: "to_utc_timestamp", Doc: "to_utc_timestamp(t, zone): converts t from local time in zone to UTC; to_utc_timestamp('2020-07-01 12:00:00', 'GMT-3') is timestamp '2020-07-01 15:00:00'", Bind: bindZoneShift("to_utc_timestamp", fromLocal)},
-	{Name: "at_timezone", Doc: "at_timezone(t, zone), t at time zone zone: converts t from the session time zone to local time in zone, which is a name or an interval ahead of UTC", Bind: bindLocalAtZone},
-	{Name: "with_timezone", Doc: "with_timezone(t, zone): converts t from local time in zone to the session time zone", Bind: bindSessionShift("with_timezone", aTimestamp, onlyText, inZone)},
+	{Name: "from_utc_timestamp", Doc: "from_utc_timestamp(t, zone): converts t from UTC to local time in zone; from_utc_timestamp('2020-07-01 12:00:00', 'PST') is timestamp '2020-07-01 05:00:00'", Bind: bindZoneShift("from_utc_timestamp", toLocal),
+		Traits: Traits{NeverFails: withConstants, Order: zoneOrder(Order{})}},
+	{Name: "to_utc_timestamp", Doc: "to_utc_timestamp(t, zone): converts t from local time in zone to UTC; to_utc_timestamp('2020-07-01 12:00:00', 'GMT-3') is timestamp '2020-07-01 15:00:00'", Bind: bindZoneShift("to_utc_timestamp", fromLocal),
+		Traits: Traits{Order: zoneOrder(Order{})}},
+	{Name: "at_timezone", Doc: "at_timezone(t, zone), t at time zone zone: converts t from the session time zone to local time in zone, which is a name or an interval ahead of UTC", Bind: bindLocalAtZone,
+		Traits: Traits{Order: zoneOrder(Order{SessionClock: true})}},
+	{Name: "with_timezone", Doc: "with_timezone(t, zone): converts t from local time in zone to the session time zone", Bind: bindSessionShift("with_timezone", aTimestamp, onlyText, inZone),
+		Traits: Traits{Order: zoneOrder(Order{SessionClock: true})}},
 	strict("to_epoch_milli", "to_epoch_milli(t): the milliseconds from 1970-01-01 to t, which is interpreted as UTC; to_epoch_milli(timestamp '1970-01-01 00:00:01.5') is 1500", datatype.BigInt,
 		mapFixed(datatype.BigInt, func(ts decimal128.Num) int64 {
 			sec, nano := datatype.SplitTimestamp(ts)
 			return sec*1000 + int64(nano)/1e6
-		}), anInstant),
-	{Name: "to_unixtime", Doc: "to_unixtime(t): the Unix time of t in seconds, with a fraction. t is interpreted in the session time zone", Bind: bindToUnixtime},
-	strict("from_unixtime_ms", "from_unixtime_ms(n): the timestamp n milliseconds after 1970-01-01 UTC, in the session time zone", datatype.Timestamp, fromMillis, whole),
-	strict("from_iso8601_timestamp", "from_iso8601_timestamp(s): parses an ISO 8601 timestamp. A value with a time zone is converted to the session time zone; from_iso8601_timestamp('2020-01-05T10:11:12.5') is timestamp '2020-01-05 10:11:12.5'", datatype.Timestamp, fromISO, onlyText),
-	strict("from_iso8601_date", "from_iso8601_date(s): parses an ISO 8601 date, including the forms 2020-W01-7 and 2020-005; from_iso8601_date('2020-01-05') is date '2020-01-05'", datatype.Date, isoDate, onlyText),
-	{Name: "to_iso8601", Doc: "to_iso8601(t): formats t in ISO 8601; to_iso8601(timestamp '2020-01-05 10:11:12.5') is '2020-01-05T10:11:12.5'", Bind: bindToISO},
+		}), anInstant).with(Traits{Order: ascending}),
+	{Name: "to_unixtime", Doc: "to_unixtime(t): the Unix time of t in seconds, with a fraction. t is interpreted in the session time zone", Bind: bindToUnixtime,
+		Traits: Traits{Order: toUnixOrder}},
+	strict("from_unixtime_ms", "from_unixtime_ms(n): the timestamp n milliseconds after 1970-01-01 UTC, in the session time zone", datatype.Timestamp, fromMillis, whole).
+		with(Traits{Order: orderedAs(Order{SessionClock: true, PerSecond: 1000})}),
+	strict("from_iso8601_timestamp", "from_iso8601_timestamp(s): parses an ISO 8601 timestamp. A value with a time zone is converted to the session time zone; from_iso8601_timestamp('2020-01-05T10:11:12.5') is timestamp '2020-01-05 10:11:12.5'", datatype.Timestamp, fromISO, onlyText).
+		with(Traits{Order: orderedAs(Order{NeedsISO: true, SessionClock: true})}),
+	strict("from_iso8601_date", "from_iso8601_date(s): parses an ISO 8601 date, including the forms 2020-W01-7 and 2020-005; from_iso8601_date('2020-01-05') is date '2020-01-05'", datatype.Date, isoDate, onlyText).
+		with(Traits{Order: orderedAs(Order{NeedsISO: true})}),
+	{Name: "to_iso8601", Doc: "to_iso8601(t): formats t in ISO 8601; to_iso8601(timestamp '2020-01-05 10:11:12.5') is '2020-01-05T10:11:12.5'", Bind: bindToISO,
+		Traits: Traits{Order: isoTextOrder}},
 }
 
 // zoneShift converts a time to or from zone.

@@ -19,9 +19,11 @@ import (
 // digests lists the functions for checksums, ciphers and unique identifiers.
 var digests = []Scalar{
 	{Name: "crc32", Doc: "crc32(x): the CRC-32 of a string or binary; crc32('ABC') is 2743272264", Bind: bindBytes("crc32", datatype.BigInt,
-		textToFixed(datatype.BigInt, func(v []byte) (int64, bool) { return int64(crc32.ChecksumIEEE(v)), true }))},
+		textToFixed(datatype.BigInt, func(v []byte) (int64, bool) { return int64(crc32.ChecksumIEEE(v)), true })),
+		Traits: Traits{NeverFails: always}},
 	{Name: "md5", Doc: "md5(x): the MD5 of a string or binary in hexadecimal; md5('ABC') is '902fbdd2b1df0c4f70b4a5d23525e932'", Bind: bindBytes("md5", datatype.String,
-		mapText(datatype.String, func(dst, v []byte) []byte { s := md5.Sum(v); return appendDigest(dst, s[:]) }))},
+		mapText(datatype.String, func(dst, v []byte) []byte { s := md5.Sum(v); return appendDigest(dst, s[:]) })),
+		Traits: Traits{NeverFails: always}},
 	{Name: "sha1", Aliases: []string{"sha"}, Doc: "sha1(x): the SHA-1 of a string or binary in hexadecimal; sha1('ABC') is '3c01bdbb26f358bab27f267924aa2c9a03fcfdb8'",
 		Bind: bindBytes("sha1", datatype.String, mapText(datatype.String, func(dst, v []byte) []byte { return appendSHA(dst, v, 1) }))},
 	{Name: "sha2", Doc: "sha2(x, bits): the SHA-2 hash in hexadecimal. bits must be 224, 256 (or 0), 384 or 512, otherwise the result is NULL; sha2('', 224) is 'd14a028c2a3a2bc9476102bb288234c415a2b01f828ea62ac5b3e42f'", Bind: bindSHA2},

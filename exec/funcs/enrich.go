@@ -19,9 +19,9 @@ import (
 // enrichment lists the functions that enrich web log columns: they identify the software behind a user agent and the location of an IP address.
 var enrichment = []Scalar{
 	strict("parse_user_agent", "parse_user_agent(s): parses a User-Agent header into a struct of browser, version, os, device (desktop, mobile, tablet, bot or other) and is_bot; parse_user_agent('curl/8.0').browser is 'curl'",
-		userAgentType, userAgentKernel, anyText),
+		userAgentType, userAgentKernel, anyText).with(Traits{Cost: PatternCost}),
 	{Name: "geoip", Doc: "geoip(ip): looks up an IP address in the MaxMind DB file set by winnow.geoip.database, and returns a struct of country (two-letter code), country_name, city, latitude, longitude, asn and organization",
-		Outside: true, Bind: bindGeoIP},
+		Outside: true, Bind: bindGeoIP, Traits: Traits{Cost: PatternCost}},
 }
 
 var userAgentType = datatype.Struct(

@@ -2,7 +2,7 @@
 // argument types. Families of functions are slices of entries, one file each. DESCRIBE FUNCTION, completion and the list in the manual use the same
 // tables.
 //
-// Read Scalar first, then Aggregate, Window and Table.
+// Read Scalar and Traits first, then Aggregate, Window and Table.
 package funcs
 
 import (
@@ -130,7 +130,8 @@ type Scalar struct {
 	Params func(args []Arg, i, given int) ([]arrow.DataType, error)
 	// Bind checks the types of the arguments. The error is a *diag.Error that gives the name of the function, the one-based position of the argument and
 	// the accepted types.
-	Bind func(args []Arg) (Bound, error)
+	Bind   func(args []Arg) (Bound, error)
+	Traits Traits
 }
 
 // State is the state of one aggregate for many groups, numbered from 0.
@@ -199,6 +200,7 @@ type Aggregate struct {
 	// KeepsNulls is the number, from 1, of the argument whose NULLs count unless the call has IGNORE NULLS; 0: none.
 	KeepsNulls int
 	Bind       func(args []Arg) (AggBound, error)
+	Traits     AggTraits
 }
 
 // WindowState computes a pure window function (rank, lag, …) over partitions of ordered rows.

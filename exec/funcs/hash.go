@@ -15,7 +15,8 @@ import (
 
 // hashes lists Hive's two hash functions. They assign rows to the buckets of Hive tables, so they must match Hive bit for bit.
 var hashes = []Scalar{
-	{Name: "hash", Doc: "hash(a, …): the hash of the values that Hive used before version 3; hash('abc', 1) is 2986975", Bind: bindHash("hash", hashValue)},
+	{Name: "hash", Doc: "hash(a, …): the hash of the values that Hive used before version 3; hash('abc', 1) is 2986975", Bind: bindHash("hash", hashValue),
+		Traits: Traits{NeverFails: always}},
 	{Name: "murmur_hash", Doc: "murmur_hash(a, …): the Murmur3 hash of the values that Hive 3 uses; murmur_hash('abc') is -885266671", Bind: bindHash("murmur_hash", murmurValue)},
 }
 

@@ -17,9 +17,12 @@ import (
 
 // likes lists LIKE and its variants, including those with several patterns.
 var likes = []Scalar{
-	{Name: "like", Doc: "s LIKE p [ESCAPE c]: whether the whole of s matches p, in which % matches any sequence of characters and _ matches one character; 'abc' like 'a%' is true", Bind: bindLike("like", false)},
-	{Name: "likeany", Aliases: []string{"like any"}, Doc: "s LIKE ANY (p, …): whether s matches any of the patterns, or NULL if a pattern is NULL", Bind: bindLikeMany("likeany", true)},
-	{Name: "likeall", Aliases: []string{"like all"}, Doc: "s LIKE ALL (p, …): whether s matches all of the patterns, or NULL if a pattern is NULL", Bind: bindLikeMany("likeall", false)},
+	{Name: "like", Doc: "s LIKE p [ESCAPE c]: whether the whole of s matches p, in which % matches any sequence of characters and _ matches one character; 'abc' like 'a%' is true", Bind: bindLike("like", false),
+		Traits: Traits{NeverFails: withConstants, OnlyCompares: hasFixedPattern, Nulls: NullIfAny, Cost: TextCost}},
+	{Name: "likeany", Aliases: []string{"like any"}, Doc: "s LIKE ANY (p, …): whether s matches any of the patterns, or NULL if a pattern is NULL", Bind: bindLikeMany("likeany", true),
+		Traits: Traits{NeverFails: withConstants}},
+	{Name: "likeall", Aliases: []string{"like all"}, Doc: "s LIKE ALL (p, …): whether s matches all of the patterns, or NULL if a pattern is NULL", Bind: bindLikeMany("likeall", false),
+		Traits: Traits{NeverFails: withConstants}},
 }
 
 // These escapes stand for a LIKE without ESCAPE.
@@ -366,3 +369,5 @@ func bindLikeMany(name string, any bool) func([]Arg) (Bound, error) {
 		return Bound{Casts: casts, Type: datatype.Bool, Kernel: kernel}, nil
 	}
 }
+
+func hasFixedPattern(c Call) bool { return c.NumArgs() == 2 && c.Arg(1).Const != nil }

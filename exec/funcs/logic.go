@@ -10,15 +10,23 @@ import (
 
 // logic lists AND, OR, NOT and the tests for NULL and truth.
 var logic = []Scalar{
-	{Name: "and", Doc: "a AND b: false if either operand is false, otherwise NULL if either is NULL, otherwise true; true and false is false", Bind: bindLogic("and")},
-	{Name: "or", Doc: "a OR b: true if either operand is true, otherwise NULL if either is NULL, otherwise false; true or NULL is true", Bind: bindLogic("or")},
-	{Name: "not", Aliases: []string{"!"}, Doc: "NOT a: the logical negation, NULL if a is NULL; not true is false", Bind: bindNotLogic},
-	nullTest("isnull", "isnull(a): a IS NULL; isnull(1) is false", true),
-	nullTest("isnotnull", "isnotnull(a): a IS NOT NULL; isnotnull(1) is true", false),
-	truthTest("istrue", "istrue(a): a IS TRUE, false if a is NULL; istrue(1 = 1) is true", true, true),
-	truthTest("isnottrue", "isnottrue(a): a IS NOT TRUE, true if a is NULL; isnottrue(1 = 1) is false", true, false),
-	truthTest("isfalse", "isfalse(a): a IS FALSE, false if a is NULL; isfalse(1 = 1) is false", false, true),
-	truthTest("isnotfalse", "isnotfalse(a): a IS NOT FALSE, true if a is NULL; isnotfalse(1 = 1) is true", false, false),
+	{Name: "and", Doc: "a AND b: false if either operand is false, otherwise NULL if either is NULL, otherwise true; true and false is false", Bind: bindLogic("and"),
+		Traits: Traits{NeverFails: always, Trivial: always, OnlyCompares: always}},
+	{Name: "or", Doc: "a OR b: true if either operand is true, otherwise NULL if either is NULL, otherwise false; true or NULL is true", Bind: bindLogic("or"),
+		Traits: Traits{NeverFails: always, Trivial: always, OnlyCompares: always}},
+	{Name: "not", Aliases: []string{"!"}, Doc: "NOT a: the logical negation, NULL if a is NULL; not true is false", Bind: bindNotLogic,
+		Traits: Traits{NeverFails: always, Trivial: always, OnlyCompares: always}},
+	nullTest("isnull", "isnull(a): a IS NULL; isnull(1) is false", true).with(nullTestTraits(0)),
+	nullTest("isnotnull", "isnotnull(a): a IS NOT NULL; isnotnull(1) is true", false).
+		with(nullTestTraits(FalseIfNull)),
+	truthTest("istrue", "istrue(a): a IS TRUE, false if a is NULL; istrue(1 = 1) is true", true, true).
+		with(Traits{NeverFails: always, OnlyCompares: always}),
+	truthTest("isnottrue", "isnottrue(a): a IS NOT TRUE, true if a is NULL; isnottrue(1 = 1) is false", true, false).
+		with(Traits{NeverFails: always, OnlyCompares: always}),
+	truthTest("isfalse", "isfalse(a): a IS FALSE, false if a is NULL; isfalse(1 = 1) is false", false, true).
+		with(Traits{NeverFails: always, OnlyCompares: always}),
+	truthTest("isnotfalse", "isnotfalse(a): a IS NOT FALSE, true if a is NULL; isnotfalse(1 = 1) is true", false, false).
+		with(Traits{NeverFails: always, OnlyCompares: always}),
 }
 
 // truthArgs returns casts to boolean for all arguments. As in Hive, booleans, numbers and strings are accepted.
@@ -167,4 +175,10 @@ func truthTest(name, doc string, want, is bool) Scalar {
 			return o.finish(), nil
 		}}, nil
 	}}
+}
+
+func nullTestTraits(nulls NullRule) Traits {
+	return Traits{
+		NeverFails: always, Trivial: always, OnlyCompares: always, Nulls: nulls, Cost: CheapCost, IgnoresZone: always,
+	}
 }

@@ -14,17 +14,25 @@ import (
 
 // regexes lists the functions that match Java regular expressions; see package javaregex.
 var regexes = []Scalar{
-	regexFunc("rlike regexp regexp_like", "s RLIKE re: whether re matches a part of s; the empty pattern matches nothing; 'aab' rlike '(a)\\\\1b' is true", datatype.Bool, rlikeKernel, anyText, anyText),
+	regexFunc("rlike regexp regexp_like", "s RLIKE re: whether re matches a part of s; the empty pattern matches nothing; 'aab' rlike '(a)\\\\1b' is true", datatype.Bool, rlikeKernel, anyText, anyText).
+		with(Traits{NeverFails: withConstants, Cost: PatternCost}),
 	regexFunc("regexp_extract", "regexp_extract(s, re[, group = 1]): the given capturing group of the first match, or '' if there is no match; regexp_extract('key=value', '(\\\\w+)=(\\\\w+)', 2) is 'value'",
-		datatype.String, regexpExtract, anyText, anyText, whole.optional()),
+		datatype.String, regexpExtract, anyText, anyText, whole.optional()).
+		with(Traits{NeverFails: withConstants, Cost: PatternCost}),
 	regexFunc("regexp_extract_all", "regexp_extract_all(s, re[, group]): an array of the given capturing group (default 0, the whole match) of every match; size(regexp_extract_all('a1b22', '\\\\d+')) is 2",
-		datatype.Array(datatype.String), regexpExtractAll, anyText, anyText, whole.optional()),
+		datatype.Array(datatype.String), regexpExtractAll, anyText, anyText, whole.optional()).
+		with(Traits{Cost: PatternCost}),
 	regexFunc("regexp_replace", "regexp_replace(s, re, text): every match replaced by text, in which $1 and ${name} refer to groups; regexp_replace('100-200', '(\\\\d+)', '<$1>') is '<100>-<200>'",
-		datatype.String, regexpReplace, anyText, anyText, anyText),
-	regexFunc("regexp_count", "regexp_count(s, re): the number of matches; regexp_count('a1b22', '\\\\d+') is 2", datatype.Int, regexpCount, anyText, anyText),
-	regexFunc("regexp_position", "regexp_position(s, re[, from[, nth]]): the position of the nth match at or after position from, or -1 if there is none; regexp_position('a1b2', '\\\\d', 3) is 4", datatype.Int, regexpPosition, anyText, anyText, whole.optional(), whole.optional()),
-	regexFunc("split regexp_split", "split(s, re): splits s around the matches of re; split('a1b22c', '[0-9]+')[1] is 'b'", datatype.Array(datatype.String), splitKernel, anyText, anyText),
-	{Name: "ilike", Doc: "s ILIKE p: case-insensitive LIKE; ilike('ABC', 'a%') is true", Bind: bindLike("ilike", true)},
+		datatype.String, regexpReplace, anyText, anyText, anyText).
+		with(Traits{NeverFails: withConstants, Cost: PatternCost, Order: replaceOrder}),
+	regexFunc("regexp_count", "regexp_count(s, re): the number of matches; regexp_count('a1b22', '\\\\d+') is 2", datatype.Int, regexpCount, anyText, anyText).
+		with(Traits{Cost: PatternCost}),
+	regexFunc("regexp_position", "regexp_position(s, re[, from[, nth]]): the position of the nth match at or after position from, or -1 if there is none; regexp_position('a1b2', '\\\\d', 3) is 4", datatype.Int, regexpPosition, anyText, anyText, whole.optional(), whole.optional()).
+		with(Traits{Cost: PatternCost}),
+	regexFunc("split regexp_split", "split(s, re): splits s around the matches of re; split('a1b22c', '[0-9]+')[1] is 'b'", datatype.Array(datatype.String), splitKernel, anyText, anyText).
+		with(Traits{NeverFails: withConstants}),
+	{Name: "ilike", Doc: "s ILIKE p: case-insensitive LIKE; ilike('ABC', 'a%') is true", Bind: bindLike("ilike", true),
+		Traits: Traits{NeverFails: withConstants}},
 	{Name: "str_to_map", Doc: "str_to_map(s[, d1 = ',', d2 = ':']): parses s into a map. The regular expression d1 separates the entries, and d2 separates each key from its value; str_to_map('a:1,b:2')['b'] is '2'", Bind: bindStrToMap},
 }
 

@@ -9,7 +9,8 @@ import (
 
 // regexGroups holds regexp_groups, an internal function used only in plans.
 var regexGroups = []Scalar{
-	{Name: "regexp_groups", Doc: "regexp_groups(s, re, group, …): a struct of several capturing groups from a single match, each as regexp_extract returns it; regexp_groups('a=1', '(.)=(.)', 2, 1).col1 is '1'", Bind: bindRegexGroups(true)},
+	{Name: "regexp_groups", Doc: "regexp_groups(s, re, group, …): a struct of several capturing groups from a single match, each as regexp_extract returns it; regexp_groups('a=1', '(.)=(.)', 2, 1).col1 is '1'", Bind: bindRegexGroups(true),
+		Traits: Traits{Cost: PatternCost}},
 }
 
 // bindRegexGroups returns the bind function of regexp_groups. If the pattern does not match, the fields of the result are empty strings if orEmpty is

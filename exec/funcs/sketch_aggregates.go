@@ -18,7 +18,8 @@ import (
 var sketchAggregates = []Aggregate{
 	{
 		Name: "approx_set", IgnoresDistinct: true, Bind: bindApproxSet,
-		Doc: "approx_set(x): a HyperLogLog of numbers or strings, for merge and cardinality (standard error 1.6%)",
+		Doc:    "approx_set(x): a HyperLogLog of numbers or strings, for merge and cardinality (standard error 1.6%)",
+		Traits: AggTraits{IgnoresOrder: true},
 	},
 	{
 		Name: "tdigest_agg", Bind: bindTDigestAgg,

@@ -14,31 +14,42 @@ import (
 
 // stringFuncs lists the basic string functions. Positions and lengths are measured in characters (code points), and positions start at 1.
 var stringFuncs = []Scalar{
-	{Name: "concat", Aliases: []string{"||"}, Doc: "concat(a, …): the arguments concatenated, or NULL if any argument is NULL; concat('a', 1, true) is 'a1TRUE'", Bind: bindConcat},
-	{Name: "concat_ws", Doc: "concat_ws(sep, s, …): joins strings and the elements of string arrays with sep, skipping NULLs; concat_ws(',', 'a', NULL, 'b') is 'a,b'", Bind: bindConcatWS},
-	strict("length char_length character_length len", "length(s): the number of characters, or of bytes if s is binary; length('héllo') is 5", datatype.Int, lengthKernel, onlyBytes),
+	{Name: "concat", Aliases: []string{"||"}, Doc: "concat(a, …): the arguments concatenated, or NULL if any argument is NULL; concat('a', 1, true) is 'a1TRUE'", Bind: bindConcat,
+		Traits: Traits{NeverFails: always, Cost: TextCost}},
+	{Name: "concat_ws", Doc: "concat_ws(sep, s, …): joins strings and the elements of string arrays with sep, skipping NULLs; concat_ws(',', 'a', NULL, 'b') is 'a,b'", Bind: bindConcatWS,
+		Traits: Traits{NeverFails: always}},
+	strict("length char_length character_length len", "length(s): the number of characters, or of bytes if s is binary; length('héllo') is 5", datatype.Int, lengthKernel, onlyBytes).
+		with(Traits{NeverFails: always, Cost: TextCost}),
 	strict("octet_length", "octet_length(s): the number of bytes; octet_length('é') is 2", datatype.Int,
-		textToFixed(datatype.Int, func(v []byte) (int32, bool) { return int32(len(v)), true }), textOrBinary),
-	bytesLike("substr substring mid", "substr(s, pos[, len]): the substring of s that starts at pos (counted from the end if negative) and is at most len long; substr('Facebook', -3, 2) is 'oo'", substrKernel, textOrBinary, whole, whole.optional()),
+		textToFixed(datatype.Int, func(v []byte) (int32, bool) { return int32(len(v)), true }), textOrBinary).
+		with(Traits{NeverFails: always, Cost: CheapCost}),
+	bytesLike("substr substring mid", "substr(s, pos[, len]): the substring of s that starts at pos (counted from the end if negative) and is at most len long; substr('Facebook', -3, 2) is 'oo'", substrKernel, textOrBinary, whole, whole.optional()).
+		with(Traits{NeverFails: always, Cost: TextCost, Order: prefixOrder(0)}),
 	strict("substring_index", "substring_index(s, delim, n): the part of s before the nth delim, or after the nth delim from the end if n is negative; substring_index('a.b.c', '.', 2) is 'a.b'",
-		datatype.String, substringIndex, anyText, anyText, whole),
-	strict("upper ucase", "upper(s): s in upper case; upper('get') is 'GET'", datatype.String, upperCase.kernel, anyText),
-	strict("lower lcase", "lower(s): s in lower case; lower('GET') is 'get'", datatype.String, lowerCase.kernel, anyText),
+		datatype.String, substringIndex, anyText, anyText, whole).with(Traits{NeverFails: always}),
+	strict("upper ucase", "upper(s): s in upper case; upper('get') is 'GET'", datatype.String, upperCase.kernel, anyText).
+		with(Traits{NeverFails: always, Cost: TextCost}),
+	strict("lower lcase", "lower(s): s in lower case; lower('GET') is 'get'", datatype.String, lowerCase.kernel, anyText).
+		with(Traits{NeverFails: always, Cost: TextCost}),
 	strict("initcap", "initcap(s): capitalizes the first letter of each space-separated word and converts the rest to lower case; initcap('foo-bar x') is 'Foo-bar X'", datatype.String,
 		mapText(datatype.String, appendInitcap), anyText),
-	strict("trim", "trim(s[, chars]): removes spaces, or the characters in chars, from both ends of s; trim('  a ') is 'a'", datatype.String, trimKernel(true, true), anyText, anyText.optional()),
-	strict("ltrim", "ltrim(s[, chars]): removes spaces, or the characters in chars, from the start of s; ltrim('xxabc', 'x') is 'abc'", datatype.String, trimKernel(true, false), anyText, anyText.optional()),
-	strict("rtrim", "rtrim(s[, chars]): removes spaces, or the characters in chars, from the end of s; rtrim('aba', 'a') is 'ab'", datatype.String, trimKernel(false, true), anyText, anyText.optional()),
+	strict("trim", "trim(s[, chars]): removes spaces, or the characters in chars, from both ends of s; trim('  a ') is 'a'", datatype.String, trimKernel(true, true), anyText, anyText.optional()).
+		with(Traits{NeverFails: always, Cost: TextCost}),
+	strict("ltrim", "ltrim(s[, chars]): removes spaces, or the characters in chars, from the start of s; ltrim('xxabc', 'x') is 'abc'", datatype.String, trimKernel(true, false), anyText, anyText.optional()).
+		with(Traits{NeverFails: always, Cost: TextCost}),
+	strict("rtrim", "rtrim(s[, chars]): removes spaces, or the characters in chars, from the end of s; rtrim('aba', 'a') is 'ab'", datatype.String, trimKernel(false, true), anyText, anyText.optional()).
+		with(Traits{NeverFails: always, Cost: TextCost}),
 	strict("lpad", "lpad(s, n[, pad]): s padded with pad on the left to n characters, or truncated to n; lpad('hi', 5, 'xy') is 'xyxhi'", datatype.String, padKernel(true), anyText, whole, anyText.optional()),
 	strict("rpad", "rpad(s, n[, pad]): s padded with pad on the right to n characters, or truncated to n; rpad('hi', 4, '-') is 'hi--'", datatype.String, padKernel(false), anyText, whole, anyText.optional()),
 	strict("repeat", "repeat(s, n): s repeated n times; repeat('ab', 2) is 'abab'", datatype.String, repeatKernel, anyText, whole),
 	strict("space", "space(n): a string of n spaces; space(2) is '  '", datatype.String, spaceKernel, whole),
 	strict("reverse", "reverse(s): the characters of s from last to first; reverse('abc') is 'cba'", datatype.String, mapText(datatype.String, appendReverse), anyText),
-	strict("replace", "replace(s, from, to): s with every from replaced by to; replace('aaa', 'aa', 'b') is 'ba'", datatype.String, replaceKernel, anyText, anyText, anyText),
+	strict("replace", "replace(s, from, to): s with every from replaced by to; replace('aaa', 'aa', 'b') is 'ba'", datatype.String, replaceKernel, anyText, anyText, anyText).
+		with(Traits{NeverFails: always, Order: replaceOrder}),
 	strict("translate", "translate(s, from, to): replaces each character of s that occurs in from with the character at the same position in to, or removes it if there is none; translate('abcab', 'ab', 'x') is 'xcx'",
 		datatype.String, translateKernel, anyText, anyText, anyText),
 	strict("split_part", "split_part(s, delim, n): field n of s split at delim (counted from the end if n is negative), or '' if there is none; split_part('a,b,c', ',', 2) is 'b'",
-		datatype.String, splitPart, anyText, anyText, whole),
+		datatype.String, splitPart, anyText, anyText, whole).with(Traits{Order: splitPartOrder}),
 }
 
 func bindConcat(args []Arg) (Bound, error) {

@@ -27,7 +27,7 @@ var units = []Scalar{
 			return Bound{}, err
 		}
 		return Bound{Type: args[0].Type, Kernel: sameKernel}, nil
-	}},
+	}, Traits: Traits{Order: castOrder}},
 }
 
 // spans maps each unit of parseDuration to its length in seconds.

@@ -11,12 +11,15 @@ import (
 
 // urls are the functions for parts of URLs.
 var urls = []Scalar{
-	{Name: "parse_url", Doc: "parse_url(url, part[, key]): HOST, PATH, QUERY, REF, PROTOCOL, AUTHORITY, FILE or USERINFO of a URL, or the value of a key of its query; parse_url('http://h.com/p?k=v', 'QUERY', 'k') is 'v'", Bind: bindParseURL},
+	{Name: "parse_url", Doc: "parse_url(url, part[, key]): HOST, PATH, QUERY, REF, PROTOCOL, AUTHORITY, FILE or USERINFO of a URL, or the value of a key of its query; parse_url('http://h.com/p?k=v', 'QUERY', 'k') is 'v'", Bind: bindParseURL,
+		Traits: Traits{NeverFails: always}},
 	strict("url_decode", "url_decode(s): decodes %xx and + in s, or returns NULL if a % is not followed by two hexadecimal digits; url_decode('a%20b+c') is 'a b c'", datatype.String,
 		tryText(datatype.String, appendURLDecoded), anyText),
 	strict("url_encode", "url_encode(s): encodes s for use as a value in a URL query string; url_encode('a b&c') is 'a+b%26c'", datatype.String, mapText(datatype.String, appendURLEncoded), anyText),
-	strict("url_extract_host", "url_extract_host(url): the host; url_extract_host('s3://bucket/key') is 'bucket'", datatype.String, urlKernel(func(u *url) (string, bool) { return u.host, u.host != "" }), anyText),
-	strict("url_extract_path", "url_extract_path(url): the path; url_extract_path('http://h.com/p?k=v') is '/p'", datatype.String, urlKernel(func(u *url) (string, bool) { return u.path, true }), anyText),
+	strict("url_extract_host", "url_extract_host(url): the host; url_extract_host('s3://bucket/key') is 'bucket'", datatype.String, urlKernel(func(u *url) (string, bool) { return u.host, u.host != "" }), anyText).
+		with(Traits{NeverFails: always}),
+	strict("url_extract_path", "url_extract_path(url): the path; url_extract_path('http://h.com/p?k=v') is '/p'", datatype.String, urlKernel(func(u *url) (string, bool) { return u.path, true }), anyText).
+		with(Traits{NeverFails: always}),
 	strict("url_extract_query", "url_extract_query(url): the query without ?; url_extract_query('http://h.com/p?k=v') is 'k=v'", datatype.String, urlKernel(func(u *url) (string, bool) { return u.query, u.hasQuery }), anyText),
 	strict("url_extract_fragment", "url_extract_fragment(url): the fragment, which follows #; url_extract_fragment('http://h.com/#top') is 'top'", datatype.String, urlKernel(func(u *url) (string, bool) { return u.ref, u.hasRef }), anyText),
 	strict("url_extract_protocol", "url_extract_protocol(url): the protocol; url_extract_protocol('s3://bucket/key') is 's3'", datatype.String, urlKernel(func(u *url) (string, bool) { return strings.ToLower(u.protocol), u.protocol != "" }), anyText),

@@ -15,19 +15,24 @@ import (
 // xpaths lists the functions that evaluate XPath 1.0 on XML in string columns. The result for malformed XML is NULL. XML with entities other than the
 // five standard ones counts as malformed, and nothing is ever fetched.
 var xpaths = []Scalar{
-	{Name: "xpath", Doc: "xpath(xml, path): an array of the text nodes and attribute values that path selects; xpath('<a><b>x</b></a>', 'a/b/text()')[0] is 'x'", Bind: bindXPath("xpath", datatype.Array(datatype.String), xpathList)},
-	{Name: "xpath_string", Doc: "xpath_string(xml, path): the text of the first match, '' without a match; xpath_string('<a><b>x</b></a>', 'a/b') is 'x'", Bind: bindXPath("xpath_string", datatype.String, xpathString)},
-	{Name: "xpath_boolean", Doc: "xpath_boolean(xml, path): whether something matches, or path is true; xpath_boolean('<a><b>1</b></a>', 'a/b = 1') is true", Bind: bindXPath("xpath_boolean", datatype.Bool, xpathBool)},
+	{Name: "xpath", Doc: "xpath(xml, path): an array of the text nodes and attribute values that path selects; xpath('<a><b>x</b></a>', 'a/b/text()')[0] is 'x'", Bind: bindXPath("xpath", datatype.Array(datatype.String), xpathList),
+		Traits: Traits{Cost: PatternCost}},
+	{Name: "xpath_string", Doc: "xpath_string(xml, path): the text of the first match, '' without a match; xpath_string('<a><b>x</b></a>', 'a/b') is 'x'", Bind: bindXPath("xpath_string", datatype.String, xpathString),
+		Traits: Traits{Cost: PatternCost}},
+	{Name: "xpath_boolean", Doc: "xpath_boolean(xml, path): whether something matches, or path is true; xpath_boolean('<a><b>1</b></a>', 'a/b = 1') is true", Bind: bindXPath("xpath_boolean", datatype.Bool, xpathBool),
+		Traits: Traits{Cost: PatternCost}},
 	{Name: "xpath_short", Doc: "xpath_short(xml, path): the result of path as a smallint, 0 if it is not a number; xpath_short('<a>7</a>', 'a') is 7", Bind: bindXPath("xpath_short", datatype.SmallInt,
-		xpathFixed(datatype.SmallInt, func(v float64) int16 { return int16(saturate(v, 32)) }))},
+		xpathFixed(datatype.SmallInt, func(v float64) int16 { return int16(saturate(v, 32)) })),
+		Traits: Traits{Cost: PatternCost}},
 	{Name: "xpath_int", Doc: "xpath_int(xml, path): the result of path as an int, 0 if it is not a number; xpath_int('<a><b>1</b><b>2</b></a>', 'sum(a/b)') is 3", Bind: bindXPath("xpath_int", datatype.Int,
-		xpathFixed(datatype.Int, func(v float64) int32 { return int32(saturate(v, 32)) }))},
+		xpathFixed(datatype.Int, func(v float64) int32 { return int32(saturate(v, 32)) })),
+		Traits: Traits{Cost: PatternCost}},
 	{Name: "xpath_long", Doc: "xpath_long(xml, path): the result of path as a bigint, 0 if it is not a number; xpath_long('<a>7</a>', 'a') is 7", Bind: bindXPath("xpath_long", datatype.BigInt,
-		xpathFixed(datatype.BigInt, func(v float64) int64 { return saturate(v, 64) }))},
+		xpathFixed(datatype.BigInt, func(v float64) int64 { return saturate(v, 64) })), Traits: Traits{Cost: PatternCost}},
 	{Name: "xpath_float", Doc: "xpath_float(xml, path): the result of path as a float, NaN if it is not a number; xpath_float('<a>1.5</a>', 'a') is 1.5", Bind: bindXPath("xpath_float", datatype.Float,
-		xpathFixed(datatype.Float, func(v float64) float32 { return float32(v) }))},
+		xpathFixed(datatype.Float, func(v float64) float32 { return float32(v) })), Traits: Traits{Cost: PatternCost}},
 	{Name: "xpath_double", Aliases: []string{"xpath_number"}, Doc: "xpath_double(xml, path): the result of path as a double, NaN if it is not a number; xpath_double('<a>1.5</a>', 'a') is 1.5", Bind: bindXPath("xpath_double", datatype.Double,
-		xpathFixed(datatype.Double, func(v float64) float64 { return v }))},
+		xpathFixed(datatype.Double, func(v float64) float64 { return v })), Traits: Traits{Cost: PatternCost}},
 }
 
 // maxXPathNodes is the largest number of nodes that xpath returns.

@@ -55,7 +55,7 @@ func (c *cutter) aggregate(n *logical.Aggregate) (*stageBuilder, error) {
 // another order, which a collected list would show.
 func (c *cutter) mergesDistinct(n *logical.Aggregate) bool {
 	mayShowOrder := func(call logical.AggCall) bool {
-		return call.Distinct && (len(call.Args) == 0 || !slices.Contains([]string{"count", "sum", "avg"}, call.Name))
+		return call.Distinct && (len(call.Args) == 0 || !call.Traits().IgnoresOrder)
 	}
 	return c.cfg.MergeDistinct && len(n.Keys) == 0 && !slices.ContainsFunc(n.Calls, mayShowOrder)
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -207,6 +208,9 @@ type AggCall struct {
 	Out      Field
 	At       diag.Span
 }
+
+// Traits returns what the aggregate declares about itself.
+func (c AggCall) Traits() funcs.AggTraits { return funcs.AggregateTraits(c.Name) }
 
 // Aggregate groups rows by keys. The output has the fields of Keys, then one per call. Without keys there is always one row.
 type Aggregate struct {

@@ -6,9 +6,6 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 )
 
-// harmless are operators and functions that never fail for arguments of their types.
-var harmless = []string{"=", "<>", "<", "<=", ">", ">=", "<=>", "in", "and", "or", "not", "isnull", "isnotnull", "istrue", "isfalse", "isnottrue", "isnotfalse"}
-
 // cannotFail reports whether e can be evaluated on any row without an error, because it only compares columns and constants. Such a condition may be
 // checked on rows that the user is not allowed to see (logical.Project.Barrier). Any other condition could reveal those rows in an error message.
 func cannotFail(e expr.Expr) bool {
@@ -16,14 +13,7 @@ func cannotFail(e expr.Expr) bool {
 	case *expr.Column, *expr.Literal:
 		return true
 	case *expr.Call:
-		if e.Name == "like" && len(e.Args) == 2 {
-			if _, fixed := e.Args[1].(*expr.Literal); !fixed {
-				return false
-			}
-		} else if !slices.Contains(harmless, e.Operator()) {
-			return false
-		}
-		return allOf(e.Args, cannotFail)
+		return e.Traits().OnlyCompares.Holds(e) && allOf(e.Args, cannotFail)
 	}
 	return false
 }

@@ -372,7 +372,7 @@ func repeatable(n logical.Node) bool {
 		case *logical.Scan:
 			same = same && n.Sample == nil && n.Table.Handler == ""
 		case *logical.Aggregate:
-			same = same && !slices.ContainsFunc(n.Calls, func(c logical.AggCall) bool { return !slices.Contains([]string{"min", "max", "count", "sum"}, c.Name) })
+			same = same && !slices.ContainsFunc(n.Calls, func(c logical.AggCall) bool { return !c.Traits().MergesInAnyOrder() })
 		case *logical.Limit, *logical.Window, *logical.SampleRows, *logical.Transform:
 			same = false
 		}

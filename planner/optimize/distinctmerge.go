@@ -1,8 +1,6 @@
 package optimize
 
 import (
-	"slices"
-
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/expr"
@@ -11,12 +9,6 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 )
-
-// mergers maps each aggregate that can be computed from partial results to the aggregate that merges those results.
-var mergers = map[string]string{
-	"count": "sum", "count_if": "sum", "sum": "sum", "min": "min", "max": "max", "bool_and": "bool_and", "bool_or": "bool_or", "any_value": "any_value",
-	"athena:max": "athena:max",
-}
 
 // mergesDistinct reports whether mergeDistinct applies to agg. The aggregate must have no grouping keys, its DISTINCT calls must all have the same
 // arguments, and its other calls must be computable from partial results.
@@ -27,7 +19,7 @@ func mergesDistinct(agg *logical.Aggregate) bool {
 			distinct.Calls = append(distinct.Calls, c)
 			continue
 		}
-		if mergers[c.Name] == "" && !plainAvg(c) {
+		if c.Traits().MergedBy == "" && !plainAvg(c) {
 			return false
 		}
 		others.Calls = append(others.Calls, c)
@@ -112,7 +104,7 @@ func (m *merging) put(call logical.AggCall, value expr.Expr) {
 func (m *merging) merge(call logical.AggCall) {
 	if !plainAvg(call) {
 		value := m.part(call)
-		if call.Out.T.ID() == arrow.INT64 && slices.Contains([]string{"count", "count_if"}, call.Name) {
+		if call.Traits().Counts {
 			value = m.Call("coalesce", value, expr.BigInt(0)) // without rows there are no parts
 		}
 		m.put(call, value)
@@ -129,7 +121,7 @@ func (m *merging) merge(call logical.AggCall) {
 func (m *merging) part(call logical.AggCall) expr.Expr {
 	call.Out = m.field(call.Out.Name, call.Out.T)
 	m.inner.Calls = append(m.inner.Calls, call)
-	name := mergers[call.Name]
+	name := call.Traits().MergedBy
 	bound, err := funcs.FindAggregate(name).Bind([]funcs.Arg{{Type: call.Out.T}})
 	if err != nil {
 		if m.Err == nil {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -79,7 +80,8 @@ func wantsOf(n logical.Node) (input logical.Node, wants []want) {
 				return nil, nil
 			}
 			input = n.Input
-			wants = append(wants, want{1, []logical.SortKey{{Expr: call.Args[0], Descending: call.Name != "min"}}})
+			key := logical.SortKey{Expr: call.Args[0], Descending: call.Traits().Extreme == funcs.Largest}
+			wants = append(wants, want{1, []logical.SortKey{key}})
 		}
 	}
 	return input, wants

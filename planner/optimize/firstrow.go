@@ -9,7 +9,6 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/text/textvalue"
@@ -55,7 +54,7 @@ func readFirstRows(ctx context.Context, env *Env, n logical.Node) (logical.Node,
 }
 
 func isExtreme(c logical.AggCall) bool {
-	return (c.Name == "min" || dialect.PlainName(c.Name) == "max") && len(c.Args) == 1
+	return c.Traits().Extreme != 0 && len(c.Args) == 1
 }
 
 // onlyPartitionValues reports whether each row of n is computed from the partition columns of one row of a scan.
@@ -175,7 +174,7 @@ func byValue(ctx context.Context, env *Env, s *logical.Scan, call logical.AggCal
 	}
 	compare := vec.Comparator(values, values)
 	slices.SortStableFunc(order, compare)
-	if call.Name == "max" {
+	if call.Traits().Extreme == funcs.Largest {
 		slices.Reverse(order)
 	}
 	group := 0

@@ -2,11 +2,9 @@ package optimize
 
 import (
 	"context"
-	"slices"
-	"strings"
 
 	"github.com/winnowdb/winnow/exec/expr"
-	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
@@ -61,33 +59,10 @@ func withoutNulls(n logical.Node, needed set) logical.Node {
 // neededBy returns columns that cannot be NULL in any row that satisfies conds.
 func neededBy(conds []expr.Expr) (columns []expr.Expr) {
 	for _, c := range expr.Conjuncts(conds...) {
-		call, ok := c.(*expr.Call)
-		if !ok || !slices.Contains([]string{"=", "<>", "<", "<=", ">", ">=", "like", "isnotnull", "in"}, call.Operator()) {
-			continue
+		if call, ok := c.(*expr.Call); ok && call.Traits().Nulls == funcs.FalseIfNull {
+			c = call.Args[0]
 		}
-		args := call.Args
-		if call.Operator() == "in" {
-			args = args[:1]
-		}
-		for _, a := range args {
-			columns = append(columns, nullingColumns(a)...)
-		}
-	}
-	return columns
-}
-
-// nullingColumns returns columns whose NULL makes e NULL.
-func nullingColumns(e expr.Expr) (columns []expr.Expr) {
-	switch e := e.(type) {
-	case *expr.Column:
-		return []expr.Expr{e}
-	case *expr.Call:
-		arithmetic := slices.Contains([]string{"+", "-", "*", "/", expr.CastName}, strings.TrimPrefix(e.Name, "athena:"))
-		if arithmetic && datatype.IsNumeric(e.T) {
-			for _, a := range e.Args {
-				columns = append(columns, nullingColumns(a)...)
-			}
-		}
+		columns = append(columns, expr.NullingColumns(c)...)
 	}
 	return columns
 }

@@ -142,7 +142,7 @@ func (s *estimator) adds(in logical.Node, c logical.AggCall) bool {
 		return false
 	}
 	if c.Name != "sum" {
-		return c.Name == "count" || isExtreme(c) || c.Name == "avg" && c.Args[0].Type().ID() == arrow.FLOAT64
+		return c.Traits().Counts || isExtreme(c) || (c.Name == "avg" && c.Args[0].Type().ID() == arrow.FLOAT64)
 	}
 	// No part of the sum may overflow.
 	if d, ok := c.Out.T.(*arrow.Decimal128Type); ok {
@@ -156,7 +156,7 @@ func (s *estimator) adds(in logical.Node, c logical.AggCall) bool {
 	return c.Args[0].Type().ID() != arrow.INT64 || o.whole && max(-o.lo, o.hi) <= 1<<32
 }
 
-// plainArithmetic reports whether e only combines columns and constants by Hive's operators on decimals and doubles, which never fail.
+// plainArithmetic reports whether e only combines columns and constants by operators on decimals and doubles that never fail.
 func plainArithmetic(e expr.Expr) bool {
 	call, ok := e.(*expr.Call)
 	if !ok {
@@ -165,8 +165,8 @@ func plainArithmetic(e expr.Expr) bool {
 	if call.Name == expr.CastName {
 		return call.T.ID() == arrow.FLOAT64 && datatype.IsInteger(call.Args[0].Type()) && plainArithmetic(call.Args[0])
 	}
-	return slices.Contains([]string{"+", "-", "*", "/"}, call.Name) && (call.T.ID() == arrow.DECIMAL128 || datatype.IsFloating(call.T)) &&
-		allOf(call.Args, plainArithmetic)
+	traits, fractional := call.Traits(), call.T.ID() == arrow.DECIMAL128 || datatype.IsFloating(call.T)
+	return fractional && traits.NeverFails.Holds(call) && traits.Nulls == funcs.NullIfAny && allOf(call.Args, plainArithmetic)
 }
 
 // groupSide rewrites the given aggregate so that a second aggregate groups one input of the join below it. side is the index of that input. plain is an
@@ -203,13 +203,13 @@ func groupSide(env *Env, a, plain *logical.Aggregate, side int) (logical.Node, e
 	}
 	for _, c := range plain.Calls {
 		var value expr.Expr
-		switch c.Name {
-		case "count": // the group of the empty set exists without rows
-			value = m.Call("coalesce", twice(c, "count", "sum"), expr.BigInt(0))
-		case "avg":
+		switch traits := c.Traits(); {
+		case traits.Counts: // the group of the empty set exists without rows
+			value = m.Call("coalesce", twice(c, c.Name, traits.MergedBy), expr.BigInt(0))
+		case c.Name == "avg":
 			value = m.Call("/", twice(c, "sum", "sum"), twice(c, "count", "sum"))
 		default:
-			value = twice(c, c.Name, c.Name)
+			value = twice(c, c.Name, traits.MergedBy)
 		}
 		out.Exprs = append(out.Exprs, m.Cast(value, c.Out.T))
 	}

@@ -138,7 +138,7 @@ func (r *rowFilter) restricts(e expr.Expr, negated bool) bool {
 	}
 	found := false
 	bounds.Needs(e, func(c *expr.Column, need bounds.Need) { found = found || r.isTime(c.ID) && need&bounds.Range != 0 })
-	return found && len(expr.Columns(e)) == 1
+	return found && len(expr.Columns(e)) == 1 && !bounds.Recurs(e)
 }
 
 // test sets keep[i] to false for each partition or file i in which no row can satisfy the conditions, given its leading

@@ -3,7 +3,6 @@ package optimize
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -21,7 +20,7 @@ func mergeGroupingSets(_ context.Context, _ *Env, n logical.Node) (logical.Node,
 		if !ok || len(sets.Sets) < 2 || len(sets.Keys) == 0 || !readsSetsAsKeys(agg, sets) {
 			return n, nil
 		}
-		if slices.ContainsFunc(agg.Calls, func(c logical.AggCall) bool { return c.Distinct || !ignoresOrder(c.Name) }) {
+		if slices.ContainsFunc(agg.Calls, func(c logical.AggCall) bool { return c.Distinct || !c.Traits().IgnoresOrder }) {
 			return n, nil
 		}
 		merged := *sets
@@ -51,10 +50,4 @@ func readsSetsAsKeys(agg *logical.Aggregate, sets *logical.GroupingSets) bool {
 		}
 	}
 	return len(unread) == 0 && allOf(others, logical.Output(sets.Input).Covers)
-}
-
-// ignoresOrder reports whether an aggregate is known to give the same value, apart from rounding, whatever the order of its rows.
-func ignoresOrder(name string) bool {
-	return mergers[name] != "" && name != "any_value" || slices.Contains([]string{"avg", "approx_distinct", "approx_set", "corr", "athena:corr", "median"}, name) ||
-		slices.ContainsFunc([]string{"stddev", "var", "covar"}, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/logical"
 )
@@ -22,13 +23,7 @@ func readsZones(e expr.Expr, n logical.Node) bool {
 
 // needsOnlyInstant reports whether call reads a column, and ignores its zone.
 func needsOnlyInstant(call *expr.Call) bool {
-	switch call.Name {
-	case "isnull", "isnotnull", "athena:to_unixtime":
-	case expr.CastName:
-		if !datatype.Equal(call.T, datatype.TimestampLTZ) {
-			return false
-		}
-	default:
+	if !call.Traits().IgnoresZone.Holds(call) {
 		return false
 	}
 	_, isColumn := call.Args[0].(*expr.Column)
@@ -39,10 +34,10 @@ func needsOnlyInstant(call *expr.Call) bool {
 func hasOneZone(e expr.Expr, n logical.Node) bool {
 	switch e := e.(type) {
 	case *expr.Call:
-		switch e.Name {
-		case "athena:from_unixtime", "athena:at_timezone", "athena:with_timezone":
+		switch e.Traits().ResultZone {
+		case funcs.ZoneByLaterArgs:
 			return allOf(e.Args[1:], isLiteral)
-		case "athena:date_trunc", "athena:date_add":
+		case funcs.ZoneOfLastArg:
 			return hasOneZone(e.Args[len(e.Args)-1], n)
 		}
 	case *expr.Column:

@@ -5,8 +5,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/prune/bounds"
 	"github.com/winnowdb/winnow/exec/prune/summary"
 	"github.com/winnowdb/winnow/exec/values/datatype"
@@ -62,12 +62,12 @@ func firstKeys(n *winnowpb.Node) (keys []*winnowpb.SortKey, count int64) {
 		return sort.Keys[:1], sort.Limit
 	}
 	for _, call := range n.GetAggregate().GetCalls() {
-		name := dialect.PlainName(call.Name)
-		isExtreme := (name == "min" || name == "max") && len(call.Args) == 1
+		extreme := funcs.AggregateTraits(call.Name).Extreme
+		isExtreme := extreme != 0 && len(call.Args) == 1
 		if !isExtreme || call.Filter != nil || len(n.GetAggregate().Keys) > 0 {
 			return nil, 0
 		}
-		keys = append(keys, &winnowpb.SortKey{Expr: call.Args[0], Descending: name == "max"})
+		keys = append(keys, &winnowpb.SortKey{Expr: call.Args[0], Descending: extreme == funcs.Largest})
 	}
 	return keys, 1
 }

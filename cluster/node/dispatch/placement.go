@@ -101,13 +101,10 @@ func typeHasEqualVariants(t arrow.DataType) bool {
 // dependsOnOrder reports whether the result of an aggregate may depend on the order of its input rows. A sum of doubles does, for example, because of
 // rounding.
 func dependsOnOrder(call *winnowpb.AggCall) bool {
-	switch call.Name {
-	case "count", "count_if", "min", "max", "athena:max", "bool_and", "bool_or":
-		return false
-	case "sum":
-		return call.Type != "bigint" && !strings.HasPrefix(call.Type, "decimal")
-	}
-	return true
+	traits := funcs.AggregateTraits(call.Name)
+	isExactType := call.Type == "bigint" || call.Type == "boolean" || strings.HasPrefix(call.Type, "decimal")
+	mayRound := !isExactType && traits.Extreme == 0
+	return mayRound || !traits.MergesInAnyOrder()
 }
 
 // callsOutside reports whether n or one of its inputs runs an external command, or reads or writes through a storage handler.

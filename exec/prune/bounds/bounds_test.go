@@ -89,7 +89,7 @@ func newWorld(t *testing.T, seed uint64) *world {
 			sort{"time", datatype.TimestampLTZ}, sort{"zoned", datatype.TimestampTZ}, sort{"iso", datatype.String})
 		layout := time.DateTime
 		if s.kind == "iso" {
-			layout = pick(w, time.DateTime, time.DateOnly, time.RFC3339, "2006-01-02T15:04:05.000", "2006-01-02 15:04:05+02:00")
+			layout = pick(w, time.DateTime, time.DateOnly, time.RFC3339, "2006-01-02T15:04:05.000", "2006-01-02 15:04:05+09:00")
 		}
 		b := array.NewStringBuilder(w.c.Mem)
 		constant := w.IntN(6) == 0
@@ -178,7 +178,7 @@ func (w *world) wrap(x expr.Expr) expr.Expr {
 	text := func(list ...string) expr.Expr { return expr.String(pick(w, list...)) }
 	number := pick[expr.Expr](w, expr.Int(1), expr.Int(7), expr.Int(1000), expr.Int(-2), expr.Int(0), expr.BigInt(math.MaxInt64/50), expr.Double(0.5))
 	zone := text("Europe/Berlin", "America/New_York", "+05:30", "Pacific/Apia")
-	switch w.IntN(13) {
+	switch w.IntN(17) {
 	case 0, 1, 2:
 		to := pick(w, datatype.TinyInt, datatype.Int, datatype.BigInt, datatype.Float, datatype.Double, datatype.Decimal(10, 0), datatype.String, datatype.Date,
 			datatype.Timestamp, datatype.Timestamp, datatype.TimestampLTZ, datatype.TimestampTZ)
@@ -198,7 +198,8 @@ func (w *world) wrap(x expr.Expr) expr.Expr {
 		return w.call(pick(w, "+", "-"), x, pick(w, interval, months))
 	case 5, 6:
 		return w.call(pick(w, "to_date", "date", "year", "month", "hour", "from_unixtime", "from_unixtime", "from_unixtime_ms", "unix_timestamp", "to_unixtime",
-			"to_epoch_milli", "from_iso8601_timestamp", "from_iso8601_date", "floor", "ceil", "round", "floor_hour", "negative"), x)
+			"to_epoch_milli", "from_iso8601_timestamp", "from_iso8601_date", "floor", "ceil", "round", "floor_hour", "negative",
+			"day", "dayofweek", "to_iso8601", "to_timestamp", "last_day"), x)
 	case 7:
 		return w.call("date_trunc", text("minute", "hour", "day", "week", "month"), x)
 	case 8:
@@ -210,6 +211,14 @@ func (w *world) wrap(x expr.Expr) expr.Expr {
 			text("yyyy-MM-dd", "yyyyMMddHH", "yyyy-MM-dd'T'HH:mm:ss", "dd.MM.yyyy", "yyyy-MM-dd hh", "yyyy-M", "%Y-%m-%d %T", "%Y%m%d", "%Y-%m-%d %h", "MM"))
 	case 11:
 		return w.call("substr", x, expr.Int(pick[int32](w, 1, 1, 1, 2)), expr.Int(pick[int32](w, 1, 2, 10, 13, 19)))
+	case 12:
+		change := pick(w, [2]string{"T", " "}, [2]string{" ", "T"}, [2]string{"Z", ""}, [2]string{"1", ""})
+		return w.call("replace", x, text(change[0]), text(change[1]))
+	case 13, 14:
+		return w.call(pick(w, "parse_datetime", "unix_timestamp", "to_date"), x,
+			text("yyyy-MM-dd", "yyyy-MM-dd HH:mm:ss", "yyyy-MM-dd HH:mm:ssXXX", "yyyy-MM-dd'T'HH:mm:ss'Z'"))
+	case 15:
+		return w.call("date_diff", text("hour", "day", "month"), x, text(moments...))
 	}
 	return w.call(pick(w, "date_add", "date_sub"), x, number)
 }

@@ -65,13 +65,13 @@ func (t *tester) outcomes(e expr.Expr) []outcome {
 	case *expr.Case:
 		return t.branches(e)
 	case *expr.Call:
-		return t.withNaN(e, t.call(e))
+		return t.call(e)
 	}
 	return t.unknown()
 }
 
 func (t *tester) call(e *expr.Call) []outcome {
-	switch name := nameOf(e); name {
+	switch nameOf(e) {
 	case "and":
 		return t.connect(e.Args, outcome.and)
 	case "or":
@@ -86,6 +86,37 @@ func (t *tester) call(e *expr.Call) []outcome {
 		return t.mapped(e.Args[0], isFalse, isTrue, isFalse)
 	case "isnotfalse":
 		return t.mapped(e.Args[0], isTrue, isFalse, isTrue)
+	}
+	return t.inAllAlternatives(e)
+}
+
+// alternative divides the rows into two kinds that one pair of bounds would describe badly or wrongly. It reports which
+// kind the caller is to summarize now. ok is false if the rows are divided too often already.
+func (t *tester) alternative() (second, ok bool) {
+	const most = 4
+	if t.asked == most {
+		return false, false
+	}
+	second = t.choices>>t.asked&1 == 1
+	t.asked++
+	return second, true
+}
+
+// inAllAlternatives returns the values that a predicate may have for any combination of alternatives.
+func (t *tester) inAllAlternatives(e *expr.Call) []outcome {
+	out := make([]outcome, t.zones)
+	for choices, depth := 0, 0; choices < 1<<depth; choices++ {
+		t.choices, t.asked = choices, 0
+		for i, o := range t.withNaN(e, t.predicate(e)) {
+			out[i] |= o
+		}
+		depth = max(depth, t.asked)
+	}
+	return out
+}
+
+func (t *tester) predicate(e *expr.Call) []outcome {
+	switch name := nameOf(e); name {
 	case "isnull":
 		return t.nullTest(e.Args[0], isTrue)
 	case "isnotnull":

@@ -4,20 +4,17 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"time"
-	"unicode/utf8"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
-	"github.com/winnowdb/winnow/exec/text/javatime"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/exec/values/vec"
 )
 
-// This file computes the bounds of a call from those of its argument. order.go defines the calls for which that is valid.
+// This file computes the bounds of a call from those of its argument. Functions declare where that is valid: see funcs.Order.
 
 // varying returns the index of the only non-constant argument of e. It returns -1 if there is not exactly one, or if e is volatile or has a lambda
 // argument.
@@ -29,81 +26,152 @@ func varying(e *expr.Call) int {
 	return at
 }
 
-// orderedColumn returns the column whose minimum and maximum determine the bounds of e, or nil if there is none.
-func orderedColumn(e expr.Expr) *expr.Column {
-	for {
-		call, ok := e.(*expr.Call)
-		if !ok {
-			col, _ := e.(*expr.Column)
-			return col
-		}
-		at := varying(call)
-		if at < 0 {
-			return nil
-		}
-		if _, ok := orderOf(call, at); !ok {
-			return nil
-		}
-		e = call.Args[at]
+// orderOf returns how e follows the order of its only non-constant argument, and the index of that.
+func orderOf(e *expr.Call) (o funcs.Order, at int, ok bool) {
+	rule := e.Traits().Order
+	if rule == nil {
+		return o, 0, false
 	}
+	at = varying(e)
+	if at >= 0 {
+		o, ok = rule(e, at)
+	}
+	return o, at, ok
 }
 
-// through derives the summary of an order-preserving call from the summary of its argument. It returns the zero summary for any other call.
-func (t *tester) through(e *expr.Call) summary {
-	at := varying(e)
-	if at < 0 {
-		return summary{}
+// orderedColumn returns the column whose minimum and maximum determine the bounds of e, or nil if there is none.
+func orderedColumn(e expr.Expr) *expr.Column {
+	switch e := e.(type) {
+	case *expr.Column:
+		return e
+	case *expr.Call:
+		if inner := e.Guarded(); inner != nil {
+			return orderedColumn(inner)
+		}
+		if _, at, ok := orderOf(e); ok {
+			return orderedColumn(e.Args[at])
+		}
 	}
-	o, ok := orderOf(e, at)
-	if !ok {
+	return nil
+}
+
+// span holds a lower and an upper bound for each zone.
+type span struct{ least, largest arrow.Array }
+
+func (s span) known(i int) bool { return !vec.IsNull(s.least, i) && !vec.IsNull(s.largest, i) }
+
+// both reports whether both bounds of zone i pass a test.
+func (s span) both(test func(arrow.Array, int) bool, i int) bool {
+	return test(s.least, i) && test(s.largest, i)
+}
+
+// through derives the summary of a call that keeps the order from the summary of its argument. It returns the zero
+// summary for any other call.
+func (t *tester) through(e *expr.Call) summary {
+	if inner := e.Guarded(); inner != nil { // a summary only rules out NULL where it also rules out errors
+		return t.summarize(inner)
+	}
+	o, at, ok := orderOf(e)
+	if !ok || (o.Unless != nil && o.Unless(t.c)) {
 		return summary{}
 	}
 	in := t.summarize(e.Args[at])
-	if in.least.Array == nil || in.largest.Array == nil || in.exact || o.parses && !in.iso {
+	bounded := in.least.Array != nil && in.largest.Array != nil && !in.exact
+	if !bounded || (o.NeedsISO && !in.iso) {
 		return summary{}
 	}
-	out := summary{iso: o.writesISO || o.keepsISO && in.iso, promised: in.promised && datatype.IsText(e.T), nulls: make([]Verdict, t.zones)}
-	clocks, ok := t.clocksOf(e, o, in, &out)
+	clocks := t.clocksOf(o, &in)
+	args, ok := t.arguments(o, &in, clocks)
 	if !ok {
 		return summary{}
 	}
 	call := &expr.Call{Name: e.Name, Args: slices.Clone(e.Args), T: e.T, Kernel: e.Kernel}
 	call.Args[at] = &expr.Column{T: e.Args[at].Type()}
-	side := func(bound arrow.Array, sign int64) (given, result arrow.Array) {
-		given = t.moved(bound, o.takesSeconds, sign, clocks, 0)
-		return given, t.moved(t.apply(call, given), o.givesSeconds, sign, clocks, o.margin)
+	results := span{t.apply(call, args.least), t.apply(call, args.largest)}
+	switch {
+	case o.Descending:
+		results = span{results.largest, results.least}
+	case o.Cycle != nil:
+		results = t.inCycle(o.Cycle, args, results)
 	}
-	from, least := side(in.least.Array, -1)
-	to, largest := side(in.largest.Array, +1)
-	rows := make([]int32, t.zones)
-	for i := range rows {
-		rows[i] = -1
-		switch {
-		case in.null(i) == All:
-			out.nulls[i] = All
-		case o.perSecond > 0 && has(in.least, i) && has(in.largest, i) && afterCalendar(in.least.Array, in.largest.Array, i, o.perSecond):
-			if least.IsNull(i) { // and so are all later ones, unless they fail
-				out.nulls[i] = All
-			} else if hasLongYear(least, i) {
-				rows[i] = int32(t.zones)
-			}
-		case from.IsNull(i) || to.IsNull(i):
-		case o.parses && hasLongYear(from, i):
-			out.nulls[i] = All
-		case o.parses && least.IsNull(i) && largest.IsNull(i) && isOrdinary(from, i): // the function does not take this layout
-			out.nulls[i] = All
-		case least.IsNull(i) || largest.IsNull(i) || o.within != nil && !(o.within(from, i) && o.within(to, i)):
-		default: // a function that has a value at both bounds has one between them
-			rows[i], out.nulls[i] = int32(i), in.null(i)
+	out := t.whereOrdered(o, &in, args, t.widened(results, o.GivesSeconds, clocks, o.ResultMargin))
+	if o.NeedsISO && slices.Contains(out.nulls, All) {
+		if meant, ok := t.despiteErrors(e, at); ok {
+			return meant
 		}
 	}
-	if slices.Contains(rows, int32(t.zones)) { // the bounds of all strings that begin with a plus sign
+	out.iso = o.WritesISO || (o.KeepsISO && in.iso)
+	out.promised = in.promised && datatype.IsText(e.T)
+	out.anyZone = in.anyZone && isTZ(e.T) && o.Zone == nil
+	return out
+}
+
+// despiteErrors is for a call that may refuse the layout of its ISO times with an error. If all zones were ruled out,
+// the query would return no rows instead. So the times that the strings mean are an alternative.
+func (t *tester) despiteErrors(e *expr.Call, at int) (meant summary, ok bool) {
+	returnsTime := isTimestamp(e.T) || e.T.ID() == arrow.DATE32
+	if !returnsTime || e.Traits().NeverFails.Holds(e) {
+		return summary{}, false
+	}
+	cast, err := expr.NewCast(e.Args[at], e.T, e.At)
+	if second, _ := t.alternative(); !second || err != nil {
+		return summary{}, false
+	}
+	return t.summarize(cast), true
+}
+
+// arguments returns the values whose results bound those of all values that in summarizes.
+func (t *tester) arguments(o funcs.Order, in *summary, c clocks) (args span, ok bool) {
+	args = span{in.least.Array, in.largest.Array}
+	switch {
+	case o.Pattern != nil:
+		return span{t.inPattern(args.least, o.Pattern, -1, c), t.inPattern(args.largest, o.Pattern, +1, c)}, true
+	case o.DropsZ:
+		spelledZ, ok := t.alternative()
+		if spelledZ {
+			args = span{t.respelled(args.least, withZ), t.respelled(args.largest, withZ)}
+		}
+		return args, ok
+	}
+	return t.widened(args, o.TakesSeconds, c, o.ArgMargin), true
+}
+
+// whereOrdered returns a summary with results as the bounds of those zones in which the order holds between args.
+func (t *tester) whereOrdered(o funcs.Order, in *summary, args, results span) summary {
+	rows, nulls := slices.Repeat([]int32{-1}, t.zones), make([]Verdict, t.zones)
+	longYears := int32(t.zones) // the index of the bounds of all strings that begin with a plus sign
+	given, least, largest := span{in.least.Array, in.largest.Array}, results.least, results.largest
+	parses := o.NeedsISO && !o.KeepsISO && o.Pattern == nil
+	for i := range rows {
+		switch {
+		case in.null(i) == All:
+			nulls[i] = All
+		case o.PerSecond > 0 && given.known(i) && afterCalendar(given.least, given.largest, i, o.PerSecond):
+			if least.IsNull(i) { // and so are all later ones, unless they fail
+				nulls[i] = All
+			} else if hasLongYear(least, i) {
+				rows[i] = longYears
+			}
+		case !args.known(i):
+		case parses && hasLongYear(args.least, i):
+			nulls[i] = All
+		case parses && results.both(vec.IsNull, i) && isOrdinary(args.least, i): // the function does not take this layout
+			nulls[i] = All
+		case !results.known(i):
+		case o.Within != nil && !args.both(o.Within, i):
+		case o.FourDigitYears && !args.both(fourDigitYear, i):
+		case o.Pattern != nil: // any row may fail to match
+			rows[i] = int32(i)
+		default: // a function that has a value at both bounds has one between them
+			rows[i], nulls[i] = int32(i), in.null(i)
+		}
+	}
+	if slices.Contains(rows, longYears) {
 		least = t.keep(vec.Concat(t.c.Mem, []arrow.Array{least, expr.String("+").Value}))
 		largest = t.keep(vec.Concat(t.c.Mem, []arrow.Array{largest, expr.String(",").Value}))
 	}
-	out.least = funcs.Vec{Array: t.keep(vec.Take(t.c.Mem, least, rows))}
-	out.largest = funcs.Vec{Array: t.keep(vec.Take(t.c.Mem, largest, rows))}
-	return out
+	take := func(a arrow.Array) funcs.Vec { return funcs.Vec{Array: t.keep(vec.Take(t.c.Mem, a, rows))} }
+	return summary{least: take(least), largest: take(largest), nulls: nulls}
 }
 
 // afterCalendar reports whether all numbers between two bounds denote times well after the year 9999, as happens when milliseconds are interpreted as
@@ -154,35 +222,6 @@ func (t *tester) apply(call *expr.Call, bounds arrow.Array) arrow.Array {
 	return t.keep(out)
 }
 
-// clocksOf returns the time zones whose offset changes can break the ordering of the results of e. It also sets out.zone to the time zone of the result.
-func (t *tester) clocksOf(e *expr.Call, o order, in summary, out *summary) (c clocks, ok bool) {
-	out.zone = in.zone
-	if o.session {
-		c.zones = append(c.zones, t.c.Session.Zone)
-		if !o.parses {
-			out.zone = t.c.Session.Zone
-		}
-	}
-	if o.ownClock {
-		if c.any = in.zone == nil; !c.any {
-			c.zones = append(c.zones, in.zone)
-		}
-	}
-	if o.zoneArg != nil {
-		name, _ := textOf(o.zoneArg)
-		zone, err := javatime.LoadZone(name)
-		if err != nil {
-			return c, false
-		}
-		c.zones, out.zone = append(c.zones, zone), zone
-	}
-	if !isTZ(e.T) {
-		out.zone = nil
-	}
-	c.zones = slices.DeleteFunc(c.zones, func(z *time.Location) bool { return z == time.UTC })
-	return c, true
-}
-
 // numberAt returns the numeric value a[i] as a float64, possibly rounded.
 func numberAt(a arrow.Array, i int) float64 {
 	switch a := a.(type) {
@@ -204,29 +243,6 @@ func numberAt(a arrow.Array, i int) float64 {
 		}
 	}
 	return math.NaN()
-}
-
-// fitting returns a function that reports whether a bound is finite and f(bound) is safely within the range of the target type.
-func fitting(to arrow.DataType, f func(float64) float64) func(arrow.Array, int) bool {
-	limit := float64(math.MaxFloat32)
-	if datatype.IsInteger(to) {
-		limit = math.Ldexp(1-1e-9, bitsOf(to)-1) - 1
-	}
-	return func(a arrow.Array, i int) bool { return math.Abs(f(numberAt(a, i))) < limit }
-}
-
-// asciiHead returns a function that reports whether a string begins with more than n ASCII characters or is entirely ASCII. Truncating such a string
-// after n characters never splits a character, even if the bound itself was truncated.
-func asciiHead(n int) func(arrow.Array, int) bool {
-	return func(a arrow.Array, i int) bool {
-		text := a.(*array.String).Value(i)
-		for k := 0; k < len(text) && k <= n; k++ {
-			if text[k] >= utf8.RuneSelf {
-				return false
-			}
-		}
-		return true
-	}
 }
 
 // fourDigitYear reports whether a[i], a timestamp or a number of seconds since 1970, has a four-digit year in every time zone.

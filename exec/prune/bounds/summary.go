@@ -22,12 +22,17 @@ type tester struct {
 	zones  int
 	column func(*expr.Column) *Column
 	made   []arrow.Array // these are released at the end
+
+	locations map[string]*time.Location
+
+	// See alternative. Bit k of choices is the answer to call k, and asked counts the calls.
+	choices, asked int
 }
 
 func newTester(c *funcs.Ctx, zones int, column func(*expr.Column) *Column) *tester {
 	quiet := *c
 	quiet.Warn = warning.Discard // a bound is not a row
-	return &tester{c: &quiet, zones: zones, column: column}
+	return &tester{c: &quiet, zones: zones, column: column, locations: map[string]*time.Location{}}
 }
 
 func (t *tester) release() { vec.ReleaseAll(t.made) }
@@ -43,9 +48,10 @@ type summary struct {
 	least, largest funcs.Vec
 	exact          bool // every row has the value in least, which may be NULL
 	nulls          []Verdict
-	iso            bool           // as Column.ISOTime
-	promised       bool           // the values are the strings of a column with ISOTime, or their prefixes
-	zone           *time.Location // the zone of all values, if they are timestamps with time zone; nil if it may differ
+	iso            bool // as Column.ISOTime
+	promised       bool // the values are the strings of a column with ISOTime, or their prefixes
+	// anyZone is set if timestamps with time zone may have other zones than the one that both bounds have.
+	anyZone bool
 }
 
 // null reports whether all, some or none of the rows of zone i are NULL.
@@ -72,7 +78,10 @@ func (t *tester) summarize(e expr.Expr) summary {
 	switch e := e.(type) {
 	case *expr.Column:
 		if c := t.column(e); c != nil && c.Value == nil {
-			return summary{least: funcs.Vec{Array: c.Least}, largest: funcs.Vec{Array: c.Largest}, nulls: c.Nulls, iso: c.ISOTime, promised: c.ISOTime}
+			return summary{
+				least: funcs.Vec{Array: c.Least}, largest: funcs.Vec{Array: c.Largest}, nulls: c.Nulls,
+				iso: c.ISOTime, promised: c.ISOTime, anyZone: isTZ(e.T),
+			}
 		}
 	case *expr.Call:
 		return t.through(e)

@@ -32,6 +32,6 @@ type Column struct {
 	HasWords func(zone int, words []string) bool
 	// ISOTime promises that the values and the bounds are times in ISO 8601 of one layout: all have the same character between date and time, and either
 	// all or none have an offset. Both the wall-clock time of a value and the instant that it denotes are between those of the bounds. Functions that
-	// parse times then preserve the order.
+	// parse times then preserve the order. If both bounds have the same offset, all values have it.
 	ISOTime bool
 }
