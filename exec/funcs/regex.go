@@ -18,13 +18,13 @@ var regexes = []Scalar{
 		with(Traits{NeverFails: withConstants, Cost: PatternCost}),
 	regexFunc("regexp_extract", "regexp_extract(s, re[, group = 1]): the given capturing group of the first match, or '' if there is no match; regexp_extract('key=value', '(\\\\w+)=(\\\\w+)', 2) is 'value'",
 		datatype.String, regexpExtract, anyText, anyText, whole.optional()).
-		with(Traits{NeverFails: withConstants, Cost: PatternCost}),
+		with(Traits{NeverFails: hasGroup, Cost: PatternCost}),
 	regexFunc("regexp_extract_all", "regexp_extract_all(s, re[, group]): an array of the given capturing group (default 0, the whole match) of every match; size(regexp_extract_all('a1b22', '\\\\d+')) is 2",
 		datatype.Array(datatype.String), regexpExtractAll, anyText, anyText, whole.optional()).
 		with(Traits{Cost: PatternCost}),
 	regexFunc("regexp_replace", "regexp_replace(s, re, text): every match replaced by text, in which $1 and ${name} refer to groups; regexp_replace('100-200', '(\\\\d+)', '<$1>') is '<100>-<200>'",
 		datatype.String, regexpReplace, anyText, anyText, anyText).
-		with(Traits{NeverFails: withConstants, Cost: PatternCost, Order: replaceOrder}),
+		with(Traits{NeverFails: hasValidReplacement, Cost: PatternCost, Order: replaceOrder}),
 	regexFunc("regexp_count", "regexp_count(s, re): the number of matches; regexp_count('a1b22', '\\\\d+') is 2", datatype.Int, regexpCount, anyText, anyText).
 		with(Traits{Cost: PatternCost}),
 	regexFunc("regexp_position", "regexp_position(s, re[, from[, nth]]): the position of the nth match at or after position from, or -1 if there is none; regexp_position('a1b2', '\\\\d', 3) is 4", datatype.Int, regexpPosition, anyText, anyText, whole.optional(), whole.optional()).
@@ -121,6 +121,36 @@ func regexpExtract(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error
 		}
 		return append(dst, s.at(i)[m[2*g]:m[2*g+1]]...), true, nil
 	})
+}
+
+// constantRegex returns the pattern of a call, or nil unless that is constant and valid.
+func constantRegex(c Call) *javaregex.Regexp {
+	re, err := newRegexArg([]Arg{c.Arg(1)}, 0)
+	if err != nil {
+		return nil
+	}
+	return re.fixed
+}
+
+// hasGroup holds if the group of regexp_extract exists. Otherwise the rows that match fail.
+func hasGroup(c Call) bool {
+	group, known := 1.0, true
+	if c.NumArgs() > 2 {
+		group, known = constantNumber(c, 2)
+	}
+	re := constantRegex(c)
+	return known && re != nil && 0 <= group && group <= float64(re.NumGroups())
+}
+
+// hasValidReplacement is like hasGroup for regexp_replace.
+func hasValidReplacement(c Call) bool {
+	text, known := constantText(c, 2)
+	re := constantRegex(c)
+	if !known || re == nil {
+		return false
+	}
+	_, err := re.Replacement(text)
+	return err == nil
 }
 
 func groupInRange(name string, re *javaregex.Regexp, group int64) error {

@@ -143,3 +143,15 @@ func (x *caller) checkClaims(call *expr.Call, args []funcs.Vec) {
 		x.t.Errorf("%s fails: %v", describeCall(call.Name, args), failure)
 	}
 }
+
+func TestMissingGroupsCanFail(t *testing.T) {
+	var b expr.Builder
+	s := &expr.Column{ID: 1, T: datatype.String}
+	for pattern, want := range map[string]bool{"a": true, "(a)": false} {
+		extract := b.Call("regexp_extract", s, expr.String(pattern))
+		replace := b.Call("regexp_replace", s, expr.String(pattern), expr.String("$1"))
+		if b.Err != nil || expr.CanFail(extract) != want || expr.CanFail(replace) != want {
+			t.Errorf("with the pattern %s, CanFail must be %v (%v)", pattern, want, b.Err)
+		}
+	}
+}
