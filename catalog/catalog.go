@@ -13,6 +13,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
@@ -155,12 +156,10 @@ type ViewDef struct {
 	Original string // as written
 	Text     string // the query that runs; names without a database are those of Database
 	Database string
-	Dialect  string `json:",omitempty"` // of the text; "" is Hive
-	Invoker  bool   `json:",omitempty"` // the query runs with the privileges of the invoker, not of the view's owner
-	// TrinoForms is the value of dialect.Dialect.TrinoForms with which Text is parsed. Views stored by earlier versions lack it, and so keep their
-	// meaning.
-	TrinoForms bool `json:",omitempty"`
-	Verbatim   bool `json:",omitempty"` // Text has a ${…} that is ordinary text, and not a variable that lacked a value
+	Dialect  string       `json:",omitempty"` // of the text; "" is Hive
+	Invoker  bool         `json:",omitempty"` // the query runs with the privileges of the invoker, not of the view's owner
+	Level    compat.Level `json:",omitempty"` // of the session that created it
+	Verbatim bool         `json:",omitempty"` // Text has a ${…} that is ordinary text, and not a variable that lacked a value
 
 	// The following fields are set only for views created by other engines.
 	Catalog string   `json:"-"` // the name by which Text refers to the view's catalog
@@ -174,6 +173,7 @@ type Macro struct {
 	Params    []Column
 	Body      string // SQL text of the expression
 	Temporary bool   // it is dropped with its connection
+	Level     compat.Level
 }
 
 // IsPartitioned reports whether t has partition columns.

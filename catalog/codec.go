@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -23,7 +24,7 @@ type storedTable struct {
 	Handler        string            `json:",omitempty"`
 	Props          map[string]string `json:",omitempty"`
 	Bucketing      Bucketing
-	View           ViewDef
+	View           storedView
 	Owner          string  `json:",omitempty"`
 	Claimed        bool    `json:",omitempty"`
 	Grants         []Grant `json:",omitempty"`
@@ -32,6 +33,26 @@ type storedTable struct {
 
 	AddedBy map[string]string `json:",omitempty"`
 	Dropped PartitionSet      `json:",omitempty"`
+}
+
+// storedView is the stored form of ViewDef.
+type storedView struct {
+	ViewDef
+	// TrinoForms tells the Athena views of releases from those of earlier builds. Versions 0.1.0 and 0.2.0 need it.
+	TrinoForms bool `json:",omitempty"`
+}
+
+const athenaDialect = "athena"
+
+func encodeView(v ViewDef) storedView {
+	return storedView{v, v.Dialect == athenaDialect && v.Level.Has(compat.TrinoForms)}
+}
+
+func (s storedView) decode() ViewDef {
+	if s.Level == compat.Unrecorded && s.Dialect == athenaDialect && !s.TrinoForms {
+		s.Level = compat.Prerelease
+	}
+	return s.ViewDef
 }
 
 type storedColumn struct {
@@ -45,7 +66,7 @@ func EncodeTable(t *Table) ([]byte, error) {
 		Database: t.Database, Name: t.Name, Kind: t.Kind, Comment: t.Comment,
 		Columns: encodeColumns(t.Columns), Partition: encodeColumns(t.Partition),
 		Format: t.Format, Location: t.Location, Wanted: t.Wanted, Handler: t.Handler, Props: t.Props,
-		Bucketing: t.Bucketing, View: t.View, Owner: t.Owner, Claimed: t.Claimed, Grants: t.Grants, Created: t.Created, Found: t.Found,
+		Bucketing: t.Bucketing, View: encodeView(t.View), Owner: t.Owner, Claimed: t.Claimed, Grants: t.Grants, Created: t.Created, Found: t.Found,
 		AddedBy: t.AddedBy,
 		Dropped: t.Dropped,
 	})
@@ -100,11 +121,12 @@ type storedMacro struct {
 	Name   string
 	Params []storedColumn
 	Body   string
+	Level  compat.Level `json:",omitempty"`
 }
 
 // MarshalJSON returns the stored form of m, which must not be temporary.
 func (m *Macro) MarshalJSON() ([]byte, error) {
-	return json.Marshal(storedMacro{m.Name, encodeColumns(m.Params), m.Body})
+	return json.Marshal(storedMacro{m.Name, encodeColumns(m.Params), m.Body, m.Level})
 }
 
 // UnmarshalJSON reads the stored form.
@@ -114,7 +136,7 @@ func (m *Macro) UnmarshalJSON(b []byte) error {
 		return err
 	}
 	params, err := decodeColumns(s.Params)
-	*m = Macro{Name: s.Name, Params: params, Body: s.Body}
+	*m = Macro{Name: s.Name, Params: params, Body: s.Body, Level: s.Level}
 	return err
 }
 
@@ -141,7 +163,7 @@ func DecodeTable(b []byte) (*Table, error) {
 	t := &Table{
 		Database: s.Database, Name: s.Name, Kind: s.Kind, Comment: s.Comment,
 		Format: s.Format, Location: s.Location, Wanted: s.Wanted, Handler: s.Handler, Props: s.Props,
-		Bucketing: s.Bucketing, View: s.View, Owner: s.Owner, Claimed: s.Claimed, Grants: s.Grants, Created: s.Created, Found: s.Found,
+		Bucketing: s.Bucketing, View: s.View.decode(), Owner: s.Owner, Claimed: s.Claimed, Grants: s.Grants, Created: s.Created, Found: s.Found,
 		AddedBy: s.AddedBy,
 		Dropped: s.Dropped,
 	}

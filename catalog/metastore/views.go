@@ -6,6 +6,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/hmspb"
 )
@@ -39,7 +40,7 @@ const prestoDialect = "athena"
 // fromView reads the query and the columns of a view from its metastore definition t, and stores them in out. The query's default database is named as
 // in the metastore, without the catalog prefix; "" means the database of the view.
 func fromView(out *catalog.Table, t *hmspb.Table) (err error) {
-	out.View = catalog.ViewDef{Original: t.GetViewOriginalText(), Text: t.GetViewExpandedText()}
+	out.View = catalog.ViewDef{Original: t.GetViewOriginalText(), Text: t.GetViewExpandedText(), Level: compat.Default}
 	if text, ok := strings.CutPrefix(out.View.Original, prestoBegin); ok {
 		return fromPresto(out, text)
 	}
@@ -91,7 +92,7 @@ func fromPresto(out *catalog.Table, text string) error {
 	if out.Comment == prestoComment || v.Comment != "" {
 		out.Comment = v.Comment
 	}
-	out.View = catalog.ViewDef{Original: v.OriginalSQL, Text: v.OriginalSQL, Database: strings.ToLower(v.Schema), Dialect: prestoDialect, TrinoForms: true,
+	out.View = catalog.ViewDef{Original: v.OriginalSQL, Text: v.OriginalSQL, Database: strings.ToLower(v.Schema), Dialect: prestoDialect, Level: compat.Default,
 		Catalog: strings.ToLower(v.Catalog), Invoker: v.Invoker}
 	for _, c := range v.Columns {
 		typ, err := datatype.Parse(hiveType(c.Type))

@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/cluster/statement/tracker"
 	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/proto/compat"
 )
 
 // Client runs statements.
@@ -34,6 +35,7 @@ type State struct {
 	Zone      string
 	Dialect   dialect.Dialect // in which it reads statements
 	EventTime bool            // tables can have the column $time, which version 0.1 lacks
+	Level     compat.Level    // "": the server has no levels
 }
 
 // Rows is the result of a statement. The caller closes it.

@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/values/stdarrow"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
@@ -64,6 +65,7 @@ func (e Embedded) State() State { return StateOf(e.Conn) }
 func StateOf(c *coord.Conn) State {
 	return State{
 		Database: c.Session.Database(), Zone: c.Session.Zone().String(), Dialect: c.Session.Dialect(), EventTime: true,
+		Level: compat.Of(c.Session.Settings()),
 	}
 }
 

@@ -32,6 +32,8 @@ type Config struct {
 	TimeZone string
 	// Dialect is the SQL dialect of new sessions: "hive", the default, or "athena".
 	Dialect string
+	// Compatibility is the value of the setting winnow.compatibility in new sessions, such as "0.1".
+	Compatibility string
 	// AllowTransform lists the commands that SELECT TRANSFORM may run. "*" allows any.
 	AllowTransform []string
 	// Cache configures the caches. By default results are cached in memory, and nothing is cached on the disk.

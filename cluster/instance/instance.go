@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 	_ "time/tzdata" // a static binary knows all time zones
 
@@ -45,6 +46,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/budget"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 )
@@ -125,6 +127,9 @@ func Open(c Config, version string, cl Cluster) (*Engine, error) {
 	if c.Dialect != "" && settings.Dialect.Check("--dialect", c.Dialect) != nil {
 		return nil, diag.Errorf(diag.Config, "--dialect must be hive or athena, not %q", c.Dialect)
 	}
+	if err := settings.Compatibility.Check(compat.Variable, c.Compatibility); err != nil && c.Compatibility != "" {
+		return nil, err
+	}
 	bytes, err := c.QueryBytes()
 	if err != nil {
 		return nil, err
@@ -176,6 +181,7 @@ func Open(c Config, version string, cl Cluster) (*Engine, error) {
 	here := dispatch.InProcess{Base: e.Base}
 	cfg := coord.Config{
 		Source: tables, Catalog: attached, Warehouse: warehouse, Version: version, Zone: zone, Dialect: c.Dialect, Engine: c.Engine,
+		Level: compat.Level(strings.TrimSpace(c.Compatibility)),
 		Cluster: execution.Cluster{
 			Set: e.Set, Machine: m, MemoryBytes: bytes, Engines: engines, Cache: cache,
 			AllowTransform: len(c.AllowTransform) > 0, Runner: here, Members: member.Fixed{{Name: "here", Slots: c.TaskSlots()}},

@@ -19,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
@@ -49,6 +50,7 @@ func inferCommand() *cobra.Command {
 			if o.Sheet != "" {
 				o.Format = infer.FormatXLSX
 			}
+			o.Plain = !f.Level().Has(compat.EnrichedPaths)
 			t, err := sample.Infer(cmd.Context(), e.Set, connectors.ReadPath(args[0]), o)
 			if err != nil {
 				return err

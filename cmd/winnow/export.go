@@ -73,6 +73,9 @@ func dump(cmd *cobra.Command, e *instance.Engine, conn *coord.Conn, names []stri
 	if err != nil {
 		return err
 	}
+	for _, w := range script.Warnings {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", w.Text)
+	}
 	if script.Redacted > 0 {
 		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %d statements contain *** in place of a possible secret: --secrets prints the values\n", script.Redacted)
 	}

@@ -28,6 +28,10 @@ func (f *hiveFlags) configure() (shell.Hive, error) {
 		job.Settings[settings.Dialect.Key] = f.sql.engine.Dialect
 	}
 	f.sql.engine.Dialect = ""
+	if level := f.sql.engine.Compatibility; level != "" && job.OnServer { // -hiveconf overrides it, and RESET restores it
+		job.Settings[settings.Compatibility.Key] = level
+		f.sql.engine.Compatibility = ""
+	}
 	if len(f.inits) == 0 {
 		f.inits = rcFiles(folder)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/planner/parse"
+	"github.com/winnowdb/winnow/proto/compat"
 	sessionsettings "github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -22,7 +23,7 @@ import (
 func TestLists(t *testing.T) {
 	for name, list := range map[string]func(*testing.T) string{"statements.md forms": formsList, "functions.md functions": functionsList, "settings.md settings": settingsList,
 		"flags.md flags": flagsList, "errors.md errors": errorsList, "limits.md limits": limitsList, "system-tables.md tables": systemTablesList,
-		"warnings.md codes":              warningsList,
+		"warnings.md codes": warningsList, "upgrade.md levels": levelsList,
 		"table-properties.md properties": tablePropertiesList, "reports.md properties": propertiesList, "engines.md functions": notOffloadedList} {
 		page, block, _ := strings.Cut(name, " ")
 		path := filepath.Join("..", "..", "docs", page)
@@ -44,6 +45,22 @@ func TestLists(t *testing.T) {
 			t.Errorf("the list of %s is stale: go test ./cmd/winnow -run TestLists -update", page)
 		}
 	}
+}
+
+// levelsList has the differences between the levels that a session can select.
+func levelsList(*testing.T) string {
+	var b strings.Builder
+	b.WriteString("\n| Subject | Level 0.1 | Level 0.2 |\n|---|---|---|\n")
+	for _, c := range compat.Changes {
+		subject := c.Subject
+		if c.Functions != nil {
+			subject += " `" + strings.Join(c.Functions, "`, `") + "`"
+		}
+		if !compat.V01.Has(c) {
+			fmt.Fprintf(&b, "| %s | %s | %s |\n", subject, c.Before, c.After)
+		}
+	}
+	return b.String() + "\n"
 }
 
 // notOffloadedList returns the functions that cannot be offloaded with any arguments, grouped by the engines that lack them.

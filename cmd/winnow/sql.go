@@ -330,6 +330,9 @@ func (f *sqlFlags) prepare(ctx context.Context, cl client.Client, sh *shell.Shel
 	if f.server != "" && f.engine.Dialect != "" {
 		first = append(first, "set "+sessionsettings.Dialect.Key+"="+f.engine.Dialect)
 	}
+	if f.server != "" && f.engine.Compatibility != "" {
+		first = append(first, "set "+sessionsettings.Compatibility.Key+"="+f.engine.Compatibility)
+	}
 	if f.server != "" && f.engine.Engine != "" {
 		first = append(first, "set "+sessionsettings.Engine.Key+"="+f.engine.Engine)
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/server"
 	"github.com/winnowdb/winnow/cluster/warehouse/trash"
 	"github.com/winnowdb/winnow/cmd/internal/engineflags"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/diag/redact"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -38,7 +39,7 @@ func vacuumCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return vacuum(cmd, e, f.WithDefaults().Warehouse, yes, older)
+			return vacuum(cmd, e, &f, yes, older)
 		},
 	}
 	f.Register(cmd.Flags())
@@ -48,7 +49,8 @@ func vacuumCommand() *cobra.Command {
 	return cmd
 }
 
-func vacuum(cmd *cobra.Command, e *instance.Engine, warehouse string, yes bool, older time.Duration) error {
+func vacuum(cmd *cobra.Command, e *instance.Engine, f *engineflags.Flags, yes bool, older time.Duration) error {
+	warehouse, fails := f.WithDefaults().Warehouse, f.Level().Has(compat.VacuumFails)
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	e.Coord.Trash().Warn = func(w warning.Warning) { fmt.Fprintln(cmd.ErrOrStderr(), "warning:", redact.Text(w.Text)) }
 	all, err := e.Coord.Trash().List(ctx)
@@ -61,7 +63,10 @@ func vacuum(cmd *cobra.Command, e *instance.Engine, warehouse string, yes bool, 
 	if len(all) > 0 {
 		empty = fmt.Sprintf("nothing in the trash is older than %s", older)
 	} else if !isWarehouse(warehouse) {
-		return diag.Errorf(diag.NotFound, "there is no warehouse at %s", warehouse).WithHint("check --warehouse")
+		empty = "there is no warehouse at " + warehouse
+		if fails {
+			return diag.Errorf(diag.NotFound, "%s", empty).WithHint("check --warehouse")
+		}
 	}
 	for _, t := range all {
 		age := max(0, e.Machine.Now().Sub(t.When)) // the writer's clock may be ahead of this one
@@ -89,7 +94,8 @@ func vacuum(cmd *cobra.Command, e *instance.Engine, warehouse string, yes bool, 
 	}
 	if !yes {
 		question := fmt.Sprintf("permanently delete these %d entries, %d bytes? [y/N] ", len(old), bytes)
-		if yes, err = confirm(out, os.Stdin, question); err != nil {
+		if yes, err = confirm(out, os.Stdin, question); err != nil && fails {
+			fmt.Fprintln(out)
 			return err
 		}
 	}
@@ -119,7 +125,6 @@ func confirm(out io.Writer, in io.Reader, question string) (bool, error) {
 	fmt.Fprint(out, question)
 	line, err := bufio.NewReader(in).ReadString('\n')
 	if err != nil {
-		fmt.Fprintln(out)
 		return false, diag.Errorf(diag.Config, "nothing was deleted, because the question was not answered").
 			WithHint("pass --yes to delete without confirmation")
 	}

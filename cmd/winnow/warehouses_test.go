@@ -21,6 +21,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/planner/privileges"
+	"github.com/winnowdb/winnow/proto/compat"
 )
 
 const warehouses = "../../testdata/warehouses"
@@ -214,7 +215,7 @@ func TestDumpKeepsVariablesAsText(t *testing.T) {
 	}
 }
 
-// TestDumpOfEarlyViews: a view that was stored without catalog.ViewDef.TrinoForms is left out if a new one with its text would differ.
+// TestDumpOfEarlyViews: a view that a build before 0.1.0 stored is left out if a new one with its text would differ.
 func TestDumpOfEarlyViews(t *testing.T) {
 	dir := t.TempDir()
 	runScript(t, dir, `create database d; use d; create table t (n int); set winnow.dialect=athena;
@@ -231,7 +232,7 @@ func TestDumpOfEarlyViews(t *testing.T) {
 	for name, text := range map[string]string{"plain": "select n, null from t", "unit": "select 1 day", "nested": "select r from (values row(1)) t(r)"} {
 		old := snap.Table("default", name)
 		early := old.Clone()
-		early.View.Text, early.View.TrinoForms = text, false
+		early.View.Text, early.View.Level = text, compat.Prerelease
 		if err := s.Apply(t.Context(), nil, catalog.ReplaceTable{Old: old, New: early}); err != nil {
 			t.Fatal(err)
 		}

@@ -37,6 +37,12 @@ func (p *exprContext) aggregateCall(f *funcs.Aggregate, e *ast.Call) (call logic
 		return call, nil, err
 	}
 	f = form.f
+	if b.callsHives(e) {
+		f = funcs.FindAggregate(dialect.PlainName(f.Name))
+	}
+	if err := b.widenReals(e, form.args); err != nil {
+		return call, nil, err
+	}
 	args := b.wantedValues(b.aggregateValues(f, form.args), func(args []funcs.Arg) ([]arrow.DataType, error) {
 		bound, err := f.Bind(args)
 		return bound.Casts, err

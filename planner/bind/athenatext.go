@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/compat"
 )
 
 // This file gives functions and operators on strings the types that they have in Athena's dialect.
@@ -37,7 +38,7 @@ func (b *binder) textOverload(m *exprBuilder, name string, args []expr.Expr) exp
 	if ofBytes && (usual == "concat" && len(args) > 1 || usual == "reverse" && len(args) == 1) {
 		return m.Call(b.own(usual+"_bytes"), args...)
 	}
-	if slices.Contains([]string{"length", "levenshtein", "regexp_count"}, usual) {
+	if slices.Contains([]string{"length", "levenshtein", "regexp_count"}, usual) && b.level.Has(compat.BigintCounts) {
 		return m.Cast(m.Call(name, args...), datatype.BigInt)
 	}
 	isNested := func(x expr.Expr) bool { return datatype.IsNested(x.Type()) }

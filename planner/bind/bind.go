@@ -23,6 +23,7 @@ import (
 	"github.com/winnowdb/winnow/planner/decorrelate"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/privileges"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -37,6 +38,10 @@ type Env struct {
 	Session  *funcs.Session
 	// ServerZone is the time zone of row filters and masks; nil: that of the session.
 	ServerZone *time.Location
+	// ServerLevel is the compatibility level of those rules, and of other users' definitions that have none.
+	ServerLevel compat.Level
+	// Undecided names the stored definition that the statement is, if that has no compatibility level.
+	Undecided string
 	// Params holds the values of the ? marks, in order. A nil value is not known yet and is treated as NULL.
 	Params []expr.Expr
 	// WantParam is called with the type that an expression expects of a ? without a known value. It may be nil.
@@ -51,7 +56,7 @@ type Env struct {
 	// IDs are ignored. The rows are Values, or a new Scan. Names are in lower case. Virtual may be nil.
 	Virtual func(database, table string) (logical.Node, error)
 	// File returns the table of the files at the path of t, or rows for files(…) and read_text(…). It may be nil.
-	File func(t *ast.Table) (*catalog.Table, *logical.Values, error)
+	File func(t *ast.Table, level compat.Level) (*catalog.Table, *logical.Values, error)
 	// Place returns an error if a user with the privileges r may not read a file named by in_file. Inside a view, r are the privileges of the view's
 	// owner. Place may be nil.
 	Place func(r *privileges.Set, path string) error
@@ -172,11 +177,12 @@ type binder struct {
 	mostly        map[uint32]*mostly       // by the IDs of columns
 
 	growth
+	levels
 }
 
 func newBinder(env *Env) *binder {
 	return &binder{env: env, d: dialect.Of(env.Session.Settings), db: strings.ToLower(env.Session.Database),
-		fractions: newFractions(), growth: newGrowth(env.Context),
+		fractions: newFractions(), growth: newGrowth(env.Context), levels: newLevels(env),
 		conversions: conversions{inspected: map[expr.Expr]bool{}},
 		compared:    map[*ast.Literal]bool{}, warned: map[warning.Warning]bool{}, partitionKeys: map[uint32]bool{},
 		textTimes: map[uint32]bool{}, session: env.Session, decimalParams: map[*ast.Param]bool{},

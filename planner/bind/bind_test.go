@@ -20,6 +20,7 @@ import (
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/parse"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -73,9 +74,10 @@ func snapshot(t testing.TB) *catalog.Snapshot {
 	view("default", "self", "a int", "select a from self2")
 	view("default", "self2", "a int", "select a from self")
 	view("default", "stale", "a int", "select gone from t")
-	// A view that a version without catalog.ViewDef.TrinoForms stored.
+	// A view that a build before 0.1.0 stored.
 	early := table("default", "early", "r struct<col1:int>; x int; i interval_day_time", "")
 	early.Kind, early.View = catalog.View, catalog.ViewDef{
+		Level:   compat.Prerelease,
 		Dialect: "athena", Text: "select r, x, 1 day from (values row(1)) t(r), unnest(array[r]) u(x)",
 	}
 	view("default", "narrow", "a int; b string", "select a from t")

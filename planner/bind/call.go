@@ -52,7 +52,7 @@ func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
 	if name == "grouping" {
 		return p.grouping(e)
 	}
-	scalar := funcs.FindScalar(p.b.own(name))
+	scalar := funcs.FindScalar(p.b.scalarName(e))
 	if agg := p.b.aggregateNamed(name); agg != nil && (scalar == nil || e.Star || hasClauses(e)) {
 		p.warnQuotedName(e)
 		return p.aggregate(agg, e)
@@ -236,6 +236,7 @@ func (p *exprContext) expand(m *catalog.Macro, e *ast.Call) (expr.Expr, error) {
 	if err != nil {
 		return nil, invalidMacro(m, e.Span(), err)
 	}
+	defer p.b.atLevel(m.Level, "function "+m.Name)()
 	inner := &exprContext{b: p.b, clause: "a macro", scope: &scope{}, params: params}
 	x, err := inner.expr(body)
 	if err != nil {
@@ -246,6 +247,9 @@ func (p *exprContext) expand(m *catalog.Macro, e *ast.Call) (expr.Expr, error) {
 
 // macroBody parses the body of m, which is one expression.
 func (p *exprContext) macroBody(m *catalog.Macro) (ast.Expr, error) {
+	if err := m.Level.Check(); err != nil {
+		return nil, err
+	}
 	stmt, err := p.b.useStored(dialect.Hive, "select "+m.Body)
 	if err != nil {
 		return nil, err

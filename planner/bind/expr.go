@@ -75,6 +75,7 @@ func (p *exprContext) exprByKind(e ast.Expr) (expr.Expr, error) {
 	case *ast.Unary:
 		return p.unary(e)
 	case *ast.Binary:
+		p.b.noteSample(e)
 		return p.binary(e)
 	case *ast.Logical:
 		args, err := p.exprs(e.Args)
@@ -105,7 +106,7 @@ func (p *exprContext) exprByKind(e ast.Expr) (expr.Expr, error) {
 	case *ast.Trim:
 		return p.trim(e)
 	case *ast.Call:
-		return p.call(e)
+		return p.leveledCall(e)
 	case *ast.Index:
 		return p.callOf("index", e.Span(), e.X, e.I)
 	case *ast.Field:

@@ -1,15 +1,107 @@
 package bind
 
 import (
+	"cmp"
+	"strings"
+
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/compat"
+	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
-// inOldView reports whether the text is that of a view in Athena's dialect that was stored without Dialect.TrinoForms.
+// This file finds the compatibility level of views that were stored without one.
+
+// viewLevel returns the level of the view t, whose query is q, or compat.Unrecorded if nothing stored decides it.
+func (b *binder) viewLevel(t *catalog.Table, q *ast.Query) compat.Level {
+	v := t.View
+	switch {
+	case v.Level != compat.Unrecorded || b.d.Functions == "":
+		return v.Level
+	case strings.Count(v.Text, "E0") > strings.Count(v.Original, "E0"): // 1.5 was stored as 1.5E0
+		return compat.DoubleLiterals.Since
+	case findCall(q, func(c *compat.Change) bool { return c != nil }) == nil:
+		return compat.Unrecorded
+	}
+	level, known := b.viewLevels[t.FullName()]
+	if !known {
+		level = b.levelByTypes(t, q)
+		b.viewLevels[t.FullName()] = level
+	}
+	return level
+}
+
+// levelByTypes returns the level at which q has more of the stored column types of t, if there is one.
+func (b *binder) levelByTypes(t *catalog.Table, q *ast.Query) compat.Level {
+	earlier, ok1 := b.fittingColumns(t, q, compat.V01)
+	later, ok2 := b.fittingColumns(t, q, compat.V02)
+	switch {
+	case !ok1 || !ok2 || earlier == later:
+		return compat.Unrecorded
+	case earlier > later:
+		return compat.V01
+	}
+	return compat.V02
+}
+
+// fittingColumns counts the columns of q that have the type that t stores. ok is false after an error that says
+// nothing about the level, which the real binding reports.
+func (b *binder) fittingColumns(t *catalog.Table, q *ast.Query, level compat.Level) (count int, ok bool) {
+	env := *b.env
+	env.Warn = warning.Discard
+	trial := newBinder(&env)
+	defer trial.memory.Close()
+	trial.d, trial.db, trial.views, trial.timed = b.d, b.db, b.views, b.timed
+	trial.session, trial.foreignText = b.session, b.foreignText
+	trial.level, trial.viewLevels = textLevel{Level: level}, b.viewLevels
+	n, err := trial.query(q, queryCtx{})
+	if err != nil {
+		return -1, diag.KindOf(err) == diag.Type
+	}
+	for i, f := range n.Fields() {
+		if i < len(t.Columns) && datatype.Equal(f.T, t.Columns[i].Type) {
+			count++
+		}
+	}
+	return count, true
+}
+
+// CurrentView returns the view t with the level, text and columns that a new view of the same meaning needs.
+func CurrentView(env *Env, t *catalog.Table) (*catalog.Table, error) {
+	b := newBinder(env)
+	defer b.memory.Close()
+	b.recreates = true
+	bound, err := b.viewQuery(t)
+	if err != nil {
+		return nil, err
+	}
+	out := t.Clone()
+	out.View.Level = cmp.Or(b.guesses[bound.level.undecided], bound.level.Level)
+	if bound.mended {
+		out.View.Text, out.Columns = t.View.Original, nil
+		for i, f := range bound.Fields() {
+			if !f.Hidden && i < len(t.Columns) {
+				out.Columns = append(out.Columns, t.Columns[i])
+			}
+		}
+	}
+	return out, nil
+}
+
+// knownView returns the name of the view that is being bound, as far as the user may know it.
+func (b *binder) knownView() string {
+	if b.env.Rights != nil {
+		return b.views[0]
+	}
+	return b.views[len(b.views)-1]
+}
+
+// inOldView reports whether the text is that of a view in Athena's dialect whose level lacks compat.TrinoForms.
 func (b *binder) inOldView() bool {
 	return len(b.views) > 0 && b.d.Name == dialect.Athena.Name && !b.d.TrinoForms
 }
@@ -19,10 +111,7 @@ func (b *binder) warnOldForm(form string) {
 	if !b.inOldView() {
 		return
 	}
-	view := b.views[len(b.views)-1]
-	if b.env.Rights != nil { // the user may not know the views that this one reads
-		view = b.views[0]
-	}
+	view := b.knownView()
 	b.warn(warning.Definition.Newf("view %s reads %s as Hive does, because an earlier version stored it: "+
 		"create it again for Athena's rules", view, form).OnTable(view))
 }

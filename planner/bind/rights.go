@@ -130,6 +130,7 @@ func (b *binder) behindLimits(g *privileges.Reading, rel relation, alias string,
 	env := *b.env
 	env.Session = server
 	defer b.within(env, privileges.Dialect, g.Table.Database, nil)()
+	defer b.atLevel(b.assumedLevel(), "")()
 	// Conditions are bound against the stored, unmasked values.
 	s := &block{binder: b, sel: &ast.Select{}, order: &ast.Query{}, node: rel.node, scope: &scope{cols: rel.cols}}
 	for _, text := range g.Filters {

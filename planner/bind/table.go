@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -131,7 +132,7 @@ func (b *binder) file(t *ast.Table, alias string) (rel relation, isScan bool, er
 	if b.env.File == nil {
 		return relation{}, false, diag.At(t.Name.Span(), diag.Unsupported, "files cannot be read by their path here")
 	}
-	tab, rows, err := b.env.File(t)
+	tab, rows, err := b.env.File(t, b.pathLevel())
 	if err != nil {
 		return relation{}, false, diag.Place(err, t.Name.Span())
 	}
@@ -196,7 +197,7 @@ var hiddenColumns = [...]struct {
 
 // scan returns the rows of table t: its data columns, its partition columns and the hidden virtual columns.
 func (b *binder) scan(t *catalog.Table, alias string, at diag.Span) relation {
-	t = b.asSet(t)
+	t = TableAtLevel(b.asSet(t), b.assumedLevel())
 	n := &logical.Scan{Table: t, Alias: alias, ID: b.id(), At: at, Recursive: b.recursive(t), Strict: b.strict(t)}
 	n.InView = len(b.views) > 0
 	add := func(name string, typ arrow.DataType, source logical.ColumnSource, index int) {
@@ -343,10 +344,10 @@ func (b *binder) view(t *catalog.Table, alias string, at diag.Span) (relation, e
 		return relation{}, viewError(at, diag.Config, "view %s is not valid: it has %d columns, but its query now returns %d", name, len(t.AllColumns()), len(fields)).
 			WithHint("alter view %s as …", name)
 	}
-	p := &logical.Project{Input: n, Barrier: b.closed > closed}
+	p := &logical.Project{Input: n.Node, Barrier: b.closed > closed}
 	for i, c := range t.AllColumns() {
 		c.Type = funcs.WithRoomFor(c.Type, fields[i].T)
-		if inferred || gainedDigits(t.View.Dialect, c.Type, fields[i].T) || outranksStored(fields[i].T, c.Type) {
+		if inferred || n.mended || gainedDigits(t.View.Dialect, c.Type, fields[i].T) || outranksStored(fields[i].T, c.Type) {
 			c.Type = fields[i].T
 		}
 		if becameText := datatype.IsText(fields[i].T) && datatype.IsNumeric(c.Type); becameText {
@@ -359,13 +360,16 @@ func (b *binder) view(t *catalog.Table, alias string, at diag.Span) (relation, e
 		}
 		p.Exprs = append(p.Exprs, e)
 		p.Out = append(p.Out, b.field(alias, c.Name, c.Type))
+		p.Out[i].Hidden = n.mended && fields[i].Hidden
 		b.inherit(b.last, fields[i].ID)
 	}
-	return b.withTime(t, relation{node: p, cols: columnsOf(p, alias)}, alias), nil
+	cols := slices.DeleteFunc(columnsOf(p, alias), func(c column) bool { return c.Hidden && b.recreates })
+	return b.withTime(t, relation{node: p, cols: cols}, alias), nil
 }
 
 // outranksStored reports whether a column of a view has the type t of its query instead of the stored one. The catalog
-// has binary for a sketch. A view of version 0.1.0 has bigint for a checksum, and the excluded fields of a struct.
+// has binary for a sketch. A view of version 0.1.0 has the excluded fields of a struct. A checksum has the type of
+// the level of the view that computes it.
 func outranksStored(t, stored arrow.DataType) bool {
 	if old, ok := stored.(*arrow.StructType); ok && t.ID() == arrow.STRUCT {
 		if t.(*arrow.StructType).NumFields() < old.NumFields() {
@@ -373,7 +377,10 @@ func outranksStored(t, stored arrow.DataType) bool {
 		}
 	}
 	isSketch := !datatype.Equal(t, stored) && datatype.Equal(datatype.WithoutSketches(t), stored)
-	return isSketch || datatype.Equal(t, datatype.Binary) && datatype.Equal(stored, datatype.BigInt)
+	isChecksum := func(a, b arrow.DataType) bool {
+		return datatype.Equal(a, datatype.Binary) && datatype.Equal(b, datatype.BigInt)
+	}
+	return isSketch || isChecksum(t, stored) || isChecksum(stored, t)
 }
 
 // byName returns the fields that have the given names, in the order of names. A name that matches no field is assumed to be another engine's name for an
@@ -397,7 +404,17 @@ func byName(fields []logical.Field, names []string) []logical.Field {
 	return out
 }
 
-func (b *binder) viewQuery(t *catalog.Table) (logical.Node, error) {
+// boundView is the plan of the query of a view.
+type boundView struct {
+	logical.Node
+	level  textLevel
+	mended bool // see mendedView
+}
+
+func (b *binder) viewQuery(t *catalog.Table) (*boundView, error) {
+	if err := t.View.Level.Check(); err != nil {
+		return nil, err
+	}
 	written := viewDialect(t)
 	read := b.useStored
 	if t.View.Verbatim {
@@ -425,14 +442,28 @@ func (b *binder) viewQuery(t *catalog.Table) (logical.Node, error) {
 		}
 		defer leave()
 	}
-	return b.query(q, queryCtx{})
+	mended, err := b.lostModifiers(t, q)
+	if err != nil {
+		return nil, err
+	}
+	level := b.viewLevel(t, q)
+	if mended != nil {
+		level = cmp.Or(level, compat.V01)
+	}
+	defer b.atLevel(level, "view "+t.FullName())()
+	n, err := b.query(q, queryCtx{})
+	if err == nil && mended != nil {
+		n, err = b.mendedView(n, mended)
+	}
+	return &boundView{Node: n, level: b.level, mended: mended != nil}, err
 }
 
 // viewDialect returns the dialect in which the view t was written.
 func viewDialect(t *catalog.Table) dialect.Dialect {
 	written, _ := dialect.Named(t.View.Dialect)
 	written.Database = cmp.Or(strings.ToLower(t.View.Database), t.Database)
-	written.Alias, written.TrinoForms = t.View.Catalog, t.View.TrinoForms
+	written.Alias = t.View.Catalog
+	written.TrinoForms = written.TrinoForms && t.View.Level.Has(compat.TrinoForms)
 	return written
 }
 

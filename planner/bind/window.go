@@ -266,6 +266,9 @@ func (p *exprContext) windowFunction(e *ast.Call, call *logical.WindowCall) erro
 		return p.frameFunction(e, name, args, call)
 	}
 	f := cmp.Or(funcs.FindWindow(p.b.d.Functions+name), funcs.FindWindow(name))
+	if p.b.callsHives(e) {
+		f = funcs.FindWindow(name)
+	}
 	if f != nil && call.IgnoreNulls {
 		if f.NotNull == "" {
 			p.b.warn(warning.NoEffect.Newf("IGNORE NULLS has no effect on %s", name))

@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
@@ -141,6 +142,7 @@ func (e *Env) CreateTable(st *ast.CreateTable, as []logical.Field) (*catalog.Tab
 		return nil, diag.At(st.Name.Span(), diag.Unsupported, "a table in %s cannot be stored by %s", t.Catalog, t.Handler).
 			WithHint("create it in a winnow database, or as a temporary table")
 	}
+	t = bind.TableAtLevel(t, e.level())
 	all := t.Properties()
 	isNew := func(key string) bool {
 		old, ok := copied[strings.ToLower(key)]

@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/timezone"
 )
@@ -30,7 +31,8 @@ func (e *Env) ctas(t *catalog.Table, st *ast.CreateTable, as []logical.Field) er
 		if i < len(names) {
 			c.Name, c.Comment = strings.ToLower(names[i].Name.Name), names[i].Comment
 		}
-		if !keys[c.Name] && timezone.ChangesClocks(e.Bind.Session.Zone) { // local times would be ambiguous
+		keepsInstants := !keys[c.Name] && e.level().Has(compat.StoredInstants)
+		if keepsInstants && timezone.ChangesClocks(e.Bind.Session.Zone) { // local times would be ambiguous
 			c.Type = columnType(datatype.WithZonedAs(f.T, datatype.TimestampLTZ))
 		}
 		if declared := declaredType(st, i, c.Name); declared != nil {

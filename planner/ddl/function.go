@@ -38,7 +38,7 @@ func (e *Env) CreateFunction(st *ast.CreateFunction) (catalog.Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &catalog.Macro{Name: name, Params: params, Temporary: st.Temporary}
+	m := &catalog.Macro{Name: name, Params: params, Temporary: st.Temporary, Level: e.level()}
 	if m.Body, err = e.functionBody(st, params, returns); err != nil {
 		return nil, err
 	}

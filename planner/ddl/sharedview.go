@@ -12,7 +12,9 @@ import (
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/parse"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -49,6 +51,10 @@ func (e *Env) rewriteShared(v *catalog.Table) error {
 	q, err := e.parseQuery(d, v.View.Text)
 	if err != nil {
 		return err
+	}
+	if call := bind.EarlierCall(q, v.View.Level); call != nil && isAthena {
+		return diag.Errorf(diag.Unsupported, "a view in %s cannot use the %s of level %s, which other engines do not know",
+			v.Catalog, call.Name.Name(), v.View.Level).WithHint("set %s=%s", settings.Compatibility.Key, compat.Default)
 	}
 	tables, fields, err := e.sharedTables(v, q)
 	if err != nil {

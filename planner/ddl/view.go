@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/privileges"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -82,12 +83,12 @@ func (e *Env) viewQuery(view ast.QName, q *ast.Query, text string, end int) (log
 	env := *e.Bind
 	env.Star = func(at diag.Span, columns string) { stars[at] = columns }
 	if file := env.File; file != nil {
-		env.File = func(t *ast.Table) (*catalog.Table, *logical.Values, error) {
+		env.File = func(t *ast.Table, level compat.Level) (*catalog.Table, *logical.Values, error) {
 			if t.IsStdin() {
 				return nil, nil, diag.Errorf(diag.Unsupported, "a view cannot read standard input, which ends with this process").
 					WithHint("store the rows with CREATE TABLE … AS, or name the query in a WITH clause")
 			}
-			return file(t)
+			return file(t, level)
 		}
 	}
 	n, err := bind.Query(&env, q)
@@ -108,11 +109,13 @@ func (e *Env) viewQuery(view ast.QName, q *ast.Query, text string, end int) (log
 		}
 	}
 	def := catalog.ViewDef{Original: text, Text: expanded, Database: e.Bind.Session.Database, Dialect: written(e.Bind.Session.Settings)}
-	d, _ := dialect.Named(def.Dialect)
-	def.TrinoForms = d.TrinoForms
+	def.Level = e.level()
 	def.Verbatim = e.Bind.Verbatim && strings.Contains(def.Text, "${")
 	return n, def, nil
 }
+
+// level returns the compatibility level that new definitions store.
+func (e *Env) level() compat.Level { return compat.Of(e.Bind.Session.Settings) }
 
 // withExponents rewrites the literals of a query that the session reads as doubles, such as 1.5, to 1.5E0. The text
 // then means the same to every session, to earlier versions and to other engines.
@@ -211,6 +214,8 @@ func (e *Env) CreateMacro(st *ast.CreateMacro) (catalog.Change, error) {
 	}
 	return catalog.SetMacro{
 		Database: strings.ToLower(e.Bind.Session.Database),
-		Macro:    &catalog.Macro{Name: strings.ToLower(st.Name.Name), Params: params, Body: ast.Print(st.Body), Temporary: true},
+		Macro: &catalog.Macro{
+			Name: strings.ToLower(st.Name.Name), Params: params, Body: ast.Print(st.Body), Temporary: true, Level: e.level(),
+		},
 	}, nil
 }

@@ -11,13 +11,17 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/schedule"
 	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/planner/parse"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/diag/redact"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Winnow is the engine name that stands for winnow itself, the target of the scripts that Dump writes.
@@ -30,8 +34,13 @@ type Warehouse struct {
 	Schedules []*schedule.Query
 	// Partitions returns the registered partitions of a table.
 	Partitions func(*catalog.Table) ([]catalog.PartitionSpec, error)
-	// Check returns an error for a view whose query is no longer valid, or would mean something else in a new view.
-	Check func(view *catalog.Table) error
+	// Current returns a view with the level, text and columns that recreate it. It returns an error if its query is no
+	// longer valid, or would mean something else in a new view.
+	Current func(view *catalog.Table) (*catalog.Table, error)
+	// LevelOf returns the compatibility level of a scheduled query.
+	LevelOf func(*schedule.Query) compat.Level
+	// Level is the compatibility level for definitions that have none.
+	Level compat.Level
 	// Secrets is set if passwords and keys are written in plain text.
 	Secrets bool
 }
@@ -41,6 +50,7 @@ type Script struct {
 	Text     string
 	Redacted int     // statements with *** in the place of a secret
 	LeftOut  []error // the objects that cannot be recreated
+	Warnings warning.List
 }
 
 // Dump returns a script that recreates the given tables and views, together with their databases. If the list is nil, it dumps everything, including
@@ -78,18 +88,22 @@ func Dump(w Warehouse, only []*catalog.Table) (Script, error) {
 			d.leaveOut(t.FullName(), checkNames(t))
 		default:
 			made = append(made, t)
+			if serde.NeedsLevel(t.Format.Reader(), t.Properties()) {
+				d.useLevel(d.Level)
+			}
 			if err := d.table(t); err != nil {
 				return Script{}, err
 			}
 		}
 	}
 	for _, v := range inOrder(views, (*catalog.Table).FullName, readBy) {
-		if err := w.Check(v); err != nil {
+		current, err := w.Current(v)
+		if err != nil {
 			d.leaveOut(v.FullName(), err)
 			continue
 		}
 		made = append(made, v)
-		d.view(v)
+		d.view(current)
 	}
 	d.use(catalog.DefaultDatabase, "")
 	if only == nil {
@@ -100,14 +114,16 @@ func Dump(w Warehouse, only []*catalog.Table) (Script, error) {
 		}
 		d.use(catalog.DefaultDatabase, "")
 	}
-	return Script{d.text.String(), d.redacted, d.leftOut}, nil
+	return Script{d.text.String(), d.redacted, d.leftOut, d.warnings}, nil
 }
 
 // dump is a script that is being written.
 type dump struct {
 	Warehouse
 	text              strings.Builder
-	database, dialect string // of the session that runs it, so far
+	database, dialect string       // of the session that runs it, so far
+	level             compat.Level // likewise; "": the script has not set it
+	warnings          warning.List
 	redacted          int
 	leftOut           []error
 }
@@ -151,6 +167,26 @@ func (d *dump) use(database, language string) {
 	if language = cmp.Or(strings.ToLower(language), dialect.Hive.Name); language != d.dialect {
 		d.dialect = language
 		d.add("SET %s=%s", settings.Dialect.Key, language)
+	}
+}
+
+// useLevel selects the compatibility level for the following statements.
+func (d *dump) useLevel(level compat.Level) {
+	if level != d.level {
+		d.level = level
+		d.add("SET %s=%s", settings.Compatibility.Key, level)
+	}
+}
+
+// useStoredLevel is useLevel for the named definition. It warns if that has no level, and sql may depend on it.
+func (d *dump) useStoredLevel(level compat.Level, name string, written dialect.Dialect, sql string) {
+	d.useLevel(cmp.Or(level, d.Level))
+	if level != compat.Unrecorded {
+		return
+	}
+	if st, err := parse.One(written, sql); err != nil || bind.EarlierCall(st, compat.V01) != nil {
+		d.warnings.AddNew(warning.Definition.Newf("%s has no compatibility level, and gets %s: %s selects another",
+			name, d.Level, compat.Variable))
 	}
 }
 
@@ -199,6 +235,7 @@ func (d *dump) functions(db *catalog.Database) {
 			d.leaveOut("function "+db.Name+"."+name, diag.Errorf(diag.Unsupported, "its code is in a language that this version does not support"))
 			continue
 		}
+		d.useStoredLevel(m.Level, "function "+db.Name+"."+name, dialect.Hive, "select "+m.Body)
 		d.add("CREATE FUNCTION %s%s RETURNS %s LANGUAGE %s AS %s", qualified(db.Name, name), typedColumns(m.Params), returns, language, ast.Quote(code))
 	}
 }
@@ -225,6 +262,7 @@ func sourceOf(body string) (language, returns, code string) {
 // view adds the CREATE VIEW statement for v. It first switches to the view's dialect and to the database in which the names in its query are resolved.
 func (d *dump) view(v *catalog.Table) {
 	d.use(d.existing(cmp.Or(strings.ToLower(v.View.Database), v.Database)), v.View.Dialect)
+	d.useLevel(v.View.Level)
 	defer d.withDecimals(v.View.Text)()
 	l := d.layout()
 	columns := make([]string, len(v.Columns))
@@ -270,7 +308,7 @@ func readBy(v *catalog.Table) (names []string) {
 	written, _ := dialect.Named(v.View.Dialect)
 	statements, err := parse.Parse(written, v.View.Text)
 	if err != nil {
-		return nil // Warehouse.Check reports it
+		return nil // Warehouse.Current reports it
 	}
 	for _, st := range statements {
 		ast.Walk(st, func(n ast.Node) bool {
@@ -311,7 +349,7 @@ func (d *dump) schedule(q *schedule.Query) {
 	d.use(d.existing(q.Database), settings.Dialect.Get(q.Settings))
 	// A value that SET refuses was stored by an older release, and has no effect.
 	keys := slices.DeleteFunc(sortedKeys(q.Settings), func(key string) bool {
-		return settings.Dialect.Names(key) || settings.Check(key, q.Settings[key]) != nil
+		return settings.Dialect.Names(key) || settings.Compatibility.Names(key) || settings.Check(key, q.Settings[key]) != nil
 	})
 	for _, key := range keys { // a client can send values that SET in a script cannot have
 		set := "SET " + key + "=" + q.Settings[key]
@@ -327,9 +365,7 @@ func (d *dump) schedule(q *schedule.Query) {
 	for _, key := range keys {
 		d.add("SET %s=%s", key, q.Settings[key])
 	}
-	if !slices.Contains(keys, settings.DecimalLiterals.Key) {
-		defer d.withDecimals(q.Statement)()
-	}
+	d.useStoredLevel(d.LevelOf(q), "scheduled query "+q.Name, dialect.Of(q.Settings), q.Statement)
 	props := map[string]string{property.ScheduleZone.Key: q.Zone} // otherwise it is the zone of the session that runs the script
 	maps.Copy(props, q.Props)
 	maps.DeleteFunc(props, func(key, value string) bool { return schedule.CheckProperties(map[string]string{key: value}) != nil })

@@ -3,7 +3,7 @@ package compat
 // Changes lists all differences. The table in docs/upgrade.md is generated from it.
 var Changes = []*Change{
 	TrinoForms, DoubleLiterals, RandomIntegers, BinaryChecksums, StrictDecoders, BigintCounts, RealSums,
-	EnrichedPaths, ServiceNames, DetectionKeepsEscapes, RefusedVariables,
+	EnrichedPaths, ServiceNames, DetectionKeepsEscapes, RefusedVariables, StoredInstants,
 	GrepNamesFiles, GrepEveryLine, VacuumFails,
 }
 
@@ -56,6 +56,10 @@ var (
 		Since: V02, Subject: "`C:\\temp` in a table with OpenCSVSerde and `winnow.detect`",
 		Before: "Keeps its backslash", After: "Loses it, as without detection",
 	}
+	StoredInstants = &Change{
+		Since: V02, Subject: "What `CREATE TABLE AS` stores for a timestamp with a zone",
+		Before: "Its wall-clock time in its own zone", After: "Its time in the session's zone",
+	}
 	RefusedVariables = &Change{
 		Since: V02, Subject: "An undefined `${name}` in a statement that removes rows",
 		Before: "Text, with a warning", After: "An error",
@@ -78,7 +82,7 @@ var (
 		After:  "Searches and counts every line; `-v` keeps an entry whose first line does not match",
 	}
 	VacuumFails = &Change{
-		Since: V02, Subject: "`winnow vacuum` without a warehouse, or without an answer",
+		Since: V02, Subject: "`winnow vacuum` without a warehouse or a confirmation",
 		Before: "Exit code 0", After: "An error",
 	}
 )

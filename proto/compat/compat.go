@@ -42,6 +42,9 @@ func (l Level) Has(c *Change) bool {
 	return slices.Index(levels, cmp.Or(l, Default)) >= slices.Index(levels, c.Since)
 }
 
+// IsRecorded reports whether a definition with level l was stored by a version that has levels.
+func (l Level) IsRecorded() bool { return l != Unrecorded && l != Prerelease }
+
 // Check returns an error for a level that a later version has stored.
 func (l Level) Check() error {
 	if l == Unrecorded || slices.Contains(levels, l) {

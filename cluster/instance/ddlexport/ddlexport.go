@@ -19,12 +19,17 @@ import (
 	"github.com/winnowdb/winnow/catalog/schedule"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
+	"github.com/winnowdb/winnow/cluster/statement/scheduleddl"
+	"github.com/winnowdb/winnow/cluster/statement/sessions"
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/export"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // named returns the catalog snapshot and the tables selected by names. A name may refer to a table or to a whole database.
@@ -115,10 +120,12 @@ func scriptOf(ctx context.Context, e *instance.Engine, conn *coord.Conn, names [
 		return export.Script{}, err
 	}
 	conn.Session.Option(settings.Dialect.Key, dialect.Hive.Name)
+	var warnings warning.List
 	w := export.Warehouse{
 		Folder: filepath.ToSlash(e.Warehouse), Snapshot: snap, Secrets: secrets,
 		Partitions: func(t *catalog.Table) ([]catalog.PartitionSpec, error) { return partitionsOf(ctx, conn, t) },
-		Check:      func(v *catalog.Table) error { return checkView(ctx, conn, snap, v) },
+		Current:    func(v *catalog.Table) (*catalog.Table, error) { return currentView(ctx, conn, snap, v, &warnings) },
+		LevelOf:    scheduleddl.LevelOf, Level: compat.Of(conn.Session.Settings()),
 	}
 	err = e.Reports.Schedules.Schedules(ctx, func(s schedule.State) (err error) {
 		w.Schedules, err = s.Queries()
@@ -133,16 +140,36 @@ func scriptOf(ctx context.Context, e *instance.Engine, conn *coord.Conn, names [
 			w.Schedules[i].Props = conn.ScheduleDDL().Effective(ctx, q)
 		}
 	}
-	return export.Dump(w, only)
+	script, err := export.Dump(w, only)
+	script.Warnings.AddNew(warnings.WithCode(warning.Definition)...)
+	return script, err
 }
 
-// checkView returns an error if the query of the view v is invalid, or would produce different columns if the view were recreated. The columns can
-// differ if the TrinoForms option of the view's dialect has changed since the view was stored.
-func checkView(ctx context.Context, conn *coord.Conn, snap *catalog.Snapshot, v *catalog.Table) error {
+// currentView implements export.Warehouse.Current.
+func currentView(
+	ctx context.Context, conn *coord.Conn, snap *catalog.Snapshot, v *catalog.Table, warnings *warning.List,
+) (*catalog.Table, error) {
 	stored, err := conn.Prepare(ctx, "select * from "+ast.HiveName(v.Database)+"."+ast.HiveName(v.Name))
-	if d, _ := dialect.Named(v.View.Dialect); err != nil || d.TrinoForms == v.View.TrinoForms {
-		return err
+	if err != nil || v.View.Level.IsRecorded() {
+		return v, err
 	}
+	current := v.Clone() // it stays if the view cannot be bound without running a query
+	current.View.Level = cmp.Or(v.View.Level, compat.Of(conn.Session.Settings()))
+	err = conn.ScheduleDDL().Host.InSession(ctx, conn.Session.State(), func(_ *sessions.Session, env *bind.Env) error {
+		env.Warn = func(w warning.Warning) { warnings.AddNew(w) }
+		found, err := bind.CurrentView(env, v)
+		current = cmp.Or(found, current)
+		return err
+	})
+	if isSame := current.View.Text == v.View.Text && v.View.Level != compat.Prerelease; err != nil || isSame {
+		return current, err
+	}
+	current.View.Level = compat.V01
+	return current, checkColumns(ctx, conn, snap, current, stored.Schema)
+}
+
+// checkColumns returns an error if a new view with the text of v would not have the stored columns.
+func checkColumns(ctx context.Context, conn *coord.Conn, snap *catalog.Snapshot, v *catalog.Table, stored *arrow.Schema) error {
 	database := cmp.Or(strings.ToLower(v.View.Database), v.Database)
 	if snap.Database(database) == nil {
 		database = catalog.DefaultDatabase
@@ -154,21 +181,24 @@ func checkView(ctx context.Context, conn *coord.Conn, snap *catalog.Snapshot, v 
 	if err := conn.Do(ctx, use); err != nil {
 		return err
 	}
-	undo, err := conn.Session.Overlay(map[string]string{settings.Dialect.Key: v.View.Dialect})
+	written, _ := dialect.Named(v.View.Dialect)
+	values := written.Settings()
+	values[settings.Compatibility.Key] = string(v.View.Level)
+	undo, err := conn.Session.Overlay(values)
 	if err != nil {
 		return err
 	}
 	defer undo()
 	anew, err := conn.Prepare(ctx, v.View.Text)
-	if err == nil && slices.EqualFunc(stored.Schema.Fields(), anew.Schema.Fields(), func(a, b arrow.Field) bool { return formOf(a.Type) == formOf(b.Type) }) {
+	if err == nil && slices.EqualFunc(stored.Fields(), anew.Schema.Fields(), func(a, b arrow.Field) bool { return formOf(a.Type) == formOf(b.Type) }) {
 		return nil
 	}
 	return diag.Errorf(diag.Unsupported, "its query was stored by an earlier version, and would have a different meaning in a new view").
-		WithHint("recreate it with CREATE OR REPLACE VIEW; check rows in VALUES and UNNEST, and intervals written without the keyword INTERVAL")
+		WithHint("recreate it with CREATE OR REPLACE VIEW; check stars with EXCLUDE, rows in VALUES and UNNEST, and intervals written without the keyword INTERVAL")
 }
 
-// formOf returns a signature of t that captures only its nesting and the positions of its interval types. Those are the aspects that the TrinoForms
-// dialect option affects. Other aspects are ignored, because they also change when the tables under a view are altered.
+// formOf returns a signature of t that captures only its nesting and the positions of its interval types. Those are the aspects that
+// compat.TrinoForms affects. Other aspects are ignored, because they also change when the tables under a view are altered.
 func formOf(t arrow.DataType) string {
 	return datatype.Name(datatype.MapLeaves(t, func(leaf arrow.DataType) arrow.DataType {
 		if strings.HasPrefix(datatype.Name(leaf), "interval") {

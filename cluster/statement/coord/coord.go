@@ -21,6 +21,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/statement/sessions"
 	"github.com/winnowdb/winnow/cluster/statement/tracker"
 	"github.com/winnowdb/winnow/cluster/warehouse/trash"
+	"github.com/winnowdb/winnow/proto/compat"
 )
 
 // Config holds the components and limits of a coordinator.
@@ -36,6 +37,7 @@ type Config struct {
 	Version   string
 	Zone      *time.Location // of new connections; nil: UTC
 	Dialect   string         // of new connections; "" is hive
+	Level     compat.Level   // of new connections; "" is the default
 	Engine    string         // where queries of new connections run; "" is local
 	// CheckReceiver returns an error if messages about a scheduled query cannot be sent to a receiver. If it is nil, all receivers are accepted.
 	CheckReceiver func(to string) error

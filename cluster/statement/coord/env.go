@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/compat"
 )
 
 // bindEnv returns the environment in which the names of a query are resolved.
@@ -22,7 +23,8 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 		return nil, err
 	}
 	env.Params, env.Parse = s.params, s.conn.Session.StoredParser(s.Session.Database)
-	env.ServerZone = s.conn.coord.cfg.Zone
+	env.ServerZone, env.ServerLevel = s.conn.coord.cfg.Zone, s.conn.coord.cfg.Level
+	env.Undecided = s.conn.Session.Undecided()
 	s.checker().Restrict(ctx, env)
 	s.PinVersions(ctx, env, s.checker().FilesOf)
 	user := *env // these two always use the privileges of the user, also inside a view
@@ -41,7 +43,7 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 		Set: s.conn.coord.cfg.Set, Source: s.Source, Guesses: &s.Guesses, Env: s.Env, Warn: s.Warn,
 	}
 	env.Form = func(t *catalog.Table) (*catalog.Table, error) { return paths.Form(ctx, t) }
-	env.File = func(t *ast.Table) (*catalog.Table, *logical.Values, error) {
+	env.File = func(t *ast.Table, level compat.Level) (*catalog.Table, *logical.Values, error) {
 		if err := user.Place(user.Rights, t.Path); err != nil {
 			return nil, nil, err
 		}
@@ -49,7 +51,7 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 			return nil, nil, err
 		}
 		s.LocalOnly = "the file " + ast.Quote(t.Path)
-		return paths.Resolve(ctx, t)
+		return paths.Resolve(ctx, t, level)
 	}
 	return env, nil
 }

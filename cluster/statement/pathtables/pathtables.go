@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -33,7 +34,7 @@ type Resolver struct {
 
 // Resolve resolves a path in a FROM clause. It returns a table inferred from the files. For the functions files('…') and read_text('…'), it returns one
 // row per file instead.
-func (r Resolver) Resolve(ctx context.Context, from *ast.Table) (*catalog.Table, *logical.Values, error) {
+func (r Resolver) Resolve(ctx context.Context, from *ast.Table, level compat.Level) (*catalog.Table, *logical.Values, error) {
 	location := connectors.ReadPath(from.Path)
 	if how := from.Name.Name(); ast.ListsFiles(how) {
 		rows, err := listFiles(ctx, r.Set, location, how == "read_text")
@@ -43,6 +44,7 @@ func (r Resolver) Resolve(ctx context.Context, from *ast.Table) (*catalog.Table,
 	if err != nil {
 		return nil, nil, err
 	}
+	o.Plain = !level.Has(compat.EnrichedPaths)
 	// The text of files does not show whether backslashes are escapes, but the catalog may know.
 	if o.Escaped, err = commands.InEscapedTable(ctx, r.Source, location); err != nil {
 		return nil, nil, err

@@ -21,6 +21,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/parse"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -181,9 +182,10 @@ func (r Runner) newQuery(ctx context.Context, st *ast.CreateSchedule) (*schedule
 func (r Runner) setStatement(q *schedule.Query, text ast.Definition) {
 	q.Statement, q.Database, q.Settings = text.Text, r.Session.Database(), r.Session.State().Settings
 	q.Verbatim = r.Session.Verbatim() && parse.HasReference(q.Statement)
-	if dialect.DoubleLiterals(q.Settings) && parse.MayHaveFraction(q.Statement) { // see StateOf
-		q.Settings[settings.DecimalLiterals.Key] = settings.AsDouble
+	if q.Settings == nil {
+		q.Settings = map[string]string{}
 	}
+	q.Settings[settings.Compatibility.Key] = string(compat.Of(q.Settings))
 }
 
 func props(list []ast.Property) map[string]string {
@@ -258,10 +260,29 @@ func (r Runner) alter(state schedule.State, q *schedule.Query, st *ast.AlterSche
 // process. The given overrides take precedence over the settings of q.
 func StateOf(q *schedule.Query, overrides map[string]string) sessions.State {
 	all := map[string]string{settings.Dialect.Key: settings.Dialect.Default}
-	if dialect.Of(q.Settings) == dialect.Athena { // earlier versions had only this rule, and stored none
-		all[settings.DecimalLiterals.Key] = settings.AsDecimal
+	state := sessions.State{Database: q.Database, Zone: q.Zone, Settings: all}
+	if level := LevelOf(q); level != compat.Unrecorded {
+		all[settings.Compatibility.Key] = string(level)
+	} else {
+		state.Undecided = "scheduled query " + q.Name
 	}
 	maps.Copy(all, q.Settings)
 	maps.Copy(all, overrides)
-	return sessions.State{Database: q.Database, Zone: q.Zone, Settings: all}
+	return state
+}
+
+// LevelOf returns the compatibility level of q, or compat.Unrecorded if nothing stored decides it. Version 0.2.0 stored
+// a rule for literals with every statement that needs one, and 0.1.0 had no such setting.
+func LevelOf(q *schedule.Query) compat.Level {
+	level, hasLevel := settings.Compatibility.Text(q.Settings)
+	_, hasRule := settings.DecimalLiterals.Text(q.Settings)
+	switch {
+	case hasLevel:
+		return compat.Level(level)
+	case hasRule:
+		return compat.V02
+	case dialect.Of(q.Settings) == dialect.Athena && parse.MayHaveFraction(q.Statement):
+		return compat.V01
+	}
+	return compat.Unrecorded
 }

@@ -1,20 +1,30 @@
 package scheduleddl
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/winnowdb/winnow/catalog/schedule"
+	"github.com/winnowdb/winnow/cluster/statement/sessions"
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
 func TestQueryKeepsItsDecimalLiterals(t *testing.T) {
-	q := &schedule.Query{Settings: dialect.Athena.Settings()}
+	q := &schedule.Query{Settings: dialect.Athena.Settings(), Statement: "select 1.5"}
 	if dialect.DoubleLiterals(StateOf(q, nil).Settings) {
 		t.Error("a query that was stored without a rule reads 1.5 as a double")
 	}
 	q.Settings[settings.DecimalLiterals.Key] = settings.AsDouble
 	if !dialect.DoubleLiterals(StateOf(q, nil).Settings) {
 		t.Error("the stored rule is ignored")
+	}
+}
+
+func TestQueryOfLaterLevelIsRefused(t *testing.T) {
+	session := sessions.New(sessions.Config{})
+	session.Resume(StateOf(&schedule.Query{Settings: map[string]string{settings.Compatibility.Key: "9.9"}}, nil))
+	if _, _, err := session.Parse("select 1"); err == nil || !strings.Contains(err.Error(), "9.9") {
+		t.Errorf("got %v", err)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/proto/budget"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -28,6 +29,7 @@ type Config struct {
 	Zone    *time.Location // default time zone
 	Dialect string         // default dialect; "" is hive
 	Engine  string         // default engine for queries; "" is local
+	Level   compat.Level   // default compatibility level, or ""
 	Now     func() time.Time
 	Memory  Shared // the zero value has no limit
 	// Admin reports whether the user is an administrator.
@@ -55,6 +57,7 @@ type Session struct {
 
 	noWrites      error // see RefuseWrites
 	inTransaction bool
+	undecided     string   // see State
 	advised       sync.Map // the topics of Once
 }
 
@@ -67,6 +70,9 @@ func New(cfg Config) *Session {
 	}
 	if cfg.Dialect != "" {
 		s.Option(settings.Dialect.Key, cfg.Dialect)
+	}
+	if cfg.Level != "" {
+		s.Option(settings.Compatibility.Key, string(cfg.Level))
 	}
 	if cfg.Engine != "" {
 		s.Option(settings.Engine.Key, cfg.Engine)

@@ -22,6 +22,16 @@ type State struct {
 	Inserts  int               `json:"i,omitempty"` // number of INSERTs so far in the run that a setting names
 
 	InTransaction bool `json:"t,omitempty"`
+
+	// Undecided names the stored definition that the session runs, if that has no compatibility level.
+	Undecided string `json:"-"`
+}
+
+// Undecided returns the State.Undecided with which the session was resumed.
+func (s *Session) Undecided() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.undecided
 }
 
 // State returns the current settings of the client.
@@ -65,6 +75,9 @@ func (s *Session) Resume(st State) {
 	s.resetAll()
 	for _, key := range slices.Sorted(maps.Keys(st.Settings)) {
 		if err := checkSetting(key, st.Settings[key]); err != nil {
+			if settings.Compatibility.Names(key) { // at another level, statements may mean something else
+				s.refused = err
+			}
 			s.warnNext(warning.NoEffect.New("the stored setting " + key + " has no effect, " +
 				"because SET refuses it or its value"))
 			continue
@@ -76,4 +89,5 @@ func (s *Session) Resume(st State) {
 	}
 	maps.Copy(s.vars, st.Vars)
 	s.inserts, s.inTransaction = st.Inserts, st.InTransaction
+	s.undecided = st.Undecided
 }

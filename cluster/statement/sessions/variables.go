@@ -6,6 +6,7 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/parse"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -69,7 +70,7 @@ func (s *Session) reportUndefined(text string, places []diag.Span, st ast.Statem
 	}
 	remedy += ", or write concat('$', '{…}') for that text"
 	variable := text[places[0].Start:places[0].End]
-	if removes {
+	if removes && compat.Of(s.Settings()).Has(compat.RefusedVariables) {
 		return diag.At(places[0], diag.Unknown, "the variable %s has no value, so nothing was changed", variable).
 			WithHint("%s", remedy)
 	}

@@ -7,10 +7,12 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -107,7 +109,10 @@ func (s *Statement) inOrder(n logical.Node, t *catalog.Table, names []ast.Column
 	p, fields := &logical.Project{Input: n}, n.Fields()
 	for i, c := range t.AllColumns() {
 		f := fields[from[i]]
-		var value expr.Expr = f.Column(diag.Span{})
+		value, err := s.zonesAtLevel(f.Column(diag.Span{}), c)
+		if err != nil {
+			return nil, err
+		}
 		if meanings != nil {
 			value = meanings[from[i]].Operand(value, c.Type)
 		}
@@ -188,4 +193,13 @@ func (s *Statement) createOwn(
 		err = tx.commit(ctx)
 	}
 	return err
+}
+
+// zonesAtLevel returns e with wall-clock times in place of zoned ones, if the compatibility level stores those in c.
+func (s *Statement) zonesAtLevel(e expr.Expr, c catalog.Column) (expr.Expr, error) {
+	keepsZones := datatype.IsZoned(c.Type) || !datatype.Contains(c.Type, datatype.IsTimestamp) // as exports do
+	if keepsZones || compat.Of(s.Session.Settings).Has(compat.StoredInstants) {
+		return e, nil
+	}
+	return expr.NewCast(e, datatype.WithZonedAs(e.Type(), datatype.Timestamp), e.Span())
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -21,7 +22,7 @@ func (s *Statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.Cre
 	if err != nil {
 		return nil, err
 	}
-	o := infer.Options{Escaped: escaped}
+	o := infer.Options{Escaped: escaped, Plain: !compat.Of(s.Session.Settings).Has(compat.EnrichedPaths)}
 	excludes := func(p ast.Property) bool { return p.Key == property.Exclude.Key }
 	stated := slices.Clone(st.Props)
 	if i := slices.IndexFunc(stated, excludes); i >= 0 && st.Location == "" {

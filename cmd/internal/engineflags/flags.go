@@ -8,12 +8,14 @@ import (
 	"cmp"
 	"os"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/pflag"
 
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cmd/internal/heap"
 	"github.com/winnowdb/winnow/exec/slots"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -43,10 +45,14 @@ func (f *Flags) Register(fs *pflag.FlagSet) {
 	f.registerRemotes(fs)
 	fs.StringVar(&f.TimeZone, "time-zone", "", "time zone of sessions (default: $TZ, else UTC)")
 	fs.StringVar(&f.Dialect, "dialect", os.Getenv("WINNOW_DIALECT"), "SQL dialect of sessions: hive or athena (default: hive)")
+	f.Compatibility = strings.TrimSpace(os.Getenv(compat.Variable))
 	fs.StringSliceVar(&f.AllowTransform, "allow-transform", nil, "commands that SELECT TRANSFORM may run; * allows any command")
 	fs.Lookup("allow-transform").NoOptDefVal = "*"
 	fs.IntVar(&f.Slots, "slots", slots.Cores(), "number of tasks that this process runs concurrently")
 }
+
+// Level returns the compatibility level of a command that has no session. Open refuses an unknown one.
+func (f *Flags) Level() compat.Level { return cmp.Or(compat.Level(f.Compatibility), compat.Default) }
 
 // WithDefaults returns the configuration with the defaults that depend on the environment: the nearest warehouse, and the time zone of TZ.
 func (f *Flags) WithDefaults() instance.Config {

@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/parse"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -32,6 +33,9 @@ type formerNames struct {
 // changed if it would take the place of another table.
 func (s *Shell) KeepFormerNames(ctx context.Context, tables []sample.Named) error {
 	former := sample.Former(tables)
+	if !s.opts.Client.State().Level.Has(compat.ServiceNames) {
+		copy(tables, former)
+	}
 	same := func(a, b sample.Named) bool { return a.Name == b.Name }
 	if slices.EqualFunc(tables, former, same) {
 		return nil

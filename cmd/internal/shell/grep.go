@@ -19,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/logsearch"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/exec/output/render"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -70,7 +71,8 @@ type grepRun struct {
 }
 
 func (s *Shell) newGrepRun(g Grep, args []string) (*grepRun, error) {
-	zone, err := timezone.Load(s.opts.Client.State().Zone)
+	state := s.opts.Client.State()
+	zone, err := timezone.Load(state.Zone)
 	if err != nil {
 		return nil, err
 	}
@@ -91,6 +93,7 @@ func (s *Shell) newGrepRun(g Grep, args []string) (*grepRun, error) {
 	src.needsBlanks = !p.NeedsWords() || g.hasContext()
 	// Only this kind of result shows what a brief sample has missed; see errTimeless.
 	src.hurries = g.printsRecords() && !g.hasContext() && !src.needsFormat && !g.showSQL
+	src.hurries = src.hurries && state.Level.Has(compat.EnrichedPaths) // brief samples have no plain form
 	r := &grepRun{Grep: g, logTables: src}
 	if s.person != nil && isTerminal(s.opts.Out) {
 		r.most = s.most
@@ -111,7 +114,7 @@ func (r *grepRun) openAndRun(ctx context.Context, sources []string) error {
 	onlyFiles := r.skipsFolders || len(r.namedFiles())+len(r.missing) == len(sources)
 	if r.recursive {
 		style.paths = style.paths || len(sources) > 1 || !onlyFiles
-	} else if !r.count { // which counts by table
+	} else if !r.count && s.opts.Client.State().Level.Has(compat.GrepNamesFiles) { // -c counts by table
 		style.paths = style.paths || len(sources) > 1 && onlyFiles
 	}
 	r.out = s.newRecordWriter(style, r.logTables)

@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/output/render"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -228,7 +229,9 @@ func (src *logTables) openMade(ctx context.Context, name string) (*logsearch.Tab
 	if onServer := src.shell.opts.Stores == nil; err == nil && onServer && t.Excluded() != "" {
 		src.warn(warning.NotSearched.New("skipped, because they are not data files: " + t.Excluded()))
 	}
-	isOld := !c.State().EventTime // version 0.1.0 would warn of each header, without a code by which sift could drop it
+	state := c.State()
+	// A server of version 0.1.0 would warn of each header, without a code by which sift could drop it.
+	isOld := !state.EventTime || !state.Level.Has(compat.GrepEveryLine)
 	if err == nil && src.searches && !src.needsFormat && !isOld {
 		err = t.ShowEveryLine(ctx, c, src.needsBlanks)
 	}

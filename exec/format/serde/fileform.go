@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/format/csvform"
 	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -154,7 +155,18 @@ func (t *Table) readForm(path string, text io.Reader) (all io.Reader, notes file
 
 // followsOpenCSV reports whether the table has the rules of Hive's OpenCSVSerde, which detection must not change.
 func (t *Table) followsOpenCSV() bool {
-	return t.Format.Name == "csv" && !property.Exact.Get(t.spec.props) && !csvSpark(t.spec.props)
+	return t.spec.props.isOpenCSV(t.Format) && compat.Of(t.spec.props).Has(compat.DetectionKeepsEscapes)
+}
+
+func (p props) isOpenCSV(f *Format) bool {
+	return f.Name == "csv" && !property.Exact.Get(p) && !csvSpark(p)
+}
+
+// NeedsLevel reports whether the rows of a table depend on a compatibility level that its properties do not state.
+func NeedsLevel(format string, properties map[string]string) bool {
+	f, err := Lookup(format)
+	p := props(properties)
+	return err == nil && p.isOpenCSV(f) && p.detectsFields() && property.Compatibility.Get(p) == ""
 }
 
 func firstLineOf(text []byte) []byte {

@@ -34,7 +34,7 @@ func Formats() []*Format {
 			Name:    "csv",
 			Classes: []string{"org.apache.hadoop.hive.serde2.OpenCSVSerde", "com.bizo.hive.serde.csv.CSVSerde"},
 			keys: []string{"separatorChar", "quoteChar", "escapeChar", property.Typed.Key, property.Multiline.Key, property.NullForInvalid.Key,
-				property.Padded.Key, property.Mapping.Key},
+				property.Padded.Key, property.Mapping.Key, property.Compatibility.Key},
 			check: checkCSV, types: csvTypes, decoder: newCSV, encoder: newCSVEncoder, framing: csvFraming, where: true,
 		},
 		{

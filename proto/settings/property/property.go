@@ -33,7 +33,7 @@ var (
 	OfSerDes = settings.ListOf(FieldDelimiter, ItemDelimiter, MapKeyDelimiter, Escape, TakesRest, ExtendNesting, ExtendNestingMore, ExtendedBooleans,
 		SeparatorChar, QuoteChar, EscapeChar, Multiline, Padded, Typed, NullForInvalid, Regex, RegexAnyCase, RegexGroups, RegexFurther, LogFields,
 		Mapping, AnyCase, DotsInKeys, JSONRecords, JSONRest, JSONStrings, Grok, GrokPatterns, XPath, XMLStart, XMLEnd,
-		Envelope, Payload, RegexOthers)
+		Envelope, Payload, RegexOthers, Compatibility)
 	// OfParquet lists the properties that apply to Parquet files.
 	OfParquet = settings.ListOf(ParquetCompression, ParquetTimestamp, ParquetByPosition)
 	// OfORC lists the properties that apply to ORC files.
@@ -170,6 +170,10 @@ var (
 	RecordDelimiter     = settings.Text(settings.RecordDelimiter.Key, "", "#", "the string that separates records, instead of a newline")
 	SerializationFormat = settings.Text("serialization.format", "", ",", "the field delimiter in older Hive table definitions; field.delim overrides it")
 )
+
+// Compatibility is read with compat.Of.
+var Compatibility = settings.Enum(settings.Compatibility.Key, "", []string{"0.1", "0.2"},
+	"CSV with winnow.detect: the release whose rule for backslashes applies; default: the level of the session")
 
 // The properties of individual SerDes.
 var (
