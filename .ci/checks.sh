@@ -99,7 +99,7 @@ check torture_schedulers $torture 'torture killed-schedulers 12' 'scheduled repo
 check torture_lost_disks $torture 'torture lost-disks 4' 'a take-over after a lost disk loses and repeats no row'
 check torture_writes $torture 'torture killed-writes 60' 'killed writers tear and lose nothing'
 check older_workers 'commit:28bf8d9' 'older_workers 28bf8d9 be8371b' 'workers of earlier releases change no answer (git history)'
-check released_cases '' 'released_cases fc78a00 731670b be8371b' 'the SQL cases of each release still hold (git history)'
+check released_cases '' 'released_cases fc78a00=0.1 731670b=0.1 be8371b=0.1 28bf8d9=0.2' 'the SQL cases and the manual of each release still hold (git history)'
 check tpc "$bin bench:tpc" 'python3 .ci/bench/tpc_check.py "$winnow" "$scratch"' 'the results of TPC-H and TPC-DS'
 check dbt "$bin venv:dbt" 'integration dbt_project "$(venv dbt)/dbt"' 'a dbt project with the Trino adapter'
 check athena_api "$hosts venv:athena" 'use_venv athena; integration athena_api' "boto3, the AWS CLI, PyAthena, awswrangler and dbt-athena on Athena's API"

@@ -101,10 +101,10 @@ older_workers() {
   .ci/integration/raised_protocol.sh "$(earlier "$1")"
 }
 
-# released_cases COMMIT… is skipped in a clone without those commits.
+# released_cases COMMIT=LEVEL… is skipped in a clone without those commits.
 released_cases() {
   local commit
-  for commit; do
+  for commit in "${@%=*}"; do
     has_commit "$commit" || { echo "the history of this clone does not have commit $commit"; return 77; }
   done
   go test ./cmd/winnow -run TestReleases -releases "$*"

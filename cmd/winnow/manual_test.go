@@ -20,6 +20,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/cmd/internal/shell"
 	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
+	"github.com/winnowdb/winnow/proto/compat"
 )
 
 // fence is a fenced block of a page: its info string and its lines.
@@ -37,20 +38,17 @@ var shownOutput = regexp.MustCompile("(?m)^```\\s+^```$")
 //
 // Blocks of other kinds are for CI, which has the servers and clients that they need. -update writes what is printed.
 func TestManual(t *testing.T) {
-	pages, err := filepath.Glob("../../docs/*.md")
-	if err != nil || len(pages) == 0 {
-		t.Fatalf("no pages: %v", err)
-	}
-	for _, page := range append(pages, "../../README.md") {
+	for _, page := range pagesOf(t, "../..") {
 		t.Run(strings.TrimSuffix(filepath.Base(page), ".md"), func(t *testing.T) {
-			if page, err = filepath.Abs(page); err != nil {
+			page, err := filepath.Abs(page)
+			if err != nil {
 				t.Fatal(err)
 			}
 			text, err := os.ReadFile(page)
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := runPage(t, text)
+			got := runPage(t, text, func(_, _, _ string) {})
 			if *update {
 				err = os.WriteFile(page, got, 0o644)
 			} else if !bytes.Equal(got, text) {
@@ -63,8 +61,17 @@ func TestManual(t *testing.T) {
 	}
 }
 
-// runPage returns the page with the current results of its statements.
-func runPage(t *testing.T, page []byte) []byte {
+// pagesOf returns the files of the manual in a source tree.
+func pagesOf(t *testing.T, tree string) []string {
+	pages, err := filepath.Glob(tree + "/docs/*.md")
+	if err != nil || len(pages) == 0 {
+		t.Fatalf("no pages: %v", err)
+	}
+	return append(pages, tree+"/README.md")
+}
+
+// runPage returns the page with the current results of its statements. It calls each for every result that is shown.
+func runPage(t *testing.T, page []byte, each func(input, got, shown string)) []byte {
 	if !bytes.Contains(page, []byte("```sql\n")) && !shownOutput.Match(page) {
 		return page
 	}
@@ -72,6 +79,7 @@ func runPage(t *testing.T, page []byte) []byte {
 	t.Chdir(dir)
 	bucket := enginetest.StartBucket(t)
 	f := enginetest.Config(dir)
+	f.Compatibility = os.Getenv(compat.Variable)
 	if bytes.Contains(page, []byte("--metastore thrift://")) {
 		server := metastoretest.Start(t, false)
 		server.AddDatabase("sales", dir+"/sales.db")
@@ -92,6 +100,7 @@ func runPage(t *testing.T, page []byte) []byte {
 		switch {
 		case shown:
 			printed = strings.ReplaceAll(printed, dir, "/data") // the folder that the reader stands in
+			each(string(page[blocks[i-1][4]:blocks[i-1][5]]), printed, string(body))
 			out = slices.Concat(out, page[at:m[4]], []byte(printed))
 			at = m[5]
 		case info == "sql":

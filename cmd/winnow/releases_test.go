@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"flag"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -12,24 +13,36 @@ import (
 	"testing"
 
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-var releases = flag.String("releases", "", "run the cases of all released commits, which are separated by spaces")
+var releases = flag.String("releases", "", "run the cases of releases, given as COMMIT=LEVEL and separated by spaces")
 
 const correctedFile = "testdata/compat/corrected.txt"
 
-// TestReleases runs the SQL cases of each release on the present code. Every difference in what the changelog promises
-// must be listed as a correction, and every listed one must exist.
+// TestReleases runs the SQL cases and the manual of each release on the present code, at the compatibility level of
+// that release. Every difference in what the changelog promises must be listed as a correction, and every
+// listed one must exist.
 func TestReleases(t *testing.T) {
 	commits := strings.Fields(*releases)
 	if len(commits) == 0 {
 		t.Skip("needs the git history: .ci/run released_cases")
 	}
 	corrected, failure := corrections(t), failurePattern(t)
-	var statements atomic.Int64
-	for _, commit := range commits {
-		root := testdataOf(t, commit)
+	var statements, examples atomic.Int64
+	for _, release := range commits {
+		commit, level, _ := strings.Cut(release, "=")
+		differs := func(t *testing.T, file, input, got, want string) {
+			key := level + " " + file + ": " + strings.Join(strings.Fields(input), " ")
+			if corrected[key] == nil {
+				t.Errorf("not in %s:\n%s\ngot\n%swant\n%s", correctedFile, key, got, want)
+				return
+			}
+			corrected[key].Store(true)
+		}
+		tree := treeOf(t, commit)
+		root := filepath.Join(tree, "testdata")
 		check := func(t *testing.T, c *sqlCase, on *stage) {
 			if c.golden {
 				last := c.steps[len(c.steps)-1]
@@ -38,18 +51,34 @@ func TestReleases(t *testing.T) {
 			}
 			for _, s := range c.steps {
 				statements.Add(1)
-				key := strings.TrimPrefix(c.file, root+"/") + ": " + strings.Join(strings.Fields(s.sql), " ")
-				switch {
-				case s.holds() || on.mayDiffer(s, failure):
-				case corrected[key] != nil:
-					corrected[key].Store(true)
-				default:
-					t.Errorf("not in %s:\n%s\ngot\n%swant\n%s", correctedFile, key, s.got.text, s.want)
+				if !s.holds() && !on.mayDiffer(s, failure) {
+					differs(t, strings.TrimPrefix(c.file, root+"/"), s.sql, s.got.text, s.want)
 				}
 			}
 		}
 		for name, s := range suites {
+			s.level = level
 			t.Run(commit+"/"+name, func(t *testing.T) { s.each(t, root, check) })
+		}
+		if _, err := os.Stat(filepath.Join(tree, "docs", "upgrade.md")); err != nil {
+			continue // a development build
+		}
+		for _, page := range pagesOf(t, tree) {
+			file := strings.TrimPrefix(page, tree+"/")
+			t.Run(commit+"/"+file, func(t *testing.T) {
+				t.Setenv(compat.Variable, level)
+				text, err := os.ReadFile(page)
+				if err != nil {
+					t.Fatal(err)
+				}
+				runPage(t, text, func(input, got, want string) {
+					examples.Add(1)
+					if !showsPlan.MatchString(input) && promised(got) != promised(want) {
+						firstLine, _, _ := strings.Cut(input, "\n")
+						differs(t, file, firstLine, got, want)
+					}
+				})
+			})
 		}
 	}
 	for key, seen := range corrected {
@@ -57,7 +86,19 @@ func TestReleases(t *testing.T) {
 			t.Errorf("%s lists a result that has not changed:\n%s", correctedFile, key)
 		}
 	}
-	t.Logf("%d statements of %d releases, %d corrected results", statements.Load(), len(commits), len(corrected))
+	t.Logf("%d statements and %d examples of %d releases, %d corrected results",
+		statements.Load(), examples.Load(), len(commits), len(corrected))
+}
+
+var (
+	showsPlan = regexp.MustCompile(`(?im)^explain `)
+	advice    = regexp.MustCompile(`(?m)^ *(warning|note|hint): .*\n`)
+	errorText = regexp.MustCompile(`(?m)^(winnow: [A-Z_]+)\b.*`)
+)
+
+// promised returns the output of an example without the texts whose wording may change.
+func promised(output string) string {
+	return errorText.ReplaceAllString(advice.ReplaceAllString(output, ""), "$1")
 }
 
 // mayDiffer reports whether the outcome of st differs from the released one only in what is not promised.
@@ -92,8 +133,8 @@ func failurePattern(t *testing.T) *regexp.Regexp {
 func corrections(t *testing.T) map[string]*atomic.Bool {
 	listed := map[string]*atomic.Bool{}
 	for block := range strings.SplitSeq(strings.TrimSpace(readTree(t, correctedFile)), "\n\n") {
-		if !strings.HasPrefix(block, "# ") {
-			t.Errorf("%s gives no reason for\n%s", correctedFile, block)
+		if !strings.HasPrefix(block, "# ") || !strings.Contains(block, "\n# Evidence: ") {
+			t.Errorf("%s lacks the reason or the evidence for\n%s", correctedFile, block)
 		}
 		for line := range strings.SplitSeq(block, "\n") {
 			if !strings.HasPrefix(line, "# ") {
@@ -104,17 +145,17 @@ func corrections(t *testing.T) map[string]*atomic.Bool {
 	return listed
 }
 
-// testdataOf extracts the folder testdata of a commit.
-func testdataOf(t *testing.T, commit string) string {
+// treeOf extracts the cases and the manual of a commit.
+func treeOf(t *testing.T, commit string) string {
 	dir := t.TempDir()
 	archive := filepath.Join(dir, "cases.tar")
 	for _, args := range [][]string{
-		{"git", "-C", "../..", "archive", "-o", archive, commit, "testdata"},
+		{"git", "-C", "../..", "archive", "-o", archive, commit, "testdata", "*.md"},
 		{"tar", "-xf", archive, "-C", dir},
 	} {
 		if out, err := exec.Command(args[0], args[1:]...).CombinedOutput(); err != nil {
 			t.Fatalf("%q: %v\n%s", args, err, out)
 		}
 	}
-	return filepath.Join(dir, "testdata")
+	return dir
 }

@@ -36,6 +36,7 @@ const testdata = "../../testdata"
 type suite struct {
 	files   string // a pattern below testdata
 	zone    string // "": UTC
+	level   string // of compatibility; "": the default
 	logins  bool   // statements name their user, and root is the administrator
 	hints   bool   // errors are recorded with their hints
 	partial bool   // results are patterns, which -update leaves alone
@@ -177,6 +178,7 @@ type stage struct {
 func (s suite) open(t *testing.T, dir string, files []txtar.File) *stage {
 	on := &stage{suite: s, dir: dir, config: enginetest.Config(dir), conns: map[string]*coord.Conn{}}
 	on.names = []string{dir, "$DIR"}
+	on.config.Compatibility = s.level
 	if s.zone != "" {
 		on.config.TimeZone = s.zone
 	}
