@@ -55,7 +55,7 @@ random_tests() {
     TypesRoundTrip DeclaredTraits)
   local costly=(BackupsDuringWrites WriteLaw KindsInRandomTrees PlainOperators ValuesComeBack
     Aggregates CorrelatedSubqueries GuardedExpressions RowPatterns AggregateOverJoin ExactlyOnce ListingOrders
-    FilesAreThoseThatThePatternNames PathPrefixesChangeNoResult ArchivesAreExact DeclaredOrders)
+    FilesAreThoseThatThePatternNames PathPrefixesChangeNoResult ArchivesAreExact WordsChangeNoOtherRows DeclaredOrders)
   scaled "$(amount 4 75)" "${cheap[@]}"
   scaled "$(amount 4 15)" "${costly[@]}"
   [ -z "$WINNOW_LONG" ] || scaled 15 DamageIsReported

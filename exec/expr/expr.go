@@ -28,6 +28,13 @@ type Column struct {
 	Name  string // for people
 	T     arrow.DataType
 	At    diag.Span
+	Origin
+}
+
+// Origin says where the values of a column come from. Only the binder reads it.
+type Origin struct {
+	PartitionKey bool // NULL denotes the default partition
+	Tenths       bool // the scale comes from a literal such as 1.0
 }
 
 // Literal is a constant, stored as an Arrow array with one value.

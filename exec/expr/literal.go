@@ -141,3 +141,12 @@ func boolOf(e Expr) (v, ok bool) {
 	b, ok := l.Value.(*array.Boolean)
 	return ok && b.Value(0), ok
 }
+
+// LiteralText returns the value of e if it is a string constant other than NULL.
+func LiteralText(e Expr) (string, bool) {
+	lit, ok := e.(*Literal)
+	if !ok || !datatype.IsText(lit.Type()) || IsNull(lit) {
+		return "", false
+	}
+	return datatype.Text(lit.Value, 0), true
+}

@@ -21,14 +21,14 @@ var collections = []Aggregate{
 		},
 	},
 	{
-		Name: "collect_set", IgnoresDistinct: true, UsesOrder: true,
+		Name: "collect_set", Uses: Grouped.first, IgnoresDistinct: true, UsesOrder: true,
 		Doc: "collect_set(x): an array of the distinct non-NULL values of x, or [] if there are none",
 		Bind: func(args []Arg) (AggBound, error) {
 			return bindCollect("collect_set", args, collectState{empty: true, distinct: true})
 		},
 	},
 	{
-		Name: "set_agg", IgnoresDistinct: true, UsesOrder: true,
+		Name: "set_agg", Uses: Grouped.first, IgnoresDistinct: true, UsesOrder: true,
 		Doc:  "set_agg(x): an array of the distinct non-NULL values of x, or NULL if there are none",
 		Bind: func(args []Arg) (AggBound, error) { return bindCollect("set_agg", args, collectState{distinct: true}) },
 	},
@@ -38,7 +38,7 @@ var collections = []Aggregate{
 		Bind: func(args []Arg) (AggBound, error) { return bindCollect("array_agg", args, collectState{nulls: true}) },
 	},
 	{
-		Name: "map_agg", UsesOrder: true, KeepsNulls: 2,
+		Name: "map_agg", Uses: Grouped.first, UsesOrder: true, KeepsNulls: 2,
 		Doc: "map_agg(k, v): a map from each non-NULL k to its v. For duplicate keys, the first value is used",
 		Bind: func(args []Arg) (AggBound, error) {
 			if err := wantArgs("map_agg", args, 2, 2); err != nil {

@@ -19,7 +19,7 @@ var mapAggregates = []Aggregate{
 		Doc: "map_union(m): a map with the entries of all maps. For duplicate keys, the first value is used",
 	},
 	{
-		Name: "multimap_agg", UsesOrder: true, KeepsNulls: 2, Bind: bindMultimapAgg,
+		Name: "multimap_agg", Uses: Grouped.first, UsesOrder: true, KeepsNulls: 2, Bind: bindMultimapAgg,
 		Doc: "multimap_agg(k, v): a map from each non-NULL k to the array of its values",
 	},
 	{
@@ -27,7 +27,7 @@ var mapAggregates = []Aggregate{
 		Doc: "numeric_histogram(n, x[, weight]): histogram_numeric(x, n) as a map from centres to heights",
 	},
 	{
-		Name: "approx_most_frequent", Bind: bindMostFrequent,
+		Name: "approx_most_frequent", Uses: Grouped.beforeLast, Bind: bindMostFrequent,
 		Doc: "approx_most_frequent(k, x, capacity): approx_top_k(x, k) as a map, tracking at least capacity values",
 	},
 }

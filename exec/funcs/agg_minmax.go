@@ -16,13 +16,13 @@ import (
 // extremes lists the aggregates min and max.
 var extremes = []Aggregate{
 	{
-		Name: "max", IgnoresDistinct: true,
+		Name: "max", Uses: Maximized.Each, IgnoresDistinct: true,
 		Doc:    "max(x): the greatest x; strings compare byte by byte, arrays and structs element by element, and NaN is greater than all numbers",
 		Bind:   func(args []Arg) (AggBound, error) { return bindExtreme("max", args, true) },
 		Traits: AggTraits{IgnoresOrder: true, MergedBy: "max", Extreme: Largest},
 	},
 	{
-		Name: "min", IgnoresDistinct: true,
+		Name: "min", Uses: Minimized.Each, IgnoresDistinct: true,
 		Doc:    "min(x): the least x; strings compare byte by byte, arrays and structs element by element, and NaN is greater than all numbers",
 		Bind:   func(args []Arg) (AggBound, error) { return bindExtreme("min", args, false) },
 		Traits: AggTraits{IgnoresOrder: true, MergedBy: "min", Extreme: Least},

@@ -55,7 +55,7 @@ func (s *anyState) Final(mem memory.Allocator) (arrow.Array, error)   { return s
 func (s *anyState) Size() int64                                       { return s.size() }
 
 func bestAggregate(name string, aliases []string, doc string, greatest bool) Aggregate {
-	return Aggregate{Name: name, Aliases: aliases, Doc: doc, UsesOrder: true, KeepsNulls: 1, Bind: func(args []Arg) (AggBound, error) {
+	return Aggregate{Name: name, Aliases: aliases, Doc: doc, UsesOrder: true, KeepsNulls: 1, Uses: extremeUse(greatest).last, Bind: func(args []Arg) (AggBound, error) {
 		if err := wantArgs(name, args, 2, 2); err != nil {
 			return AggBound{}, err
 		}

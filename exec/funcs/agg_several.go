@@ -34,7 +34,7 @@ func severalAggregate(name string, greatest bool) Aggregate {
 			return s
 		}}, nil
 	}
-	return Aggregate{Name: name, UsesOrder: true, KeepsNulls: 1, Bind: func(args []Arg) (AggBound, error) {
+	return Aggregate{Name: name, Uses: extremeUse(greatest).beforeLast, UsesOrder: true, KeepsNulls: 1, Bind: func(args []Arg) (AggBound, error) {
 		if err := wantArgs(written, args, 2, 3); err != nil {
 			return AggBound{}, err
 		}

@@ -17,7 +17,7 @@ import (
 // sketches are the aggregates over hashes or counts of distinct values.
 var sketches = []Aggregate{
 	{
-		Name: "approx_distinct", Aliases: []string{"approx_count_distinct", "ndv"}, IgnoresDistinct: true,
+		Name: "approx_distinct", Aliases: []string{"approx_count_distinct", "ndv"}, Uses: Grouped.Each, IgnoresDistinct: true,
 		Doc: "approx_distinct(x, …): the approximate number of distinct values of x, using HyperLogLog (standard error 0.8%)",
 		Bind: func(args []Arg) (AggBound, error) {
 			if err := wantArgs("approx_distinct", args, 1, -1); err != nil {
@@ -38,7 +38,7 @@ var sketches = []Aggregate{
 		},
 	},
 	{
-		Name: "histogram", UsesOrder: true,
+		Name: "histogram", Uses: Grouped.first, UsesOrder: true,
 		Doc: "histogram(x): a map from each distinct value of x to the number of times it occurs",
 		Bind: func(args []Arg) (AggBound, error) {
 			if err := wantArgs("histogram", args, 1, 1); err != nil {
@@ -49,7 +49,7 @@ var sketches = []Aggregate{
 		},
 	},
 	{
-		Name: "approx_top_k",
+		Name: "approx_top_k", Uses: Grouped.first,
 		Doc:  "approx_top_k(x, k): the k most frequent values of x with their counts. The result is exact as long as each task can track all of its distinct values",
 		Bind: bindTopK,
 	},

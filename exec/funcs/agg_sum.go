@@ -12,7 +12,7 @@ import (
 // sums lists the aggregates sum and avg.
 var sums = []Aggregate{
 	{
-		Name:   "sum",
+		Name: "sum", Uses: AsValue.Each,
 		Doc:    "sum(x): the sum of x. The result is bigint for integers, decimal(p+10,s) for decimals, an interval for intervals, and otherwise double. A bigint overflow causes an error",
 		Bind:   bindSum,
 		Traits: AggTraits{IgnoresOrder: true, MergedBy: "sum"},

@@ -116,7 +116,7 @@ func hiveSecond(v decimal128.Num) decimal128.Num {
 	return v
 }
 
-func isMoment(t arrow.DataType) bool { return isDate(t) || isTimestamp(t) || isLTZ(t) || isTZ(t) }
+func isMoment(t arrow.DataType) bool { return datatype.IsMoment(t) }
 
 // swapped returns b with the order of its two arguments reversed.
 func swapped(b Bound) Bound {

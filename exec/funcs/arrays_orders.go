@@ -14,8 +14,8 @@ import (
 // arrayOrders lists the Trino functions that select, count and order array elements.
 var arrayOrders = []Scalar{
 	{Name: "combinations", Doc: "combinations(a, n): all combinations of n (at most 5) elements of a, in their original order; size(combinations(array(1, 2, 3), 2)) is 3", Bind: bindCombinations},
-	{Name: "contains_sequence", Doc: "contains_sequence(a, b): whether a contains all elements of b consecutively and in the same order; contains_sequence(array(1, 2, 3), array(2, 3)) is true", Bind: bindContainsSequence},
-	{Name: "array_histogram", Doc: "array_histogram(a): a map from each distinct element to the number of times it occurs; array_histogram(array('x', 'x'))['x'] is 2", Bind: bindArrayHistogram},
+	{Name: "contains_sequence", Uses: Equated.Each, Doc: "contains_sequence(a, b): whether a contains all elements of b consecutively and in the same order; contains_sequence(array(1, 2, 3), array(2, 3)) is true", Bind: bindContainsSequence},
+	{Name: "array_histogram", Uses: Equated.Each, Doc: "array_histogram(a): a map from each distinct element to the number of times it occurs; array_histogram(array('x', 'x'))['x'] is 2", Bind: bindArrayHistogram},
 	{Name: "map_zip_with", Doc: "map_zip_with(m, n, (k, x, y) -> e): merges two maps by computing e for each key of m or n. A missing value is passed as NULL; map_zip_with(map('a', 1), map('a', 2), (k, x, y) -> x + y)['a'] is 3",
 		Params: mapZipParams, Bind: bindMapZipWith},
 }

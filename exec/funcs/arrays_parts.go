@@ -15,7 +15,7 @@ import (
 
 // arrayParts lists Trino's functions for arrays and maps. As in Trino, positions start at 1.
 var arrayParts = []Scalar{
-	{Name: "array_sort", Doc: "array_sort(a[, (x, y) -> n]): the elements in ascending order, NULLs last. With a comparator, x sorts before y if n is negative; array_sort(array(2, 1))[0] is 1", Params: sortParams, Bind: func(args []Arg) (Bound, error) {
+	{Name: "array_sort", Uses: ElementsSorted.first, Doc: "array_sort(a[, (x, y) -> n]): the elements in ascending order, NULLs last. With a comparator, x sorts before y if n is negative; array_sort(array(2, 1))[0] is 1", Params: sortParams, Bind: func(args []Arg) (Bound, error) {
 		if len(args) > 1 {
 			return bindSortBy(args)
 		}
@@ -38,7 +38,7 @@ var arrayParts = []Scalar{
 		Doc: "array_last(a): the last element, or NULL if a is empty; array_last(array(7, 8)) is 8"},
 	{Name: "shuffle", Volatile: true, Bind: bindShuffle,
 		Doc: "shuffle(a): the elements in random order; size(shuffle(array(1, 2))) is 2"},
-	{Name: "arrays_overlap", Doc: "arrays_overlap(a, b): whether a and b have an element in common; arrays_overlap(array(1, 2), array(2)) is true", Bind: bindOverlap},
+	{Name: "arrays_overlap", Uses: Equated.Each, Doc: "arrays_overlap(a, b): whether a and b have an element in common; arrays_overlap(array(1, 2), array(2)) is true", Bind: bindOverlap},
 	{Name: "map_entries", Doc: "map_entries(m): an array of the entries of m, each a struct of key and value; size(map_entries(map('a', 1))) is 1", Bind: bindMapEntries},
 	strict("split_to_map", "split_to_map(s, between, within): parses s into a map. The delimiter between separates the entries, and the delimiter within separates each key from its value; split_to_map('a=1&b=2', '&', '=')['b'] is '2'",
 		datatype.Map(datatype.String, datatype.String), splitToPairs("split_to_map", true), onlyText, onlyText, onlyText),

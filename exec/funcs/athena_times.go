@@ -22,7 +22,7 @@ var athenaTimes = []Scalar{
 	{Name: "human_readable_seconds", Bind: failingBind("%[1]s is not a number of seconds", hiveBind("human_readable_seconds"))},
 	{Name: TeradataFormat, Bind: failingBind(mismatch, bindTeradataFormat),
 		Traits: Traits{Order: patternOrder(javatime.NewTeradata)}},
-	{Name: "date", Bind: func(args []Arg) (Bound, error) {
+	{Name: "date", Uses: AsTime.Each, Bind: func(args []Arg) (Bound, error) {
 		if err := wantArgs("date", args, 1, 1); err != nil {
 			return Bound{}, err
 		}

@@ -123,10 +123,10 @@ func CommonCompare(a, b arrow.DataType) (arrow.DataType, error) {
 		return datatype.TimestampLTZ, nil // see castTime
 	}
 	if datatype.Equal(a, b) {
-		return a, nil
+		return datatype.WithMeanings(a, a, b), nil
 	}
 	if t := oneWay(a, b, compareTo); t != nil {
-		return t, nil
+		return datatype.WithMeanings(t, a, b), nil
 	}
 	if t, err := commonNested(a, b, CommonCompare); t != nil || err != nil {
 		return t, err
@@ -186,10 +186,10 @@ func CommonBranch(types ...arrow.DataType) (arrow.DataType, error) {
 
 func commonBranch(a, b arrow.DataType) (arrow.DataType, error) {
 	if datatype.Equal(a, b) {
-		return a, nil
+		return datatype.WithMeanings(a, a, b), nil
 	}
 	if t := oneWay(a, b, branchTo); t != nil {
-		return t, nil
+		return datatype.WithMeanings(t, a, b), nil
 	}
 	if t, err := commonNested(a, b, commonBranch); t != nil || err != nil {
 		return t, err

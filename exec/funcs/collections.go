@@ -14,7 +14,7 @@ import (
 var containers = []Scalar{
 	{Name: "array", Doc: "array(a, …): an array of the arguments; array(1, 2)[0] is 1", Bind: bindArray,
 		Traits: Traits{NeverFails: always}},
-	{Name: "map", Doc: "map(k, v, …): a map of the given keys and values. For duplicate keys, the last value is used; map('a', 1)['a'] is 1", Bind: bindMap},
+	{Name: "map", Uses: Grouped.keys, Doc: "map(k, v, …): a map of the given keys and values. For duplicate keys, the last value is used; map('a', 1)['a'] is 1", Bind: bindMap},
 	{Name: "struct", Aliases: []string{"row"}, Doc: "struct(a, …): a struct with the fields col1, col2, …; struct(1, 'x').col2 is 'x'", Bind: bindStruct,
 		Traits: Traits{NeverFails: always}},
 	{Name: "named_struct", Doc: "named_struct('n', v, …): a struct with named fields; named_struct('a', 1).a is 1", Bind: bindNamedStruct,
@@ -31,7 +31,7 @@ var containers = []Scalar{
 		Traits: Traits{NeverFails: always}},
 	{Name: "element_at", Doc: "element_at(x, i): element i of an array (counted from 1, or from the end if negative), or the value for key i of a map; element_at(array('a', 'b'), -1) is 'b'", Bind: bindElementAt,
 		Traits: Traits{Cost: TextCost}},
-	{Name: "map_from_entries", Doc: "map_from_entries(array of structs of two fields): a map built from an array of key-value structs; map_from_entries(array(struct('a', 1)))['a'] is 1", Bind: bindMapFromEntries},
+	{Name: "map_from_entries", Uses: Equated.Each, Doc: "map_from_entries(array of structs of two fields): a map built from an array of key-value structs; map_from_entries(array(struct('a', 1)))['a'] is 1", Bind: bindMapFromEntries},
 }
 
 func bindArray(args []Arg) (Bound, error) {

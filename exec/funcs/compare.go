@@ -18,19 +18,19 @@ import (
 
 // comparisons lists the operators that compare two values, and BETWEEN.
 var comparisons = []Scalar{
-	{Name: "=", Aliases: []string{"=="}, Doc: "a = b: whether a and b are equal, NULL if either is NULL; NaN equals NaN; '10.0' = 10 is true", Bind: bindCompare("="),
+	{Name: "=", Aliases: []string{"=="}, Uses: Equated.Each, Doc: "a = b: whether a and b are equal, NULL if either is NULL; NaN equals NaN; '10.0' = 10 is true", Bind: bindCompare("="),
 		Traits: comparisonTraits},
-	{Name: "<>", Aliases: []string{"!="}, Doc: "a <> b: whether a and b differ, NULL if either is NULL; 1 <> 2 is true", Bind: bindCompare("<>"),
+	{Name: "<>", Aliases: []string{"!="}, Uses: Equated.Each, Doc: "a <> b: whether a and b differ, NULL if either is NULL; 1 <> 2 is true", Bind: bindCompare("<>"),
 		Traits: comparisonTraits},
-	{Name: "<", Doc: "a < b: whether a is less than b. Strings compare byte by byte, and NaN is greater than all numbers; '10' < '9' is true", Bind: bindCompare("<"),
+	{Name: "<", Uses: Compared.Each, Doc: "a < b: whether a is less than b. Strings compare byte by byte, and NaN is greater than all numbers; '10' < '9' is true", Bind: bindCompare("<"),
 		Traits: comparisonTraits},
-	{Name: "<=", Doc: "a <= b: whether a is less than or equal to b; 2 <= 2 is true", Bind: bindCompare("<="),
+	{Name: "<=", Uses: Compared.Each, Doc: "a <= b: whether a is less than or equal to b; 2 <= 2 is true", Bind: bindCompare("<="),
 		Traits: comparisonTraits},
-	{Name: ">", Doc: "a > b: whether a is greater than b; 2 > 1 is true", Bind: bindCompare(">"),
+	{Name: ">", Uses: Compared.Each, Doc: "a > b: whether a is greater than b; 2 > 1 is true", Bind: bindCompare(">"),
 		Traits: comparisonTraits},
-	{Name: ">=", Doc: "a >= b: whether a is greater than or equal to b; 2 >= 3 is false", Bind: bindCompare(">="),
+	{Name: ">=", Uses: Compared.Each, Doc: "a >= b: whether a is greater than or equal to b; 2 >= 3 is false", Bind: bindCompare(">="),
 		Traits: comparisonTraits},
-	{Name: "<=>", Aliases: []string{"is_not_distinct_from"}, Doc: "a <=> b: null-safe equality: like =, but NULL equals NULL; NULL <=> NULL is true", Bind: bindNullSafe,
+	{Name: "<=>", Aliases: []string{"is_not_distinct_from"}, Uses: Equated.Each, Doc: "a <=> b: null-safe equality: like =, but NULL equals NULL; NULL <=> NULL is true", Bind: bindNullSafe,
 		Traits: Traits{NeverFails: always, OnlyCompares: always, Cost: CheapCost}},
 }
 

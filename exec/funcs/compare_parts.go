@@ -13,7 +13,7 @@ import (
 
 // partOrders holds the function that the binder uses for <, <=, > and >= on arrays and structs.
 var partOrders = []Scalar{
-	{Name: "compare_parts", Doc: "compare_parts(a, b): -1, 0 or 1 according to the first elements or fields that differ, or NULL if a NULL precedes them; compare_parts(array(1, 2), array(1, 3)) is -1",
+	{Name: "compare_parts", Uses: Compared.Each, Doc: "compare_parts(a, b): -1, 0 or 1 according to the first elements or fields that differ, or NULL if a NULL precedes them; compare_parts(array(1, 2), array(1, 3)) is -1",
 		Bind: bindCompareParts, Traits: Traits{NeverFails: always}},
 }
 

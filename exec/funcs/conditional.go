@@ -13,14 +13,14 @@ import (
 
 // conditionals lists the functions that return one of their arguments.
 var conditionals = []Scalar{
-	{Name: "if", Doc: "if(c, a, b): a if c is true, else b; if(1 = 1, 'a', 'b') is 'a'", Bind: bindIf},
-	{Name: "coalesce", Aliases: []string{"nvl"}, Doc: "coalesce(a, …): the first argument that is not NULL; coalesce(NULL, 2) is 2", Bind: bindCoalesce,
+	{Name: "if", Uses: Returned.Each, Doc: "if(c, a, b): a if c is true, else b; if(1 = 1, 'a', 'b') is 'a'", Bind: bindIf},
+	{Name: "coalesce", Aliases: []string{"nvl"}, Uses: NullTested.Each, Doc: "coalesce(a, …): the first argument that is not NULL; coalesce(NULL, 2) is 2", Bind: bindCoalesce,
 		Traits: Traits{NeverFails: always, Cost: TextCost}},
 	{Name: "nullif", Doc: "nullif(a, b): NULL if a = b, else a; nullif(1, 2) is 1", Bind: bindNullif,
 		Traits: Traits{NeverFails: always, Cost: TextCost}},
-	{Name: "greatest", Doc: "greatest(a, …): the greatest argument, or NULL if any argument is NULL; greatest(1, 3, 2) is 3", Bind: bindExtremeOf("greatest", 1),
+	{Name: "greatest", Uses: Maximized.Each, Doc: "greatest(a, …): the greatest argument, or NULL if any argument is NULL; greatest(1, 3, 2) is 3", Bind: bindExtremeOf("greatest", 1),
 		Traits: Traits{NeverFails: always}},
-	{Name: "least", Doc: "least(a, …): the least argument, or NULL if any argument is NULL; least(1, 3, 2) is 1", Bind: bindExtremeOf("least", -1),
+	{Name: "least", Uses: Minimized.Each, Doc: "least(a, …): the least argument, or NULL if any argument is NULL; least(1, 3, 2) is 1", Bind: bindExtremeOf("least", -1),
 		Traits: Traits{NeverFails: always}},
 	{Name: "assert_true", Doc: "assert_true(c): returns NULL if c is true, and fails the query otherwise", Bind: bindAssert},
 }

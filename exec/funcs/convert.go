@@ -35,6 +35,9 @@ func castFunction(name string, t arrow.DataType, example string) Scalar {
 			return Bound{}, err
 		}
 		k, err := CastKernel(args[0].Type, t)
+		if datatype.HasMeaning(args[0].Type) { // only a real cast reads its values
+			return Bound{Casts: []arrow.DataType{t}, Type: t, Kernel: sameKernel}, err
+		}
 		return Bound{Type: t, Kernel: k}, err
 	}, Traits: Traits{Order: order}}
 }

@@ -17,7 +17,7 @@ var dateFloors = []Scalar{
 		Traits: Traits{Order: floorOrder}},
 	{Name: "ceil_unit", Doc: "ceil_unit(t, unit): CEIL(t TO unit), which rounds t up to the start of the next unit unless t is already on a boundary; ceil_unit(timestamp '2020-05-06 07:08:09', 'day') is timestamp '2020-05-07 00:00:00'", Bind: bindFloorUnit("ceil_unit", 1, true),
 		Traits: Traits{Order: floorOrder}},
-	{Name: "date_trunc", Doc: "date_trunc(unit, t): t truncated to the start of the unit; date_trunc('hour', timestamp '2020-05-06 07:08:09') is timestamp '2020-05-06 07:00:00'", Bind: bindFloorUnit("date_trunc", 0, false),
+	{Name: "date_trunc", Uses: AsTime.last, Doc: "date_trunc(unit, t): t truncated to the start of the unit; date_trunc('hour', timestamp '2020-05-06 07:08:09') is timestamp '2020-05-06 07:00:00'", Bind: bindFloorUnit("date_trunc", 0, false),
 		Traits: Traits{Order: floorOrder}},
 	{Name: "tumbling_window", Doc: "tumbling_window(t, width[, origin]): the start of the fixed-width window that contains t. Windows are aligned to origin (default 1970-01-01); tumbling_window(timestamp '2020-05-06 07:08:09', interval '5' minute) is timestamp '2020-05-06 07:05:00'", Bind: bindWindowStart("tumbling_window", 0, 1, datatype.DaysOf(1970, 1, 1)),
 		Traits: Traits{Order: floorOrder}},

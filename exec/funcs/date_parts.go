@@ -101,7 +101,7 @@ func isoWeek(d int32) int32 {
 // clockPart returns the definition of a SQL function that extracts a field, such as the hour, from a time. The field is computed as (seconds since
 // midnight / unit) % wrap.
 func clockPart(name, doc string, unit, wrap int) Scalar {
-	return Scalar{Name: name, Doc: doc, Bind: func(args []Arg) (Bound, error) {
+	return Scalar{Name: name, Uses: AsTime.Each, Doc: doc, Bind: func(args []Arg) (Bound, error) {
 		ofSecond := func(sec int64) int32 {
 			_, s := datatype.SplitSecond(sec)
 			return int32(s / unit % wrap)

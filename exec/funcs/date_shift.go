@@ -41,7 +41,7 @@ var dateShifts = []Scalar{
 		}), aDay).with(Traits{Order: ascending}),
 	strict("next_day", "next_day(d, weekday): the first date after d that falls on the weekday, given as its full name or its first 2 or 3 letters; next_day('2020-01-01', 'MO') is '2020-01-06'", datatype.String, nextDay, aDay, onlyText).
 		with(Traits{Order: isoTextOrder}),
-	{Name: "trunc", Doc: "trunc(d, 'MM' | 'Q' | 'YEAR'): the first day of d's month, quarter or year; trunc('2020-05-06', 'Q') is '2020-04-01'. trunc(x[, n]): x truncated to n decimal places; trunc(1234.567D, 2) is 1234.56", Bind: bindTrunc,
+	{Name: "trunc", Uses: AsValue.first, Doc: "trunc(d, 'MM' | 'Q' | 'YEAR'): the first day of d's month, quarter or year; trunc('2020-05-06', 'Q') is '2020-04-01'. trunc(x[, n]): x truncated to n decimal places; trunc(1234.567D, 2) is 1234.56", Bind: bindTrunc,
 		Traits: Traits{Order: isoTextOrder}},
 	{Name: "datetime_legacy_hybrid_calendar", Doc: "datetime_legacy_hybrid_calendar(d): d converted to the hybrid calendar, which is Julian before 1582-10-15; datetime_legacy_hybrid_calendar(date '1582-10-14') is date '1582-10-04'", Bind: bindHybrid,
 		Traits: Traits{Order: unordered}},

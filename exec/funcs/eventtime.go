@@ -153,6 +153,10 @@ func textStamps(c *Ctx, v, path, modified Vec, zone *time.Location) func(i int) 
 	}
 }
 
+const eventTimeHint = "use the column `$time`, which is the time of the record as a timestamp"
+
+func beginsWithYear(text []byte) bool { return len(text) > 4 && text[4] == '-' }
+
 func sortableTime(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	texts := bytesOf(args[0])
 	for i := range n {
@@ -160,12 +164,12 @@ func sortableTime(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 			continue
 		}
 		b := texts.at(i)
-		if len(b) > 4 && b[4] == '-' {
+		if beginsWithYear(b) {
 			continue
 		}
 		if _, isTime := logtime.Parse(b); isTime || logtime.IsClock(b) {
 			return nil, diag.Errorf(diag.BadValue, "the string %q cannot be compared with a date or a timestamp", b).
-				WithHint("use the column `$time`, which is the time of the record as a timestamp")
+				WithHint(eventTimeHint)
 		}
 	}
 	return sameKernel(c, args, n)

@@ -18,7 +18,7 @@ import (
 // formatting lists the functions that format numbers and strings with a pattern.
 var formatting = []Scalar{
 	{Name: "format_number", Doc: "format_number(x, d): formats x with thousands separators and d decimal places, rounding half to even. d can also be a java.text.DecimalFormat pattern; format_number(12332.123456, 4) is '12,332.1235'", Bind: bindFormatNumber},
-	{Name: "printf", Aliases: []string{"format"}, Doc: "printf(format, a, …): formats the arguments with a java.util.Formatter format string, such as %tF for a date; printf('%05d|%s', 42, 'x') is '00042|x'", Bind: bindFormat(false)},
+	{Name: "printf", Aliases: []string{"format"}, Uses: formatUses, Doc: "printf(format, a, …): formats the arguments with a java.util.Formatter format string, such as %tF for a date; printf('%05d|%s', 42, 'x') is '00042|x'", Bind: bindFormat(false)},
 }
 
 // digitText is a decimal number stored as a sign and a string of digits. The decimal point is just before digits[point].

@@ -132,6 +132,7 @@ type Scalar struct {
 	// the accepted types.
 	Bind   func(args []Arg) (Bound, error)
 	Traits Traits
+	Uses   Uses // nil: AsCast
 }
 
 // State is the state of one aggregate for many groups, numbered from 0.
@@ -201,6 +202,7 @@ type Aggregate struct {
 	KeepsNulls int
 	Bind       func(args []Arg) (AggBound, error)
 	Traits     AggTraits
+	Uses       Uses // nil: AsCast
 }
 
 // WindowState computes a pure window function (rank, lag, …) over partitions of ordered rows.

@@ -14,7 +14,7 @@ import (
 
 // membership holds the IN operator.
 var membership = []Scalar{
-	{Name: "in", Doc: "x IN (v, …): whether x equals one of the values, or NULL if there is no match and one of the values is NULL; 2 in (1, 2) is true", Bind: bindIn,
+	{Name: "in", Uses: Equated.Each, Doc: "x IN (v, …): whether x equals one of the values, or NULL if there is no match and one of the values is NULL; 2 in (1, 2) is true", Bind: bindIn,
 		Traits: Traits{NeverFails: always, Trivial: comparesDirectly, OnlyCompares: always, Nulls: NullIfFirst, Cost: TextCost}},
 }
 

@@ -126,7 +126,7 @@ func bindNotLogic(args []Arg) (Bound, error) {
 
 // nullTest returns the definition of the SQL function isnull if want is true, and of isnotnull otherwise.
 func nullTest(name, doc string, want bool) Scalar {
-	return Scalar{Name: name, Doc: doc, Bind: func(args []Arg) (Bound, error) {
+	return Scalar{Name: name, Doc: doc, Uses: NullTested.Each, Bind: func(args []Arg) (Bound, error) {
 		if err := wantArgs(name, args, 1, 1); err != nil {
 			return Bound{}, err
 		}

@@ -16,7 +16,7 @@ var mapMakers = []Scalar{
 	{Name: "map_concat", Bind: bindMapConcat,
 		Doc: "map_concat(m, n, …): the entries of all maps. For duplicate keys, the last value is used; " +
 			"map_concat(map('a', 1), map('a', 2))['a'] is 2"},
-	{Name: "multimap_from_entries", Bind: bindMultimap,
+	{Name: "multimap_from_entries", Uses: Equated.Each, Bind: bindMultimap,
 		Doc: "multimap_from_entries(array of structs of two fields): a map from each key to the array of its values; " +
 			"multimap_from_entries(array(struct('a', 1), struct('a', 2)))['a'][1] is 2"},
 	strict("split_to_multimap",

@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -161,6 +162,14 @@ func bindFormat(athena bool) bindFunc {
 			return own.rows(args[:1], n)
 		}}, nil
 	}
+}
+
+// formatUses asks for the values that a constant format does not print as strings.
+func formatUses(args []Arg, i int) Use {
+	format, _ := constText(args, 0)
+	specs, err := parseFormat(format)
+	printsValue := func(s formatSpec) bool { return s.arg == i-1 && s.verb != 's' }
+	return AsValue.when(err == nil && slices.ContainsFunc(specs, printsValue))
 }
 
 // parse parses a format and checks it against the types of the arguments.

@@ -17,7 +17,7 @@ import (
 // sketchAggregates build and merge the sketches that can be stored.
 var sketchAggregates = []Aggregate{
 	{
-		Name: "approx_set", IgnoresDistinct: true, Bind: bindApproxSet,
+		Name: "approx_set", Uses: Grouped.first, IgnoresDistinct: true, Bind: bindApproxSet,
 		Doc:    "approx_set(x): a HyperLogLog of numbers or strings, for merge and cardinality (standard error 1.6%)",
 		Traits: AggTraits{IgnoresOrder: true},
 	},

@@ -34,7 +34,7 @@ var stringFuncs = []Scalar{
 	strict("initcap", "initcap(s): capitalizes the first letter of each space-separated word and converts the rest to lower case; initcap('foo-bar x') is 'Foo-bar X'", datatype.String,
 		mapText(datatype.String, appendInitcap), anyText),
 	strict("trim", "trim(s[, chars]): removes spaces, or the characters in chars, from both ends of s; trim('  a ') is 'a'", datatype.String, trimKernel(true, true), anyText, anyText.optional()).
-		with(Traits{NeverFails: always, Cost: TextCost}),
+		with(Traits{NeverFails: always, Cost: TextCost}).using(Returned.sole),
 	strict("ltrim", "ltrim(s[, chars]): removes spaces, or the characters in chars, from the start of s; ltrim('xxabc', 'x') is 'abc'", datatype.String, trimKernel(true, false), anyText, anyText.optional()).
 		with(Traits{NeverFails: always, Cost: TextCost}),
 	strict("rtrim", "rtrim(s[, chars]): removes spaces, or the characters in chars, from the end of s; rtrim('aba', 'a') is 'ab'", datatype.String, trimKernel(false, true), anyText, anyText.optional()).

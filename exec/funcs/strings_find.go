@@ -26,11 +26,11 @@ var textSearch = []Scalar{
 		with(Traits{NeverFails: always, Cost: TextCost}),
 	strict("ends_with endswith", "ends_with(s, suffix): whether s ends with suffix; ends_with('abc', 'bc') is true", datatype.Bool, textTest(bytes.HasSuffix), anyText, anyText).
 		with(Traits{NeverFails: always}),
-	{Name: "contains", Doc: "contains(s, sub): whether the string s contains sub, or the array s contains the element sub; contains('abc', 'b') is true", Bind: bindContains},
+	{Name: "contains", Uses: Equated.inContainer, Doc: "contains(s, sub): whether the string s contains sub, or the array s contains the element sub; contains('abc', 'b') is true", Bind: bindContains},
 	{Name: "search", Doc: "search(text, words): whether text contains all the words, in any order and ignoring case. A word is a sequence of letters, digits and _. Returns true if there are no words; search('GET /Shop/cart', 'cart shop') is true", Bind: bindSearch,
 		Traits: Traits{NeverFails: withConstants}},
 	strict("find_in_set", "find_in_set(s, list): the position of s in a comma-separated list, or 0 if it is not found; find_in_set('b', 'a,b,c') is 2", datatype.Int, findInSet, anyText, anyText),
-	{Name: "field", Doc: "field(v, a, …): the position of v among the remaining arguments, or 0 if it is not found; field('b', 'a', 'b') is 2", Bind: bindField},
+	{Name: "field", Uses: equatedWithoutCasts, Doc: "field(v, a, …): the position of v among the remaining arguments, or 0 if it is not found; field('b', 'a', 'b') is 2", Bind: bindField},
 	{Name: "elt", Doc: "elt(n, a, …): the nth of the remaining arguments, or NULL if there is none; elt(2, 'a', 'b') is 'b'", Bind: bindElt},
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -29,7 +30,7 @@ type aggregateForm struct {
 	order []vec.Order
 }
 
-// aggregateCall binds a call of f, whose arguments have the context p. The caller casts its result to t.
+// aggregateCall binds a call of f, whose arguments have the context p. The caller passes its column and t to resultOf.
 func (p *exprContext) aggregateCall(f *funcs.Aggregate, e *ast.Call) (call logical.AggCall, t arrow.DataType, err error) {
 	b := p.b
 	form, err := p.aggregateForm(f, e)
@@ -43,10 +44,19 @@ func (p *exprContext) aggregateCall(f *funcs.Aggregate, e *ast.Call) (call logic
 	if err := b.widenReals(e, form.args); err != nil {
 		return call, nil, err
 	}
-	args := b.wantedValues(b.aggregateValues(f, form.args), func(args []funcs.Arg) ([]arrow.DataType, error) {
+	args, err := meaning.Arguments(form.args, funcs.UsesOf(f.Name), func(args []funcs.Arg) ([]arrow.DataType, error) {
 		bound, err := f.Bind(args)
 		return bound.Casts, err
 	})
+	if err == nil {
+		args, err = mapAll(args, meaning.Present)
+	}
+	if err == nil && e.Distinct && !f.IgnoresDistinct {
+		args, err = mapAll(args, meaning.Canonical)
+	}
+	if err != nil {
+		return call, nil, err
+	}
 	bound, err := f.Bind(expr.Args(args))
 	if err != nil {
 		return call, nil, diag.Place(err, e.Span())
@@ -59,11 +69,6 @@ func (p *exprContext) aggregateCall(f *funcs.Aggregate, e *ast.Call) (call logic
 	if call.Args, err = expr.CastArgs(args, bound.Casts, e.Span()); err != nil {
 		return call, nil, err
 	}
-	for i, arg := range call.Args {
-		if call.Args[i], err = b.withValues(arg); err != nil {
-			return call, nil, err
-		}
-	}
 	if call.Filter, err = p.aggregateFilter(f, e, call.Args); err != nil {
 		return call, nil, err
 	}
@@ -73,9 +78,17 @@ func (p *exprContext) aggregateCall(f *funcs.Aggregate, e *ast.Call) (call logic
 		isSet := f.IgnoresDistinct && bound.Type.ID() == arrow.LIST
 		call.Distinct = e.Distinct || isSet // so that repeated rows are not kept for the sort
 	}
-	call.Out = b.field("", callText(call), bound.Type)
-	b.carryPicked(call.Out, f.Name, call.Args)
+	call.Out = b.resultField(callText(call), bound.Type, call.Args...)
 	return call, b.aggregateType(f, args, bound.Type), nil
+}
+
+// resultOf returns the value of an aggregate or a window function with the output x, as the type t.
+func resultOf(x expr.Expr, t arrow.DataType, at diag.Span) (expr.Expr, error) {
+	x, err := meaning.NewCast(x, t, at)
+	if err != nil {
+		return nil, err
+	}
+	return meaning.Result(x)
 }
 
 // realArguments has the aggregates that return real in Trino if these arguments are real.
@@ -133,13 +146,13 @@ func (p *exprContext) aggregateForm(f *funcs.Aggregate, e *ast.Call) (*aggregate
 		form.keys = append(form.keys, x)
 		form.order = append(form.order, vec.Order{Desc: o.Desc, NullsFirst: p.b.sortKey(x, o).NullsFirst})
 	}
-	form.keys = p.b.exactValues(form.keys)
+	if form.keys, err = mapAll(form.keys, meaning.Values); err != nil {
+		return nil, err
+	}
 	switch name := e.Name.Name(); {
 	case len(args) == 0:
 	case returnsSeveral(e):
 		form.f = p.b.aggregateNamed("several " + strings.TrimSuffix(name, "_by"))
-		key := len(args) - 2
-		args[key] = p.b.exactValues(args)[key]
 	case strings.Contains(name, "percentile") && len(form.keys) > 0:
 		err = p.b.orderedPercentile(form, e)
 	case name == "listagg", name == "string_agg", name == "group_concat":
@@ -154,8 +167,11 @@ func (b *binder) orderedPercentile(form *aggregateForm, e *ast.Call) error {
 	name, x := e.Name.Name(), form.keys[0]
 	isExact := !strings.Contains(name, "approx")
 	hasValues := len(e.WithinGroup) == 0 && len(form.args) > 1
+	values, err := meaning.Values(form.args[0])
 	switch {
-	case hasValues && (!isExact || !expr.Equal(x, b.exactValues(form.args)[0])):
+	case err != nil:
+		return err
+	case hasValues && (!isExact || !expr.Equal(x, values)):
 		return nil
 	case hasValues:
 	case len(form.keys) > 1:

@@ -128,7 +128,8 @@ func (b *binder) asofPairs(left, right relation, j *ast.Join, c fromCtx) ([]asof
 	}
 	pairs = append(pairs, nearest[0])
 	for i := range pairs {
-		both := b.comparedValues(pairs[i].op, pairs[i].left, pairs[i].right)
+		m := build(j.Span())
+		both := b.comparedValues(m, pairs[i].op, pairs[i].left, pairs[i].right)
 		pairs[i].left, pairs[i].right = both[0], both[1]
 		t, err := funcs.CommonCompare(pairs[i].left.Type(), pairs[i].right.Type())
 		if err != nil {
@@ -137,7 +138,6 @@ func (b *binder) asofPairs(left, right relation, j *ast.Join, c fromCtx) ([]asof
 		if datatype.IsNested(t) {
 			return nil, wrong(j.Span())
 		}
-		m := build(j.Span())
 		pairs[i].left, pairs[i].right = m.Cast(pairs[i].left, t), m.Cast(pairs[i].right, t)
 		if m.Err != nil {
 			return nil, m.Err

@@ -78,7 +78,7 @@ func joinedChars(args []expr.Expr) arrow.DataType {
 		case *datatype.Varchar:
 			length += t.N
 		default:
-			text, known := literalText(x)
+			text, known := expr.LiteralText(x)
 			if !known {
 				return datatype.String
 			}
@@ -95,7 +95,7 @@ func joinedChars(args []expr.Expr) arrow.DataType {
 // usual functions, which the optimizer and scans know.
 func (b *binder) plainLike(m *exprBuilder, op ast.Op, x, pattern expr.Expr) expr.Expr {
 	const escape = "!"
-	if text, isLiteral := literalText(pattern); isLiteral && !strings.Contains(text, `\`) {
+	if text, isLiteral := expr.LiteralText(pattern); isLiteral && !strings.Contains(text, `\`) {
 		return m.Call(string(op), x, pattern)
 	}
 	if op == ast.OpLike && len(expr.Columns(pattern)) > 0 {

@@ -100,16 +100,18 @@ type Env struct {
 // Query binds a query. The output fields have the names of the result's columns. An expression without an alias is named by its position: _c0, _c1, and
 // so on. If two columns have the same name, they are disambiguated with a table name prefix or a numeric suffix.
 func Query(env *Env, q *ast.Query) (logical.Node, error) {
-	b := newBinder(env)
-	defer b.memory.Close()
-	return b.topQuery(q)
+	n, _, err := StoredQuery(env, q)
+	return n, err
 }
 
-func (b *binder) topQuery(q *ast.Query) (logical.Node, error) {
+// StoredQuery is like Query, but also returns the output fields with their meanings, for a table that stores the result.
+func StoredQuery(env *Env, q *ast.Query) (logical.Node, []logical.Field, error) {
+	b := newBinder(env)
+	defer b.memory.Close()
 	b.noteTime(q)
 	n, err := b.query(q, queryCtx{top: true})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	n = b.withPortableTypes(n)
 	if keepsNames := b.env.Shown && b.d.NamesAsTyped || b.hiveNames(); !keepsNames {
@@ -118,7 +120,8 @@ func (b *binder) topQuery(q *ast.Query) (logical.Node, error) {
 	if b.env.Shown {
 		n = titled(n)
 	}
-	return b.finish(n)
+	plan, err := b.finish(n)
+	return plan, n.Fields(), err
 }
 
 // Expr binds an expression that references no columns, such as a default value, a partition value, or an argument of EXECUTE. Calls with constant
@@ -140,8 +143,9 @@ func Predicate(env *Env, columns []catalog.Column, e ast.Expr) (expr.Expr, error
 	defer b.memory.Close()
 	s := &scope{}
 	for _, c := range columns {
-		s.cols = append(s.cols, column{Field: b.field("", c.Name, c.Type)})
-		b.partitionKeys[b.last] = true
+		f := b.field("", c.Name, c.Type)
+		f.PartitionKey = true
+		s.cols = append(s.cols, column{Field: f})
 	}
 	p := &exprContext{b: b, clause: "WHERE", scope: s}
 	return p.condition(e)
@@ -160,6 +164,7 @@ type binder struct {
 	innerMacros int             // calls of macros by macros so far
 	closed      int             // tables read so far that the user may not read as they are stored
 	timed       bool            // the statement names the event time, so tables get that column
+	meanings    bool            // a table has a column with a meaning
 	// session is that of the statement, also while env is that of a view or rule.
 	session   *funcs.Session
 	fractions fractions
@@ -172,9 +177,6 @@ type binder struct {
 	decimalParams map[*ast.Param]bool      // see inferDecimals
 	warned        map[warning.Warning]bool // the warnings so far
 	withheld      []withheldColumn         // of the tables of the queries that are being bound
-	partitionKeys map[uint32]bool          // the IDs of partition columns
-	textTimes     map[uint32]bool          // the IDs of the columns for which isTextTime holds
-	mostly        map[uint32]*mostly       // by the IDs of columns
 
 	growth
 	levels
@@ -184,9 +186,8 @@ func newBinder(env *Env) *binder {
 	return &binder{env: env, d: dialect.Of(env.Session.Settings), db: strings.ToLower(env.Session.Database),
 		fractions: newFractions(), growth: newGrowth(env.Context), levels: newLevels(env),
 		conversions: conversions{inspected: map[expr.Expr]bool{}},
-		compared:    map[*ast.Literal]bool{}, warned: map[warning.Warning]bool{}, partitionKeys: map[uint32]bool{},
-		textTimes: map[uint32]bool{}, session: env.Session, decimalParams: map[*ast.Param]bool{},
-		mostly: map[uint32]*mostly{}}
+		compared:    map[*ast.Literal]bool{}, warned: map[warning.Warning]bool{},
+		session: env.Session, decimalParams: map[*ast.Param]bool{}}
 }
 
 // id returns a new ID for a column, a scan or a shared subtree.
@@ -197,6 +198,16 @@ func (b *binder) id() uint32 {
 
 func (b *binder) field(qualifier, name string, t arrow.DataType) logical.Field {
 	return logical.Field{ID: b.id(), Qualifier: qualifier, Name: name, T: t}
+}
+
+// fieldFor returns a new field for the values of x.
+func (b *binder) fieldFor(qualifier, name string, x expr.Expr) logical.Field {
+	f := b.field(qualifier, name, x.Type())
+	f.Tenths = b.inTenths(x)
+	if c, ok := x.(*expr.Column); ok {
+		f.Origin = c.Origin
+	}
+	return f
 }
 
 // decorrelation returns the statement's environment for package decorrelate. The scope argument holds the columns of the outer queries that are two or

@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -86,6 +87,11 @@ func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
 		return p.b.firstPresent(args, e.Span())
 	}
 	m := build(e.Span())
+	if p.b.usualName(name) == "nullif" && len(args) == 2 && slices.ContainsFunc(args, meaning.HasMixed) {
+		// It compares the value of its first argument, but returns the text.
+		x := m.When(p.b.equal(m, meaning.AllowWords, args[0], args[1]), expr.Null(datatype.Void), args[0])
+		return x, m.Err
+	}
 	if x := p.b.textOverload(m, name, args); x != nil || m.Err != nil {
 		return x, m.Err
 	}
@@ -218,7 +224,7 @@ func (p *exprContext) expand(m *catalog.Macro, e *ast.Call) (expr.Expr, error) {
 	}
 	params := map[string]expr.Expr{}
 	for i, c := range m.Params {
-		if params[c.Name], err = expr.NewCast(args[i], c.Type, e.Args[i].Span()); err != nil {
+		if params[c.Name], err = meaning.NewCast(args[i], c.Type, e.Args[i].Span()); err != nil {
 			return nil, err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -147,7 +148,7 @@ func (b *binder) castFails(lit *expr.Literal, t arrow.DataType) bool {
 	if expr.IsNull(lit) || funcs.AlwaysFits(lit.Type(), t) {
 		return false
 	}
-	cast, err := expr.NewCast(&expr.Literal{Value: lit.Value}, t, lit.At)
+	cast, err := meaning.NewCast(&expr.Literal{Value: lit.Value}, t, lit.At)
 	return err == nil && b.isAlwaysNull(cast)
 }
 
@@ -237,7 +238,7 @@ func (b *binder) checkTimeCall(call *expr.Call) {
 			return
 		default:
 			args = append(args, &expr.Literal{Value: lit.Value})
-			if text, ok := literalText(lit); ok {
+			if text, ok := expr.LiteralText(lit); ok {
 				texts = append(texts, ast.Quote(text))
 			}
 		}

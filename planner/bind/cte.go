@@ -5,6 +5,7 @@ import (
 
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -113,8 +114,7 @@ func (b *binder) readCTE(c *cte, alias string) (relation, error) {
 func (b *binder) share(n logical.Node, id uint32) *logical.Shared {
 	s := &logical.Shared{Input: n, ID: id}
 	for _, f := range n.Fields() {
-		b.inherit(b.id(), f.ID)
-		f.ID = b.last
+		f.ID = b.id()
 		s.Out = append(s.Out, f)
 	}
 	return s
@@ -134,6 +134,9 @@ func (b *binder) finish(n logical.Node) (logical.Node, error) {
 
 // finishAll is finish for several plans that share subtrees.
 func (b *binder) finishAll(plans []logical.Node) ([]logical.Node, error) {
+	if b.meanings {
+		plans = meaning.Erase(plans)
+	}
 	readers := map[uint32]int{}
 	for _, n := range plans {
 		countReaders(n, readers)

@@ -7,26 +7,9 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 )
 
-// inherit propagates the partition column mark from one column to another column that carries the same values. The arguments are the IDs of the
-// destination column and the source column.
-func (b *binder) inherit(to, from uint32) {
-	if b.partitionKeys[from] {
-		b.partitionKeys[to] = true
-	}
-	if b.fractions.tenthColumns[from] {
-		b.fractions.tenthColumns[to] = true
-	}
-	if b.textTimes[from] {
-		b.textTimes[to] = true
-	}
-	if m := b.mostly[from]; m != nil {
-		b.mostly[to] = m
-	}
-}
-
 // nullExtended clears the partition column mark from the columns that the outer join j fills with NULL in unmatched rows, because such a NULL does not
 // denote a partition. cols is the output of j, and width is the number of columns on its left side.
-func (b *binder) nullExtended(cols []column, width int, j *ast.Join) {
+func nullExtended(cols []column, width int, j *ast.Join) {
 	switch {
 	case j.Kind != ast.LeftJoin && j.Kind != ast.AsofLeftJoin && j.Kind != ast.RightJoin && j.Kind != ast.FullJoin:
 		return
@@ -36,8 +19,8 @@ func (b *binder) nullExtended(cols []column, width int, j *ast.Join) {
 	default:
 		cols = cols[width:]
 	}
-	for _, c := range cols {
-		delete(b.partitionKeys, c.ID)
+	for i := range cols {
+		cols[i].PartitionKey = false
 	}
 }
 
@@ -84,5 +67,5 @@ func (p *exprContext) isPartitionKey(e ast.Expr) bool {
 		return false
 	}
 	col, fields, found, err := p.scope.resolve(name.Parts)
-	return found && err == nil && len(fields) == 0 && p.b.partitionKeys[col.ID]
+	return found && err == nil && len(fields) == 0 && col.PartitionKey
 }

@@ -50,7 +50,9 @@ func (b *binder) timeValues(t *catalog.Table, fields []logical.Field) (values []
 			return nil
 		}
 		if i := slices.IndexFunc(fields, func(f logical.Field) bool { return f.Name == name }); i >= 0 {
-			return fields[i].Column(diag.Span{})
+			c := fields[i].Column(diag.Span{})
+			c.T = datatype.WithoutMeaning(c.T)
+			return c
 		}
 		unsure = unsure || name == eventtime.Record
 		return nil
@@ -127,9 +129,8 @@ func (b *binder) withTime(t *catalog.Table, rel relation, alias string) relation
 				t.Name, b.env.Session.Zone))
 		}
 	}
-	for i, f := range p.Out {
+	for i := range p.Out {
 		p.Out[i].ID = b.id()
-		b.inherit(b.last, f.ID)
 	}
 	for i, x := range values {
 		p.Exprs, p.Out = append(p.Exprs, x), append(p.Out, b.timeField(t, alias, i))

@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/decorrelate"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -47,10 +48,7 @@ func (p *exprContext) expr(e ast.Expr) (expr.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	if x, err = p.bounded(x); err != nil {
-		return nil, err
-	}
-	return p.b.withValues(x)
+	return p.bounded(x)
 }
 
 func (p *exprContext) exprByKind(e ast.Expr) (expr.Expr, error) {
@@ -82,7 +80,7 @@ func (p *exprContext) exprByKind(e ast.Expr) (expr.Expr, error) {
 		if err != nil {
 			return nil, err
 		}
-		return expr.NewCall(string(e.Op), args, e.Span())
+		return meaning.NewCall(string(e.Op), args, e.Span())
 	case *ast.Between:
 		return p.between(e)
 	case *ast.InList:
@@ -122,7 +120,7 @@ func (p *exprContext) exprByKind(e ast.Expr) (expr.Expr, error) {
 		if err != nil {
 			return nil, err
 		}
-		return expr.NewCall("struct", args, e.Span())
+		return meaning.NewCall("struct", args, e.Span())
 	case *ast.Lambda:
 		return nil, diag.At(e.Span(), diag.Syntax, "a lambda (->) can only be the last argument of a function that takes one, such as transform(a, x -> x + 1)")
 	case *ast.Star:
@@ -164,6 +162,9 @@ func (b *binder) own(name string) string {
 	return name
 }
 
+// usualName is the reverse of own.
+func (b *binder) usualName(name string) string { return strings.TrimPrefix(name, b.d.Functions) }
+
 // condition binds e as a boolean.
 func (p *exprContext) condition(e ast.Expr) (expr.Expr, error) {
 	x, err := p.expr(e)
@@ -178,7 +179,7 @@ func (p *exprContext) boolean(x expr.Expr) (expr.Expr, error) {
 	if datatype.IsNested(x.Type()) || datatype.Equal(x.Type(), datatype.Date) || datatype.IsTimestamp(x.Type()) {
 		return nil, diag.At(x.Span(), diag.Type, "%s takes a boolean, not %s", p.clause, datatype.Name(x.Type()))
 	}
-	return expr.NewCast(p.b.castOperand(x, datatype.Bool, warnOfWords), datatype.Bool, x.Span())
+	return meaning.NewCast(x, datatype.Bool, x.Span())
 }
 
 // conjuncts binds the conjuncts of a condition.
@@ -255,7 +256,7 @@ func (p *exprContext) name(parts []ast.Ident) (expr.Expr, error) {
 		}
 	}
 	if len(parts) == 1 && slices.Contains(plainCalls, first) {
-		return expr.NewCall(first, nil, parts[0].Span())
+		return meaning.NewCall(first, nil, parts[0].Span())
 	}
 	if p.clause == onlyConstants {
 		return nil, diag.At(spanOf(parts), diag.Syntax, "column %q is not allowed in %s", text(parts), p.clause)
@@ -292,7 +293,7 @@ const onlyConstants = "a constant expression"
 func fieldsOf(x expr.Expr, names []ast.Ident) (expr.Expr, error) {
 	for _, n := range names {
 		var err error
-		if x, err = expr.NewCall("getfield", []expr.Expr{x, expr.String(n.Name)}, x.Span().Join(n.Span())); err != nil {
+		if x, err = meaning.NewCall("getfield", []expr.Expr{x, expr.String(n.Name)}, x.Span().Join(n.Span())); err != nil {
 			return nil, err
 		}
 	}
@@ -358,15 +359,15 @@ func (p *exprContext) longerConcat(c *expr.Call, operands []ast.Expr, at diag.Sp
 	if err != nil {
 		return nil, err
 	}
-	return expr.NewCall(c.Name, slices.Concat(c.Args, more), at)
+	return meaning.NewCall(c.Name, slices.Concat(c.Args, more), at)
 }
 
 // operator binds x op y.
 func (b *binder) operator(op ast.Op, x, y expr.Expr, at diag.Span) (expr.Expr, error) {
 	m := build(at)
 	if slices.Contains([]ast.Op{ast.OpEq, ast.OpNe, ast.OpLt, ast.OpLe, ast.OpGt, ast.OpGe}, op) {
-		both := b.comparedValues(op, x, y)
-		x, y = b.comparedWith(m, both[0], both[1]), b.comparedWith(m, both[1], both[0])
+		both := b.comparedValues(m, op, x, y)
+		x, y = both[0], both[1]
 		b.warnRoundedParam(x, y)
 	}
 	var e expr.Expr
@@ -391,7 +392,7 @@ func (b *binder) operator(op ast.Op, x, y expr.Expr, at diag.Span) (expr.Expr, e
 			e = m.Call("not", m.Call(equal, x, y))
 		}
 	default:
-		return b.call(b.own(string(op)), exactOperands(op, x, y), at)
+		return b.newCall(b.own(string(op)), exactOperands(op, x, y), at)
 	}
 	return e, m.Err
 }
@@ -427,8 +428,8 @@ func (b *binder) equality(x expr.Expr) string {
 }
 
 // equal returns x = y for the forms that imply it, such as IN and USING. Words are allowed where NULL counts as false.
-func (b *binder) equal(m *exprBuilder, rule wordRule, x, y expr.Expr) expr.Expr {
-	return m.Call(b.own("="), b.comparedBy(rule, ast.OpEq, x, y)...)
+func (b *binder) equal(m *exprBuilder, rule meaning.WordRule, x, y expr.Expr) expr.Expr {
+	return m.Call(b.own("="), b.comparedBy(m, rule, ast.OpEq, x, y)...)
 }
 
 // equalsAsKey reports whether x = y, for a y of type t, is true for all values that a join takes as the same key.
@@ -441,7 +442,7 @@ func (b *binder) equalsAsKey(x expr.Expr, t arrow.DataType) bool {
 func (b *binder) allEqual(m *exprBuilder, x, y []expr.Expr) expr.Expr {
 	eqs := make([]expr.Expr, len(x))
 	for i := range x {
-		eqs[i] = b.equal(m, warnOfWords, x[i], y[i])
+		eqs[i] = b.equal(m, meaning.WarnOfWords, x[i], y[i])
 	}
 	if m.Err != nil {
 		return nil
@@ -465,7 +466,7 @@ func (p *exprContext) caseExpr(e *ast.Case) (expr.Expr, error) {
 		}
 		if operand != nil {
 			m, both := build(w.Cond.Span()), exactParams([]expr.Expr{operand, cond})
-			if cond = p.b.equal(m, allowWords, both[0], both[1]); m.Err != nil {
+			if cond = p.b.equal(m, meaning.AllowWords, both[0], both[1]); m.Err != nil {
 				return nil, m.Err
 			}
 		}
@@ -528,7 +529,9 @@ func (p *exprContext) cast(e *ast.Cast) (expr.Expr, error) {
 		return nil, err
 	}
 	if e.Format == nil {
-		x = p.b.castOperand(x, t, wordRule(!e.Try))
+		if x, err = meaning.Operand(x, t, meaning.WordRule(!e.Try)); err != nil {
+			return nil, err
+		}
 	}
 	if x, err = p.b.beforeCast(x, e.Type, t, e.Span()); err != nil {
 		return nil, err
@@ -537,19 +540,19 @@ func (p *exprContext) cast(e *ast.Cast) (expr.Expr, error) {
 		if e.Try {
 			name = "try_cast"
 		}
-		return expr.NewCall(p.b.own(name), []expr.Expr{x, expr.String(datatype.Name(t))}, e.Span())
+		return meaning.NewCall(p.b.own(name), []expr.Expr{x, expr.String(datatype.Name(t))}, e.Span())
 	}
 	if e.Format == nil {
-		return expr.NewCast(x, t, e.Span())
+		return meaning.NewCast(x, t, e.Span())
 	}
 	f, err := p.expr(e.Format)
 	if err != nil {
 		return nil, err
 	}
 	// The name of the type tells the function what to return.
-	made, err := expr.NewCall("cast_format", []expr.Expr{x, f, expr.String(datatype.Name(t))}, e.Span())
+	made, err := meaning.NewCall("cast_format", []expr.Expr{x, f, expr.String(datatype.Name(t))}, e.Span())
 	if err != nil {
 		return nil, err
 	}
-	return expr.NewCast(made, t, e.Span())
+	return meaning.NewCast(made, t, e.Span())
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
@@ -52,5 +53,5 @@ func (b *binder) longYearLiteral(e *ast.Literal) (expr.Expr, error) {
 	if len(name) == 0 {
 		return x, nil
 	}
-	return expr.NewCall(b.own("with_timezone"), []expr.Expr{x, expr.String(string(name))}, e.Span())
+	return meaning.NewCall(b.own("with_timezone"), []expr.Expr{x, expr.String(string(name))}, e.Span())
 }

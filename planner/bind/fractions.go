@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -21,14 +22,13 @@ type fractions struct {
 	exact    map[*ast.Literal]bool   // those that stay decimals; see keepDigits
 	decimals map[expr.Expr]expr.Expr // for each that is bound by Athena's rule, its value as a decimal
 
-	tenths       map[diag.Span]bool // the decimals with one digit after the point
-	tenthColumns map[uint32]bool    // the IDs of the columns whose scale comes from those
+	tenths map[diag.Span]bool // the decimals with one digit after the point
 }
 
 func newFractions() fractions {
 	return fractions{
 		exact: map[*ast.Literal]bool{}, decimals: map[expr.Expr]expr.Expr{},
-		tenths: map[diag.Span]bool{}, tenthColumns: map[uint32]bool{},
+		tenths: map[diag.Span]bool{},
 	}
 }
 
@@ -122,12 +122,12 @@ func (b *binder) alikeFractions(values []expr.Expr) []expr.Expr {
 
 // newCall is like expr.NewCall, but passes fractions as decimals to a function that refuses them as doubles.
 func (b *binder) newCall(name string, args []expr.Expr, at diag.Span) (expr.Expr, error) {
-	call, err := expr.NewCall(name, b.alikeFractions(args), at)
+	call, err := meaning.NewCall(name, b.alikeFractions(args), at)
 	if err == nil {
 		b.warnRoundedQuotient(call)
 		return call, nil
 	}
-	if exact, again := expr.NewCall(name, b.asDecimals(args), at); again == nil {
+	if exact, again := meaning.NewCall(name, b.asDecimals(args), at); again == nil {
 		return exact, nil
 	}
 	return nil, err
@@ -188,4 +188,23 @@ func hasDecimal(t arrow.DataType) (found bool) {
 		return leaf
 	})
 	return found
+}
+
+// newCase is like meaning.NewCase, with alikeFractions as branches.
+func (b *binder) newCase(whens []expr.When, els expr.Expr, at diag.Span) (expr.Expr, error) {
+	var branches []expr.Expr
+	for _, w := range whens {
+		branches = append(branches, w.Then)
+	}
+	if els != nil {
+		branches = append(branches, els)
+	}
+	for i, x := range b.alikeFractions(branches) {
+		if i < len(whens) {
+			whens[i].Then = x
+		} else {
+			els = x
+		}
+	}
+	return meaning.NewCase(whens, els, at)
 }

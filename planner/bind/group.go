@@ -48,12 +48,12 @@ func (g *grouping) aggregate(f *funcs.Aggregate, e *ast.Call) (expr.Expr, error)
 	hash := expr.Hash(call.Args...) + expr.Hash(call.Filter)
 	for _, i := range g.byHash[hash] {
 		if c := g.calls[i]; sameCall(c, call) {
-			return expr.NewCast(c.Out.Column(e.Span()), t, e.Span())
+			return resultOf(c.Out.Column(e.Span()), t, e.Span())
 		}
 	}
 	g.byHash[hash] = append(g.byHash[hash], len(g.calls))
 	g.calls = append(g.calls, call)
-	return expr.NewCast(call.Out.Column(e.Span()), t, e.Span())
+	return resultOf(call.Out.Column(e.Span()), t, e.Span())
 }
 
 func sameCall(a, b logical.AggCall) bool {
@@ -165,31 +165,31 @@ func mapChildren(e expr.Expr, f func(expr.Expr) (expr.Expr, error)) (expr.Expr, 
 }
 
 // build returns the aggregation of input.
-func (g *grouping) build(input logical.Node) logical.Node {
+func (g *grouping) build(input logical.Node) (logical.Node, error) {
 	n := &logical.Aggregate{Input: input, Calls: g.calls}
 	for _, k := range g.keys {
 		n.Keys, n.Out = append(n.Keys, k.raw), append(n.Out, k.out)
 	}
-	if g.sets != nil {
-		g.expand(n)
-	}
-	return n
+	return g.s.groupedByValue(n, g.expand)
 }
 
-// expand inserts a GroupingSets node below the aggregation n. It copies the key columns first, because an aggregate over a key column needs the values
+// expand inserts a GroupingSets node below the aggregation n, if it has sets. It copies the key columns first, because an aggregate over a key column needs the values
 // even in grouping sets that omit that key.
 func (g *grouping) expand(n *logical.Aggregate) {
+	if g.sets == nil {
+		return
+	}
 	copies := &logical.Project{Input: n.Input}
 	for _, f := range n.Input.Fields() {
 		copies.Exprs, copies.Out = append(copies.Exprs, f.Column(diag.Span{})), append(copies.Out, f)
 	}
 	sets := &logical.GroupingSets{Input: copies, Sets: g.sets, ID: g.s.field("", "grouping__id", datatype.BigInt)}
-	for i, k := range g.keys {
-		f := g.s.field("", k.out.Name, k.out.T)
-		copies.Exprs, copies.Out = append(copies.Exprs, k.raw), append(copies.Out, f)
-		twin := g.s.field("", k.out.Name, k.out.T)
+	for i, key := range n.Keys {
+		f := g.s.field("", n.Out[i].Name, n.Out[i].T)
+		copies.Exprs, copies.Out = append(copies.Exprs, key), append(copies.Out, f)
+		twin := g.s.field("", f.Name, f.T)
 		sets.Keys, sets.Out = append(sets.Keys, f.ID), append(sets.Out, twin)
-		n.Keys[i] = twin.Column(k.raw.Span())
+		n.Keys[i] = twin.Column(key.Span())
 	}
 	seen := map[int64]int64{}
 	for _, set := range g.sets {

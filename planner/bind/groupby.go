@@ -7,6 +7,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 )
@@ -80,8 +81,7 @@ func (g *grouping) addKey(x expr.Expr) int {
 	} else if t := expr.Print(x); len(t) <= 60 {
 		name = t
 	}
-	g.keys = append(g.keys, groupKey{raw: x, out: g.s.field("", name, x.Type())})
-	g.s.carry(g.s.last, x)
+	g.keys = append(g.keys, groupKey{raw: x, out: g.s.resultField(name, x.Type(), x)})
 	return len(g.keys) - 1
 }
 
@@ -129,7 +129,7 @@ func (g *grouping) repeatTotal(groups logical.Node) (logical.Node, error) {
 	id, at := g.s.field("", "total", datatype.BigInt), g.s.sel.GroupBy.Span()
 	rows := slices.Repeat([][]expr.Expr{{expr.BigInt(g.idOf(nil))}}, g.totals)
 	copies := &logical.Values{Rows: rows, Out: []logical.Field{id}}
-	isTotal, err := expr.NewCall("=", []expr.Expr{g.gid.Column(at), id.Column(at)}, at)
+	isTotal, err := meaning.NewCall("=", []expr.Expr{g.gid.Column(at), id.Column(at)}, at)
 	return &logical.Join{Kind: logical.Left, Left: groups, Right: copies, On: []expr.Expr{isTotal}, At: at}, err
 }
 

@@ -41,7 +41,7 @@ func (p *exprContext) inList(e *ast.InList) (expr.Expr, error) {
 		if e.Not {
 			op = ast.OpNe
 		}
-		args = p.b.comparedValues(op, args...)
+		args = p.b.comparedValues(m, op, args...)
 		for i, item := range args[1:] {
 			if args[0].Type().ID() == arrow.INT64 && datatype.IsText(item.Type()) {
 				args[i+1] = p.textForBigint(item)

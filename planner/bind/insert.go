@@ -18,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 )
@@ -343,7 +344,7 @@ func (b *binder) partitionValue(c catalog.Column, e ast.Expr) (catalog.Value, er
 	if expr.IsNull(lit) {
 		return catalog.Value{Null: true}, nil
 	}
-	str, err := expr.NewCast(lit, datatype.String, e.Span())
+	str, err := meaning.NewCast(lit, datatype.String, e.Span())
 	if err != nil {
 		return catalog.Value{}, err
 	}
@@ -358,7 +359,7 @@ func (b *binder) partitionValue(c catalog.Column, e ast.Expr) (catalog.Value, er
 	if l, ok := e.(*ast.Literal); ok && l.Text != "" && datatype.IsNumeric(lit.Type()) {
 		text = l.Text
 	}
-	typed, err := expr.NewCast(expr.String(text), c.Type, e.Span())
+	typed, err := meaning.NewCast(expr.String(text), c.Type, e.Span())
 	if err != nil {
 		return catalog.Value{}, err
 	}
@@ -390,8 +391,11 @@ func (b *binder) toColumns(t *ast.InsertTarget, out *Target, n logical.Node) (*l
 		f := logical.Field{Name: c.Name, T: c.Type}
 		if from[i] >= 0 {
 			src := fields[from[i]]
-			value := b.castOperand(src.Column(at), c.Type, warnOfWords)
-			e, err = expr.NewCast(value, c.Type, at)
+			value, err := meaning.Operand(src.Column(at), c.Type, meaning.WarnOfWords)
+			if err != nil {
+				return nil, err
+			}
+			e, err = meaning.NewCast(value, c.Type, at)
 			if err != nil {
 				return nil, diag.At(at, diag.Type, "column %q of %s is %s, but the query returns %s", c.Name, out.Table.FullName(),
 					datatype.Name(c.Type), datatype.Name(src.T))

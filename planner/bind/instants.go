@@ -7,19 +7,20 @@ import (
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/timezone"
 )
 
-// callOnInstants is like call. Functions of timestamps get a timestamp with local time zone as the session's local
+// callOnInstants is like newCall. Functions of timestamps get a timestamp with local time zone as the session's local
 // time, which is ambiguous where the clocks change. There they get it with the zone, and return instants.
 func (b *binder) callOnInstants(name string, args []expr.Expr, at diag.Span) (expr.Expr, error) {
 	isInstant := func(x expr.Expr) bool { return datatype.Equal(x.Type(), datatype.TimestampLTZ) }
 	ambiguous := slices.ContainsFunc(args, isInstant) && timezone.ChangesClocks(b.env.Session.Zone)
 	if !ambiguous || !funcs.NeedsInstants(b.usualName(name), expr.Args(args)) {
-		return b.call(name, args, at)
+		return b.newCall(name, args, at)
 	}
-	m := expr.Builder{At: at}
+	m := build(at)
 	args = logical.MapList(args, func(x expr.Expr) expr.Expr {
 		if isInstant(x) {
 			return m.Cast(x, datatype.TimestampTZ)
@@ -29,9 +30,9 @@ func (b *binder) callOnInstants(name string, args []expr.Expr, at diag.Span) (ex
 	if m.Err != nil {
 		return nil, m.Err
 	}
-	call, err := b.call(name, args, at)
+	call, err := b.newCall(name, args, at)
 	if err != nil {
 		return nil, err
 	}
-	return expr.NewCast(call, datatype.WithZonedAs(call.Type(), datatype.TimestampLTZ), at)
+	return meaning.NewCast(call, datatype.WithZonedAs(call.Type(), datatype.TimestampLTZ), at)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
@@ -61,7 +62,7 @@ func (p *exprContext) interval(e *ast.Interval) (expr.Expr, error) {
 		}
 		return expr.NewLiteral(nil, datatype.DayTime, e.Span())
 	}
-	str, err := expr.NewCast(lit, datatype.String, e.Span())
+	str, err := meaning.NewCast(lit, datatype.String, e.Span())
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/decorrelate"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -42,7 +43,7 @@ func (b *binder) joins(j *ast.Join, c fromCtx) (relation, error) {
 		if err != nil || len(chain[i].Using) > 0 {
 			cleared = 0
 		}
-		b.nullExtended(rel.cols[cleared:], width-cleared, chain[i])
+		nullExtended(rel.cols[cleared:], width-cleared, chain[i])
 		if kind := chain[i].Kind; kind == ast.RightJoin || kind == ast.FullJoin {
 			cleared = width
 		}
@@ -269,7 +270,7 @@ func (b *binder) using(n *logical.Join, left, right relation, j *ast.Join, c fro
 		le, re := l.Column(name.Span()), r.Column(name.Span())
 		le.Name, re.Name = l.label(), r.label()
 		on := build(name.Span())
-		n.On = append(n.On, b.equal(on, allowWords, le, re))
+		n.On = append(n.On, b.equal(on, meaning.AllowWords, le, re))
 		if on.Err != nil {
 			return relation{}, on.Err
 		}
@@ -278,12 +279,11 @@ func (b *binder) using(n *logical.Join, left, right relation, j *ast.Join, c fro
 		case logical.Right:
 			m = *r
 		case logical.Full:
-			e, err := b.call("coalesce", []expr.Expr{le, re}, name.Span())
+			e, err := b.newCall("coalesce", []expr.Expr{le, re}, name.Span())
 			if err != nil {
 				return relation{}, err
 			}
-			m.Field = b.field("", name.Name, e.Type())
-			b.carry(m.ID, e)
+			m.Field = b.fieldFor("", name.Name, e)
 			project.Exprs, project.Out = append(project.Exprs, e), append(project.Out, m.Field)
 		}
 		m.Qualifier, m.db, m.side = "", "", false

@@ -4,12 +4,15 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/decorrelate"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -114,6 +117,13 @@ func (p *exprContext) tableFunction(input logical.Node, call *ast.Call, names []
 		if args, err = p.b.schemaOf(args, call); err != nil {
 			return nil, err
 		}
+	}
+	args, err = meaning.Arguments(args, funcs.AsCast.Each, func(args []funcs.Arg) ([]arrow.DataType, error) {
+		bound, err := f.Bind(args)
+		return bound.Casts, err
+	})
+	if err != nil {
+		return nil, err
 	}
 	bound, err := f.Bind(expr.Args(args))
 	if err != nil {

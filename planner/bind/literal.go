@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -140,7 +141,7 @@ func timeLiteral(e *ast.Literal, t arrow.DataType, s *funcs.Session) (expr.Expr,
 	if err != nil {
 		return nil, err
 	}
-	x, err := expr.NewCast(str, t, e.Span())
+	x, err := meaning.NewCast(str, t, e.Span())
 	if err != nil {
 		return nil, err
 	}

@@ -5,18 +5,51 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// exprBuilder is an expr.Builder with further methods for the binder.
-type exprBuilder struct{ expr.Builder }
+// exprBuilder is like expr.Builder, but follows the rules of package meaning.
+type exprBuilder expr.Builder
 
 // build returns a builder of expressions for the given span of the statement.
-func build(at diag.Span) *exprBuilder { return &exprBuilder{expr.Builder{At: at}} }
+func build(at diag.Span) *exprBuilder { return &exprBuilder{At: at} }
+
+// Call returns a call of the function called name. It compares parameters exactly.
+func (m *exprBuilder) Call(name string, args ...expr.Expr) (x expr.Expr) {
+	if m.Err != nil {
+		return nil
+	}
+	if slices.Contains(comparisons, dialect.PlainName(name)) {
+		args = exactParams(args)
+	}
+	x, m.Err = meaning.NewCall(name, args, m.At)
+	return x
+}
+
+// Cast returns e as the type t.
+func (m *exprBuilder) Cast(e expr.Expr, t arrow.DataType) (x expr.Expr) {
+	if m.Err == nil {
+		x, m.Err = meaning.NewCast(e, t, m.At)
+	}
+	return x
+}
+
+// When returns CASE WHEN cond THEN then ELSE els END.
+func (m *exprBuilder) When(cond, then, els expr.Expr) (x expr.Expr) {
+	if m.Err == nil {
+		x, m.Err = meaning.NewCase([]expr.When{{Cond: cond, Then: then}}, els, m.At)
+	}
+	return x
+}
+
+// All returns the conjunction of conds.
+func (m *exprBuilder) All(conds []expr.Expr) expr.Expr { return (*expr.Builder)(m).All(conds) }
 
 // unpadded casts x to the char type of maximum length if x is a string literal and y is a char value. Hive ignores trailing spaces when it compares the
 // two. In all other cases unpadded returns x.

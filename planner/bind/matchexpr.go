@@ -285,7 +285,7 @@ func (m matchContext) aggregate(p *exprContext, f *funcs.Aggregate, e *ast.Call)
 		}
 	}
 	m.nav.Variables = m.inside.variables
-	return expr.NewCast(m.pattern.aggregate(m.values(), over, m.nav), t, e.Span())
+	return resultOf(m.pattern.aggregate(m.values(), over, m.nav), t, e.Span())
 }
 
 // subquery joins a subquery to the input, and reads its result like a column of the input.

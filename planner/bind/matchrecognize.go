@@ -7,6 +7,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -32,7 +33,15 @@ func (b *binder) matchRecognize(t *ast.MatchRecognize, c fromCtx) (relation, err
 	keyed := renamed(in.node, slices.Clone(in.node.Fields())).(*logical.Project)
 	keys = logical.MapList(keys, func(e expr.Expr) expr.Expr { return b.computeIn(keyed, e) })
 	out := matchColumns{b: b, input: in.cols}
-	out.Input = pattern.build(keyed, keys, b.byValues(order))
+	partitionBy, err := mapAll(keys, meaning.GroupKey)
+	if err != nil {
+		return relation{}, err
+	}
+	orderBy, err := meaning.SortKeys(order)
+	if err != nil {
+		return relation{}, err
+	}
+	out.Input = pattern.build(keyed, partitionBy, orderBy)
 	if err := out.fill(t.Window, keys, order, pattern.measures); err != nil {
 		return relation{}, err
 	}
@@ -123,10 +132,7 @@ func (n *matchColumns) addInput(e expr.Expr) bool {
 }
 
 func (n *matchColumns) add(e expr.Expr, f logical.Field) {
-	f.ID, f.T, f.Qualifier = n.b.id(), e.Type(), ""
-	if col, ok := e.(*expr.Column); ok {
-		n.b.inherit(f.ID, col.ID)
-	}
-	n.b.carry(f.ID, e)
-	n.Exprs, n.Out = append(n.Exprs, e), append(n.Out, f)
+	made := n.b.fieldFor("", f.Name, e)
+	made.Title, made.Hidden = f.Title, f.Hidden
+	n.Exprs, n.Out = append(n.Exprs, e), append(n.Out, made)
 }

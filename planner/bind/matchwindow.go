@@ -49,8 +49,7 @@ func (w *windows) overPattern(e *ast.Call, def *ast.Window, keys windowCall, p *
 	if name == "nth_value" && len(expr.Columns(call.Args[1])) > 0 {
 		return nil, diag.At(e.Args[1].Span(), diag.Unsupported, "over a row pattern, nth_value takes a constant number")
 	}
-	p.b.carryPicked(call.Out, call.Name, call.Args)
-	return expr.NewCast(r.aggregate(&r.Measures, call, logical.Navigation{}), t, e.Span())
+	return resultOf(r.aggregate(&r.Measures, call, logical.Navigation{}), t, e.Span())
 }
 
 func noMeasure(e *ast.Call) error {

@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -159,7 +160,10 @@ func (b *binder) ordered(n logical.Node, q *ast.Query, c queryCtx) (logical.Node
 		keys = append(keys, b.sortKey(x, o))
 	}
 	if len(keys) > 0 {
-		n = &logical.Sort{Input: n, Keys: b.byValues(keys)}
+		var err error
+		if n, err = sortedBy(n, keys); err != nil {
+			return nil, err
+		}
 	}
 	n, err := b.limited(n, q, c)
 	if err == nil && len(n.Fields()) > len(fields) { // the keys have subqueries
@@ -239,7 +243,7 @@ func (b *binder) wholeNumber(e ast.Expr, clause string) (int64, error) {
 	if !ok || expr.IsNull(lit) || !datatype.IsInteger(lit.Type()) {
 		return 0, diag.At(e.Span(), diag.Syntax, "%s takes a whole number", clause)
 	}
-	big, err := expr.NewCast(lit, datatype.BigInt, e.Span())
+	big, err := meaning.NewCast(lit, datatype.BigInt, e.Span())
 	if err != nil {
 		return 0, err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings"
@@ -32,15 +33,20 @@ func (s *block) project(order []orderKey) (logical.Node, error) {
 	}
 	shown := len(n.Out)
 	var out logical.Node = n
+	var err error
 	if s.sel.Distinct {
-		out = s.distinct(n)
+		if out, err = s.distinctValues(n); err != nil {
+			return nil, err
+		}
 	}
 	keys, err := s.sortKeys(order, n, out.Fields(), used)
 	if err != nil {
 		return nil, err
 	}
 	if len(keys) > 0 {
-		out = &logical.Sort{Input: out, Keys: s.byValues(keys)}
+		if out, err = sortedBy(out, keys); err != nil {
+			return nil, err
+		}
 	}
 	if out, err = s.limited(out, s.order, s.ctx); err != nil {
 		return nil, err
@@ -55,17 +61,16 @@ func (s *block) project(order []orderKey) (logical.Node, error) {
 func (s *block) outField(e expr.Expr, table, name string, used map[uint32]bool) logical.Field {
 	f := logical.Field{Qualifier: table, Name: name, T: e.Type()}
 	if c, ok := e.(*expr.Column); ok && !used[c.ID] && !s.ctx.outer.has(c.ID) {
-		f.ID = c.ID
+		f.ID, f.Origin = c.ID, c.Origin
 	} else {
-		f.ID = s.id()
-		s.carry(f.ID, e)
+		f = s.fieldFor(table, name, e)
 	}
 	used[f.ID] = true
 	return f
 }
 
 // keepFirst returns a projection of the input node to its first n columns.
-func keepFirst(in logical.Node, n int) logical.Node {
+func keepFirst(in logical.Node, n int) *logical.Project {
 	p := &logical.Project{Input: in, Out: in.Fields()[:n:n]}
 	for _, f := range p.Out {
 		p.Exprs = append(p.Exprs, f.Column(diag.Span{}))
@@ -74,12 +79,11 @@ func keepFirst(in logical.Node, n int) logical.Node {
 }
 
 // distinct returns a node that removes duplicate rows from the input node.
-func (b *binder) distinct(in logical.Node) logical.Node {
+func (b *binder) distinct(in logical.Node) *logical.Aggregate {
 	n := &logical.Aggregate{Input: in}
 	for _, f := range in.Fields() {
 		key := f.Column(diag.Span{})
 		f.ID = b.id()
-		b.carry(f.ID, key)
 		n.Keys, n.Out = append(n.Keys, key), append(n.Out, f)
 	}
 	return n
@@ -287,7 +291,7 @@ func (b *binder) withPortableTypes(in logical.Node) logical.Node {
 	for _, f := range fields {
 		var e expr.Expr = f.Column(diag.Span{})
 		if changes(f) {
-			if cast, err := expr.NewCast(e, portableType(f.T), diag.Span{}); err == nil {
+			if cast, err := meaning.NewCast(e, portableType(f.T), diag.Span{}); err == nil {
 				e, f.T, f.ID = cast, cast.Type(), b.id()
 			}
 		}

@@ -61,14 +61,6 @@ func (b *binder) useStored(d dialect.Dialect, text string) (ast.Statement, error
 // comparisons are the functions whose operands exactParams converts.
 var comparisons = []string{"=", "!=", "<>", "<", "<=", ">", ">=", "<=>", "in"}
 
-// Call is like expr.Builder.Call, but compares parameters exactly.
-func (m *exprBuilder) Call(name string, args ...expr.Expr) expr.Expr {
-	if m.Err == nil && slices.Contains(comparisons, dialect.PlainName(name)) {
-		args = exactParams(args)
-	}
-	return m.Builder.Call(name, args...)
-}
-
 // exactParams adjusts the operands of a comparison. If one operand is a decimal or a bigint, string parameters that contain numbers are converted to
 // decimals. Hive would compare a string and a number as doubles, which would match nearby values too. The conversion is needed because clients in
 // languages without a decimal type can send such values only as strings.

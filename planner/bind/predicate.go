@@ -1,15 +1,47 @@
 package bind
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 )
+
+// comparedValues returns the operands of a comparison.
+func (b *binder) comparedValues(m *exprBuilder, op ast.Op, args ...expr.Expr) []expr.Expr {
+	if op == ast.OpEq { // no word equals a value
+		return b.comparedBy(m, meaning.AllowWords, op, args...)
+	}
+	return b.comparedBy(m, meaning.WarnOfWords, op, args...)
+}
+
+func (b *binder) comparedBy(m *exprBuilder, rule meaning.WordRule, op ast.Op, args ...expr.Expr) []expr.Expr {
+	args = b.comparedFractions(args...)
+	if !slices.ContainsFunc(args, meaning.Has) {
+		return args
+	}
+	use := funcs.Compared
+	if op == ast.OpEq || op == ast.OpNe {
+		use = funcs.Equated
+	}
+	args = logical.MapList(args, func(x expr.Expr) expr.Expr { // a constant shows whether it is a word
+		if !datatype.IsText(x.Type()) || len(expr.Columns(x)) > 0 {
+			return x
+		}
+		return expr.Fold(x, b.env.Session)
+	})
+	args, err := meaning.Compared(args, use, rule)
+	m.Err = cmp.Or(m.Err, err)
+	return args
+}
 
 // between binds x BETWEEN lo AND hi where its result is used as a value. It is two comparisons, except that in Hive's
 // dialect the result is NULL if lo is NULL, even if x > hi.
@@ -19,8 +51,7 @@ func (p *exprContext) between(e *ast.Between) (expr.Expr, error) {
 		return nil, err
 	}
 	m := build(e.Span())
-	args = p.b.comparedValues(ast.OpLe, args...)
-	args[0] = p.b.comparedWith(m, args[0], args[1])
+	args = p.b.comparedValues(m, ast.OpLe, args...)
 	in := p.b.inBounds(m, args)
 	_, constant := args[1].(*expr.Literal)
 	if mayBeNull := !constant || expr.IsNull(args[1]); mayBeNull && p.b.d.Functions == "" {
@@ -40,8 +71,7 @@ func (p *exprContext) inRange(e *ast.Between) (expr.Expr, error) {
 		return nil, err
 	}
 	m := build(e.Span())
-	args = p.b.comparedValues(ast.OpLe, args...)
-	args[0] = p.b.comparedWith(m, args[0], args[1])
+	args = p.b.comparedValues(m, ast.OpLe, args...)
 	in := p.b.inBounds(m, args)
 	return in, m.Err
 }

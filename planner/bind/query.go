@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -105,7 +106,7 @@ func (b *binder) values(v *ast.Values, c queryCtx) (logical.Node, error) {
 			return nil, diag.Place(err, at(0, k))
 		}
 		for i, row := range n.Rows {
-			if row[k], err = expr.NewCast(column[i], t, at(i, k)); err != nil {
+			if row[k], err = meaning.NewCast(column[i], t, at(i, k)); err != nil {
 				return nil, err
 			}
 		}
@@ -212,8 +213,8 @@ func commonType(n int, typeOf func(int) arrow.DataType) (arrow.DataType, error) 
 	var types []arrow.DataType
 	seen := map[string]bool{}
 	for i := range n {
-		if t := typeOf(i); !seen[datatype.Name(t)] {
-			seen[datatype.Name(t)] = true
+		if t := typeOf(i); !seen[datatype.Name(t)] || datatype.HasMeaning(t) {
+			seen[datatype.Name(t)] = !datatype.HasMeaning(t)
 			types = append(types, t)
 		}
 	}
@@ -256,11 +257,12 @@ func (b *binder) setOp(e *ast.SetOp, c queryCtx) (logical.Node, error) {
 	if e.Op == ast.Union {
 		var n logical.Node = &logical.Union{In: in, Out: out}
 		if !e.All {
-			return b.distinct(n), nil
+			return b.distinctValues(n)
 		}
 		return n, nil
 	}
-	return &logical.SetOp{Left: in[0], Right: in[1], Except: e.Op == ast.Except, All: e.All, Out: out}, nil
+	n := &logical.SetOp{Left: in[0], Right: in[1], Except: e.Op == ast.Except, All: e.All, Out: out}
+	return b.setOpByValue(n, e.Span())
 }
 
 // alignByName gives every input the union of the columns of all inputs, in order of first occurrence. A column that an input lacks is NULL.
@@ -288,8 +290,7 @@ func (b *binder) alignByName(in []logical.Node, at diag.Span) error {
 			if k, ok := positions[i][f.Name]; ok {
 				value = fields[k].Column(at)
 			}
-			f.ID, f.T = b.id(), value.Type()
-			b.carry(f.ID, value)
+			f.ID, f.T, f.Tenths = b.id(), value.Type(), b.inTenths(value)
 			p.Exprs, p.Out = append(p.Exprs, value), append(p.Out, f)
 		}
 		in[i] = p
@@ -310,7 +311,6 @@ func (b *binder) unify(in []logical.Node, e *ast.SetOp) ([]logical.Field, error)
 				WithHint("select the same number of columns on each side; use NULL for a missing column")
 		}
 	}
-	b.blendInputs(in, e.Span())
 	fields := make([][]logical.Field, len(in))
 	for i, n := range in {
 		fields[i] = n.Fields()
@@ -328,7 +328,7 @@ func (b *binder) unify(in []logical.Node, e *ast.SetOp) ([]logical.Field, error)
 		out[k] = b.field("", f.Name, types[k])
 		out[k].Title = f.Title
 		for i := range in {
-			b.carry(out[k].ID, fields[i][k].Column(e.Span()))
+			out[k].Tenths = out[k].Tenths || fields[i][k].Tenths
 		}
 	}
 	for i, n := range in {
@@ -345,7 +345,7 @@ func (b *binder) castTo(n logical.Node, types []arrow.DataType, at diag.Span) (l
 	p := &logical.Project{Input: n}
 	changed := false
 	for k, f := range n.Fields() {
-		e, err := expr.NewCast(b.castOperand(f.Column(at), types[k], warnOfWords), types[k], at)
+		e, err := meaning.NewCast(f.Column(at), types[k], at)
 		if err != nil {
 			return nil, err
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -27,7 +28,7 @@ func (b *binder) inTenths(x expr.Expr) bool {
 	case *expr.Literal:
 		return b.fractions.tenths[x.At]
 	case *expr.Column:
-		return b.fractions.tenthColumns[x.ID]
+		return x.Tenths
 	case *expr.Call:
 		if isChosen := x.Name == b.own("cast") || x.Name == b.own("try_cast"); isChosen {
 			return false
@@ -36,11 +37,11 @@ func (b *binder) inTenths(x expr.Expr) bool {
 	return slices.ContainsFunc(expr.Children(x), b.inTenths)
 }
 
-// carryTenths notes that the column with the given ID is computed from sources.
-func (b *binder) carryTenths(id uint32, sources ...expr.Expr) {
-	if slices.ContainsFunc(sources, b.inTenths) {
-		b.fractions.tenthColumns[id] = true
-	}
+// resultField returns a new field for a value of the type t that is computed from sources.
+func (b *binder) resultField(name string, t arrow.DataType, sources ...expr.Expr) logical.Field {
+	f := b.field("", name, t)
+	f.Tenths = slices.ContainsFunc(sources, b.inTenths)
+	return f
 }
 
 // warnRoundedQuotient warns if x is such a quotient.

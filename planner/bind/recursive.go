@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -139,7 +140,10 @@ func (r *recursion) widenTypes() error {
 			if err != nil {
 				return diag.Place(err, r.union.Span())
 			}
-			changed = changed || !datatype.Equal(t, r.fields[i].T)
+			if !r.union.All { // the steps compare the rows as they are
+				t = meaning.CanonicalType(t)
+			}
+			changed = changed || !datatype.Equal(t, r.fields[i].T) || !meaning.SameMeanings(t, r.fields[i].T)
 			r.fields[i].T = t
 		}
 	}
@@ -151,7 +155,7 @@ func (r *recursion) widened(column logical.Field, next arrow.DataType) (arrow.Da
 	t := funcs.WithRoomFor(column.T, next)
 	both := func(is func(arrow.DataType) bool) bool { return is(t) && is(next) }
 	switch {
-	case t.ID() == arrow.NULL, both(datatype.IsInteger):
+	case t.ID() == arrow.NULL, both(datatype.IsInteger), datatype.Equal(t, next):
 		return funcs.CommonBranch(t, next)
 	case both(datatype.IsText) && !datatype.Equal(t, next):
 		return datatype.String, nil
@@ -210,7 +214,6 @@ func (b *binder) renewed(fields []logical.Field) []logical.Field {
 	out := make([]logical.Field, len(fields))
 	for i, f := range fields {
 		f.ID = b.id()
-		b.carry(f.ID, fields[i].Column(diag.Span{}))
 		out[i] = f
 	}
 	return out

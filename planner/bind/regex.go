@@ -15,7 +15,7 @@ func (b *binder) translatePattern(function string, args []expr.Expr) error {
 		return nil
 	}
 	m := build(args[1].Span())
-	written, isLiteral := literalText(args[1])
+	written, isLiteral := expr.LiteralText(args[1])
 	if !isLiteral || isChar(args[1]) {
 		args[1] = m.Call(b.own(funcs.JavaPattern), b.padded(m, args[1]))
 		return m.Err

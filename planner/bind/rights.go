@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -166,13 +167,12 @@ func (b *binder) behindLimits(g *privileges.Reading, rel relation, alias string,
 				if x, err = p.expr(e); err != nil {
 					return relation{}, err
 				}
-				if x, err = expr.NewCast(x, c.T, diag.Span{}); err != nil {
+				if x, err = meaning.NewCast(x, c.T, diag.Span{}); err != nil {
 					return relation{}, err
 				}
 			}
 			out.Exprs = append(out.Exprs, x)
-			out.Out = append(out.Out, b.field(alias, c.Name, c.T))
-			b.inherit(b.last, c.ID)
+			out.Out = append(out.Out, b.fieldFor(alias, c.Name, x))
 		}
 		out.Input = s.node
 		s.node, cols = out, columnsOf(out, alias)

@@ -197,8 +197,7 @@ func (r *rowPattern) column(e expr.Expr) expr.Expr {
 
 // pick adds the value of e in one row of the match to a list, and returns its column.
 func (r *rowPattern) pick(to *[]logical.MatchValue, e expr.Expr, nav logical.Navigation) expr.Expr {
-	call := logical.WindowCall{Args: []expr.Expr{r.column(e)}, Out: r.b.field("", "", e.Type()), At: e.Span()}
-	r.b.carry(call.Out.ID, e)
+	call := logical.WindowCall{Args: []expr.Expr{r.column(e)}, Out: r.b.resultField("", e.Type(), e), At: e.Span()}
 	return r.add(to, logical.MatchValue{WindowCall: call, Navigation: nav})
 }
 
@@ -237,8 +236,7 @@ func (b *binder) computeIn(n *logical.Project, e expr.Expr) *expr.Column {
 	if col, ok := e.(*expr.Column); ok {
 		return col
 	}
-	f := b.field("", expr.Print(e), e.Type())
-	b.carry(f.ID, e)
+	f := b.fieldFor("", expr.Print(e), e)
 	n.Exprs, n.Out = append(n.Exprs, e), append(n.Out, f)
 	return f.Column(e.Span())
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/decorrelate"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -165,8 +166,8 @@ func (p *exprContext) checkedRow(n logical.Node, at diag.Span) ([]expr.Expr, err
 		if err != nil {
 			return nil, diag.Place(err, at)
 		}
-		out, args := p.b.field("", f.Name, bound.Type), []expr.Expr{f.Column(at)}
-		p.b.carryPicked(out, pick.Name, args)
+		args := []expr.Expr{f.Column(at)}
+		out := p.b.resultField(f.Name, bound.Type, args...)
 		one.Calls = append(one.Calls, logical.AggCall{Name: pick.Name, Args: args, Out: out, At: at})
 		row = append(row, out.Column(at))
 	}
@@ -175,7 +176,7 @@ func (p *exprContext) checkedRow(n logical.Node, at diag.Span) ([]expr.Expr, err
 		return nil, err
 	}
 	p.attach(subqueryJoin{kind: logical.Left, right: sub.Node, on: sub.Conds, at: at})
-	checked, err := expr.NewCall("sq_count_check", []expr.Expr{rows.Out.Column(at)}, at)
+	checked, err := meaning.NewCall("sq_count_check", []expr.Expr{rows.Out.Column(at)}, at)
 	if err != nil {
 		return nil, err
 	}

@@ -241,8 +241,11 @@ func (s *block) group(having, qualify []expr.Expr, order []orderKey) error {
 	if err := s.windows.regroup(g); err != nil {
 		return err
 	}
-	var err error
-	s.node, err = g.repeatTotal(g.build(s.node))
+	groups, err := g.build(s.node)
+	if err != nil {
+		return err
+	}
+	s.node, err = g.repeatTotal(groups)
 	return err
 }
 

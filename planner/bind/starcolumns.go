@@ -7,6 +7,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -193,7 +194,7 @@ func (b *binder) matches(match ast.Expr, name string) (bool, error) {
 		p.params = map[string]expr.Expr{l.Params[0].Name: expr.String(name)}
 		x, err = p.condition(l.Body)
 	} else if x, err = p.expr(match); err == nil {
-		x, err = expr.NewCall("rlike", []expr.Expr{expr.String(name), x}, match.Span())
+		x, err = meaning.NewCall("rlike", []expr.Expr{expr.String(name), x}, match.Span())
 	}
 	if err != nil {
 		return false, err

@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/decorrelate"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -165,7 +166,7 @@ func (p *exprContext) directIn(e *ast.InQuery, x []expr.Expr, sub decorrelate.Su
 	for i := range x {
 		y := readField(fields[i], e.Span())
 		p.b.warnRoundedParam(x[i], y)
-		eqs[i] = p.b.equal(m, wordRule(not), x[i], y)
+		eqs[i] = p.b.equal(m, meaning.WordRule(not), x[i], y)
 	}
 	switch {
 	case m.Err != nil:
@@ -294,7 +295,7 @@ func (b *binder) asRows(n logical.Node, names []string, at diag.Span) (logical.N
 		}
 		args = append(args, f.Column(at))
 	}
-	row, err := expr.NewCall(maker, args, at)
+	row, err := meaning.NewCall(maker, args, at)
 	if err != nil {
 		return nil, err
 	}
@@ -343,7 +344,7 @@ func (p *exprContext) in(e *ast.InQuery) ([]expr.Expr, decorrelate.Subquery, err
 	}
 	sub, err := p.comparedSet(e.Query, x, e.Span())
 	if err == nil && isRow && sub.Width == 1 && sub.Node.Fields()[0].T.ID() == arrow.STRUCT { // the subquery has the rows in one column
-		row, err := expr.NewCall("struct", x, e.X.Span())
+		row, err := meaning.NewCall("struct", x, e.X.Span())
 		return []expr.Expr{row}, sub, err
 	}
 	if err == nil && sub.Width != len(x) {
@@ -383,14 +384,14 @@ func (p *exprContext) inQuery(e *ast.InQuery) (expr.Expr, error) {
 		}
 		eqs := make([]expr.Expr, len(x))
 		for i := range x {
-			eqs[i] = p.b.equal(m, warnOfWords, x[i], values[i])
+			eqs[i] = p.b.equal(m, meaning.WarnOfWords, x[i], values[i])
 		}
 		if out = m.All(eqs); passed != nil {
 			out = m.When(passed, out, expr.Bool(false))
 		}
 	case len(x) == 1 && sub.Independent() && p.b.equalsAsKey(x[0], sub.Node.Fields()[0].T):
 		mark := p.b.field("", "in", datatype.Bool)
-		eq := p.b.equal(m, warnOfWords, x[0], readField(sub.Node.Fields()[0], e.Span()))
+		eq := p.b.equal(m, meaning.WarnOfWords, x[0], readField(sub.Node.Fields()[0], e.Span()))
 		if m.Err != nil {
 			return nil, m.Err
 		}
@@ -399,7 +400,7 @@ func (p *exprContext) inQuery(e *ast.InQuery) (expr.Expr, error) {
 	default:
 		eqs := make([]expr.Expr, len(x))
 		for i, f := range sub.Node.Fields()[:len(x)] {
-			eqs[i] = p.b.equal(m, warnOfWords, x[i], readField(f, e.Span()))
+			eqs[i] = p.b.equal(m, meaning.WarnOfWords, x[i], readField(f, e.Span()))
 		}
 		if m.Err != nil {
 			return nil, m.Err
@@ -481,7 +482,7 @@ func (p *exprContext) threeValued(sub decorrelate.Subquery, cond expr.Expr, at d
 func (p *exprContext) mark(n logical.Node, on []expr.Expr, at diag.Span) (expr.Expr, error) {
 	mark := p.b.field("", "exists", datatype.Bool)
 	p.attach(subqueryJoin{kind: logical.Mark, right: n, on: on, mark: mark, exists: true, at: at})
-	return expr.NewCall("istrue", []expr.Expr{mark.Column(at)}, at)
+	return meaning.NewCall("istrue", []expr.Expr{mark.Column(at)}, at)
 }
 
 // joinTo configures p so that each subquery in its expressions is joined to the plan *n, which is updated in place.

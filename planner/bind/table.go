@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
@@ -202,20 +203,18 @@ func (b *binder) scan(t *catalog.Table, alias string, at diag.Span) relation {
 	n.InView = len(b.views) > 0
 	add := func(name string, typ arrow.DataType, source logical.ColumnSource, index int) {
 		f := b.field(alias, name, typ)
-		f.Hidden, b.partitionKeys[f.ID] = source > logical.PartitionKey, source == logical.PartitionKey
+		f.Hidden, f.PartitionKey = source > logical.PartitionKey, source == logical.PartitionKey
+		b.meanings = b.meanings || datatype.HasMeaning(typ)
 		n.Columns = append(n.Columns, logical.ScanColumn{Field: f, Source: source, Index: index})
 	}
-	own := map[string]bool{}
+	own, typeOf := map[string]bool{}, meaning.ColumnTypes(t)
 	for i, c := range t.Columns {
 		own[c.Name] = true
-		add(c.Name, c.Type, logical.Data, i)
-		if isTextTime(t, c) {
-			b.textTimes[b.last] = true
-		}
+		add(c.Name, typeOf(c), logical.Data, i)
 	}
 	for i, c := range t.Partition {
 		own[c.Name] = true
-		add(c.Name, c.Type, logical.PartitionKey, i)
+		add(c.Name, typeOf(c), logical.PartitionKey, i)
 		// A level of unknown meaning must not change what * means for a path, as in SELECT DISTINCT * over replicas.
 		unnamed := strings.HasPrefix(c.Name, layout.Unnamed) && property.Layout.Get(t.Props) != ""
 		n.Columns[len(n.Columns)-1].Field.Hidden = t.ByPath && unnamed
@@ -227,7 +226,6 @@ func (b *binder) scan(t *catalog.Table, alias string, at diag.Span) relation {
 			}
 		}
 	}
-	b.noteMostly(n)
 	b.addTime(n)
 	return relation{node: n, cols: columnsOf(n, alias)}
 }
@@ -354,14 +352,17 @@ func (b *binder) view(t *catalog.Table, alias string, at diag.Span) (relation, e
 			b.env.Warn(warning.Definition.Newf("column %s of view %s is %s, but its query now returns text: "+
 				"values that are not numbers become NULL; create the view again", c.Name, name, datatype.Name(c.Type)))
 		}
-		e, err := expr.NewCast(fields[i].Column(diag.Span{}), c.Type, diag.Span{})
+		if datatype.Equal(c.Type, fields[i].T) && datatype.HasMeaning(fields[i].T) {
+			c.Type = fields[i].T
+		}
+		e, err := meaning.NewCast(fields[i].Column(diag.Span{}), c.Type, diag.Span{})
 		if err != nil {
 			return relation{}, invalidView(name, at, err)
 		}
 		p.Exprs = append(p.Exprs, e)
 		p.Out = append(p.Out, b.field(alias, c.Name, c.Type))
 		p.Out[i].Hidden = n.mended && fields[i].Hidden
-		b.inherit(b.last, fields[i].ID)
+		p.Out[i].Origin = fields[i].Origin
 	}
 	cols := slices.DeleteFunc(columnsOf(p, alias), func(c column) bool { return c.Hidden && b.recreates })
 	return b.withTime(t, relation{node: p, cols: cols}, alias), nil

@@ -50,7 +50,7 @@ func (b *binder) checkTimeText(call *expr.Call) {
 		if lit == nil {
 			continue
 		}
-		if text, ok := literalText(lit); ok && !canOccur(text) {
+		if text, ok := expr.LiteralText(lit); ok && !canOccur(text) {
 			b.warn(b.asMistake(warning.SuspiciousSQL.Newf(
 				"%s does not fit the text of a date or timestamp, which is like '%s' however its file spells it",
 				ast.Quote(text), sampleTime)))

@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -48,7 +49,7 @@ func (b *binder) beforeCast(x expr.Expr, written *ast.Type, t arrow.DataType, at
 		}
 	}
 	if local && len(written.Params) > 0 { // the type has no digits of its own
-		return expr.NewCast(x, datatype.WithDigits(datatype.TimestampTZ, written.Params[0]), at)
+		return meaning.NewCast(x, datatype.WithDigits(datatype.TimestampTZ, written.Params[0]), at)
 	}
 	return x, nil
 }
@@ -56,7 +57,7 @@ func (b *binder) beforeCast(x expr.Expr, written *ast.Type, t arrow.DataType, at
 // todayAt returns the timestamp that combines the current date with the time of day x. If zoned is true, it keeps the UTC offset of x. The date is part
 // of the plan, so that a cached result is not reused on another day.
 func todayAt(x expr.Expr, zoned bool, at diag.Span) (expr.Expr, error) {
-	m := expr.Builder{At: at}
+	m := build(at)
 	digits, _ := datatype.Digits(x.Type())
 	clock := datatype.WithDigits(datatype.Time, digits)
 	sinceMidnight := m.Call("-", m.Cast(x, clock), m.Cast(expr.String("00:00"), clock))
@@ -75,7 +76,7 @@ var timeParts = []string{
 // widePart casts x to bigint if x extracts a part of a date or time in Trino's dialect, so that year(t) * 100000000 does not overflow.
 func (b *binder) widePart(x expr.Expr) (expr.Expr, error) {
 	if call, ok := x.(*expr.Call); ok && b.d.Functions != "" && slices.Contains(timeParts, call.Name) {
-		return expr.NewCast(x, datatype.BigInt, x.Span())
+		return meaning.NewCast(x, datatype.BigInt, x.Span())
 	}
 	return x, nil
 }

@@ -127,7 +127,7 @@ func (g *unnesting) zip(given []expr.Expr) error {
 		return g.project(n, []expr.Expr{n.Out[1].Column(at)})
 	}
 	m := build(at)
-	list := logical.Positions(&m.Builder, args)
+	list := logical.Positions((*expr.Builder)(m), args)
 	if m.Err != nil {
 		return m.Err
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/meaning"
 )
 
 // The types of collections whose parts have no type yet.
@@ -40,7 +41,7 @@ func (b *binder) typeNulls(name string, args []expr.Expr) (err error) {
 	}
 	t, count := collectionParams(name, args)
 	for i, a := range args[:min(count, len(args))] {
-		if args[i], err = expr.NewCast(a, funcs.WithRoomFor(a.Type(), t), a.Span()); err != nil {
+		if args[i], err = meaning.NewCast(a, funcs.WithRoomFor(a.Type(), t), a.Span()); err != nil {
 			return err
 		}
 	}

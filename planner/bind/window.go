@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -72,6 +73,9 @@ func (w *windows) add(e *ast.Call, p *exprContext) (expr.Expr, error) {
 	for _, x := range def.PartitionBy {
 		p.warnQuotedName(x)
 		k, err := p.windowPart(len(e.Over.PartitionBy) == 0).expr(x)
+		if err == nil {
+			k, err = meaning.GroupKey(k)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -85,15 +89,17 @@ func (w *windows) add(e *ast.Call, p *exprContext) (expr.Expr, error) {
 		if err == nil {
 			err = mustOrder(k, "ORDER BY")
 		}
+		if err == nil && hasRangeOffset(def.Frame) {
+			k, err = meaning.RangeKey(k)
+		}
 		if err != nil {
 			return nil, err
 		}
-		if def.Frame != nil && def.Pattern == nil { // a range needs a single key
-			k = p.b.asValue(k, allowWords)
-		}
 		c.orderBy = append(c.orderBy, w.s.sortKey(k, o))
 	}
-	c.orderBy = p.b.byValues(c.orderBy)
+	if c.orderBy, err = meaning.SortKeys(c.orderBy); err != nil {
+		return nil, err
+	}
 	p.neighbour = func(e *ast.Call) (expr.Expr, error) {
 		inner, call := *p, *e
 		inner.windows, inner.neighbour = w, nil
@@ -115,13 +121,16 @@ func (w *windows) add(e *ast.Call, p *exprContext) (expr.Expr, error) {
 	hash := c.windowHash() + expr.Hash(c.call.Exprs()...)
 	for _, i := range w.byHash[hash] {
 		if known := w.calls[i]; c.sameAs(known) {
-			return expr.NewCast(known.call.Out.Column(e.Span()), t, e.Span())
+			return resultOf(known.call.Out.Column(e.Span()), t, e.Span())
 		}
 	}
-	p.b.carryPicked(c.call.Out, c.call.Name, c.call.Args)
 	w.byHash[hash] = append(w.byHash[hash], len(w.calls))
 	w.calls = append(w.calls, c)
-	return expr.NewCast(c.call.Out.Column(e.Span()), t, e.Span())
+	return resultOf(c.call.Out.Column(e.Span()), t, e.Span())
+}
+
+func hasRangeOffset(f *ast.Frame) bool {
+	return f != nil && f.Unit == ast.FrameRange && (f.From.Offset != nil || f.To.Offset != nil)
 }
 
 // windowPart returns the context of PARTITION BY or ORDER BY. If it is inherited from WINDOW, columns hide aliases.
@@ -262,6 +271,9 @@ func (p *exprContext) windowFunction(e *ast.Call, call *logical.WindowCall) erro
 	for i := range args {
 		args[i] = p.b.fold(args[i])
 	}
+	if args, err = mapAll(args, meaning.Present); err != nil {
+		return err
+	}
 	if isFrameFunction(name) {
 		return p.frameFunction(e, name, args, call)
 	}
@@ -281,10 +293,18 @@ func (p *exprContext) windowFunction(e *ast.Call, call *logical.WindowCall) erro
 		}
 		return diag.Place(funcs.NoFunction("window function", name, functionNames("window", "aggregate")), e.Name.Span())
 	}
-	if hasDefault := len(args) == 3 && (name == "lag" || name == "lead"); hasDefault && p.b.d.Functions != "" {
+	hasDefault := len(args) == 3 && (name == "lag" || name == "lead")
+	if hasDefault && (p.b.d.Functions != "" || meaning.HasMixed(args[0])) {
 		if args[0], err = withRoomForDefault(args[0], args[2].Type()); err != nil {
 			return err
 		}
+	}
+	args, err = meaning.Arguments(args, funcs.Returned.Each, func(args []funcs.Arg) ([]arrow.DataType, error) {
+		bound, err := f.Bind(args)
+		return bound.Casts, err
+	})
+	if err != nil {
+		return err
 	}
 	bound, err := f.Bind(expr.Args(args))
 	if err != nil {
@@ -293,7 +313,7 @@ func (p *exprContext) windowFunction(e *ast.Call, call *logical.WindowCall) erro
 	if call.Args, err = expr.CastArgs(args, bound.Casts, e.Span()); err != nil {
 		return err
 	}
-	call.Name, call.Out = f.Name, p.b.field("", p.b.usualName(f.Name), bound.Type)
+	call.Name, call.Out = f.Name, p.b.resultField(p.b.usualName(f.Name), bound.Type, args...)
 	return nil
 }
 
@@ -301,10 +321,11 @@ func (p *exprContext) windowFunction(e *ast.Call, call *logical.WindowCall) erro
 // the default is cast instead, as in Hive.
 func withRoomForDefault(x expr.Expr, other arrow.DataType) (expr.Expr, error) {
 	t, err := funcs.CommonBranch(x.Type(), other)
-	if hasCommon := err == nil && datatype.IsText(x.Type()) == datatype.IsText(other); !hasCommon {
+	areAlike := datatype.IsText(x.Type()) == datatype.IsText(other) || meaning.HasMixed(x)
+	if err != nil || !areAlike {
 		return x, nil
 	}
-	return expr.NewCast(x, t, x.Span())
+	return meaning.NewCast(x, t, x.Span())
 }
 
 // frameFunction binds first_value(x[, true]), last_value(x[, true]) and nth_value(x, n).
@@ -327,7 +348,7 @@ func (p *exprContext) frameFunction(e *ast.Call, name string, args []expr.Expr, 
 	case name == "nth_value" || len(args) != 1:
 		return diag.At(e.Span(), diag.Type, "%s does not accept %d arguments", name, len(args))
 	}
-	call.Args, call.Out = args, p.b.field("", name, args[0].Type())
+	call.Args, call.Out = args, p.b.resultField(name, args[0].Type(), args...)
 	return nil
 }
 
@@ -401,7 +422,7 @@ func (p *exprContext) bound(b ast.Bound, unit logical.FrameUnit, order []logical
 	}
 	key := &order[0].Expr
 	if datatype.IsTimestampTZ((*key).Type()) && !datatype.Equal(out.Offset.Type(), datatype.YearMonth) { // only the instants matter
-		if *key, err = expr.NewCast(*key, datatype.TimestampLTZ, b.Span()); err != nil {
+		if *key, err = meaning.NewCast(*key, datatype.TimestampLTZ, b.Span()); err != nil {
 			return out, err
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -63,5 +64,5 @@ func (b *binder) checkedOffset(x, isValid expr.Expr, rule string, at diag.Span) 
 	if ok && (b.d.Functions == "" || expr.IsTrue(expr.Fold(isValid, b.env.Session))) {
 		return constant, nil
 	}
-	return expr.NewCall(funcs.CheckedOffset, []expr.Expr{x, isValid, expr.String(rule)}, at)
+	return meaning.NewCall(funcs.CheckedOffset, []expr.Expr{x, isValid, expr.String(rule)}, at)
 }

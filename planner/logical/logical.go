@@ -27,11 +27,12 @@ type Field struct {
 	Title     string // the name as typed, if results show it so and it differs from Name
 	// Hidden columns can be named but are not part of "*": virtual columns and GROUPING__ID.
 	Hidden bool
+	expr.Origin
 }
 
 // Column returns an expression that reads f.
 func (f Field) Column(at diag.Span) *expr.Column {
-	return &expr.Column{ID: f.ID, Name: f.Name, T: f.T, At: at}
+	return &expr.Column{ID: f.ID, Name: f.Name, T: f.T, At: at, Origin: f.Origin}
 }
 
 // HasField reports whether a column with this ID is in fields.

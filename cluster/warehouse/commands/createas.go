@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -32,7 +33,7 @@ func (s *Statement) createAs(ctx context.Context, st *ast.CreateTable) error {
 		return err
 	}
 	for i, c := range t.AllColumns() {
-		meanings[from[i]].Keep(t, c)
+		meaning.Declare(t, c, meanings[from[i]].T)
 	}
 	if err := s.checkTimeColumn(ctx, nil, t, nil); err != nil {
 		return err
@@ -100,7 +101,7 @@ func sourceFields(n logical.Node, t *catalog.Table, names []ast.ColumnDef) (from
 
 // inOrder returns a projection of n that matches the columns of t in order and type. meanings has one entry for each
 // column of n, or none.
-func (s *Statement) inOrder(n logical.Node, t *catalog.Table, names []ast.ColumnDef, meanings ...bind.Meaning,
+func (s *Statement) inOrder(n logical.Node, t *catalog.Table, names []ast.ColumnDef, meanings ...logical.Field,
 ) (logical.Node, error) {
 	from, err := sourceFields(n, t, names)
 	if err != nil {
@@ -109,12 +110,15 @@ func (s *Statement) inOrder(n logical.Node, t *catalog.Table, names []ast.Column
 	p, fields := &logical.Project{Input: n}, n.Fields()
 	for i, c := range t.AllColumns() {
 		f := fields[from[i]]
-		value, err := s.zonesAtLevel(f.Column(diag.Span{}), c)
+		if meanings != nil {
+			f.T = meanings[from[i]].T
+		}
+		value, err := meaning.Operand(f.Column(diag.Span{}), c.Type, meaning.WarnOfWords)
+		if err == nil {
+			value, err = s.zonesAtLevel(meaning.Erased(value), c)
+		}
 		if err != nil {
 			return nil, err
-		}
-		if meanings != nil {
-			value = meanings[from[i]].Operand(value, c.Type)
 		}
 		types := derivedTypes
 		if from[i] < len(names) && names[from[i]].Type != nil {

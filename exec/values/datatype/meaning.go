@@ -1,0 +1,124 @@
+package datatype
+
+import "github.com/apache/arrow/go/v15/arrow"
+
+// The types of this file are strings with a meaning. They exist only while a statement is bound: package
+// planner/meaning converts them where they are used, and then erases them. Their Name is "string", so Equal ignores the
+// meaning, and a function that returns the type of its argument passes it on.
+
+// Mixed is a string that holds numbers, times or booleans apart from a few words, such as TBD.
+type Mixed struct {
+	arrow.StringType
+	Value  arrow.DataType // BigInt, Double, MixedDecimal, Bool, Date or Timestamp
+	Column string         // where the strings come from, for messages
+	// Notation is the decimal separator of numbers, or the patterns of times; "": values are written as in SQL.
+	Notation string
+	// Blanks is set if words such as n/a stand for NULL, as they would in a column of the type Value.
+	Blanks bool
+	// Canonical is set if equal values are equal strings.
+	Canonical bool
+}
+
+// MixedDecimal is the type of mixed numbers that have too many digits for a double.
+var MixedDecimal = Decimal(MaxPrecision, 6)
+
+// LogTime is a string with the time of a log record, which may be written like "May  1 10:00:08".
+var LogTime arrow.DataType = &logTimeType{}
+
+type logTimeType struct{ arrow.StringType }
+
+func (*Mixed) String() string       { return "string" }
+func (*logTimeType) String() string { return "string" }
+
+func isMeaning(t arrow.DataType) bool {
+	_, mixed := t.(*Mixed)
+	return mixed || t == LogTime
+}
+
+// HasMeaning reports whether t is or contains a Mixed or LogTime.
+func HasMeaning(t arrow.DataType) bool { return Contains(t, isMeaning) }
+
+// WithoutMeaning returns t with plain strings in their place.
+func WithoutMeaning(t arrow.DataType) arrow.DataType {
+	if !HasMeaning(t) {
+		return t
+	}
+	return MapLeaves(t, func(leaf arrow.DataType) arrow.DataType {
+		if isMeaning(leaf) {
+			return String
+		}
+		return leaf
+	})
+}
+
+// WithMeanings returns common, the common type of a and b, with the meanings that its strings have from them.
+func WithMeanings(common, a, b arrow.DataType) arrow.DataType {
+	if !HasMeaning(a) {
+		a, b = b, a
+	}
+	if !HasMeaning(a) || b.ID() == arrow.NULL {
+		return common
+	}
+	switch t := common.(type) {
+	case *arrow.MapType:
+		a, b := a.(*arrow.MapType), b.(*arrow.MapType)
+		return Map(WithMeanings(t.KeyType(), a.KeyType(), b.KeyType()), WithMeanings(t.ItemType(), a.ItemType(), b.ItemType()))
+	case *arrow.ListType:
+		return Array(WithMeanings(t.Elem(), a.(*arrow.ListType).Elem(), b.(*arrow.ListType).Elem()))
+	case *arrow.StructType:
+		fields := t.Fields()
+		for i, f := range fields {
+			fields[i].Type = WithMeanings(f.Type, a.(*arrow.StructType).Field(i).Type, b.(*arrow.StructType).Field(i).Type)
+		}
+		return arrow.StructOf(fields...)
+	}
+	switch {
+	case !Equal(common, String):
+		return common
+	case a == LogTime || b == LogTime:
+		return LogTime
+	}
+	return a.(*Mixed).joined(b)
+}
+
+// joined returns the type of a string column with the values of m and values of the type t.
+func (m *Mixed) joined(t arrow.DataType) arrow.DataType {
+	other, isMixed := t.(*Mixed)
+	if !isMixed {
+		other = &Mixed{Value: t}
+		if IsText(t) {
+			other = &Mixed{Value: m.Value, Notation: m.Notation}
+		}
+	}
+	both := Mixed{Value: commonValue(m.Value, other.Value), Column: m.Column,
+		Blanks: m.Blanks && other.Blanks, Canonical: m.Canonical || other.Canonical}
+	if both.Value == nil {
+		return String
+	}
+	if m.Notation == other.Notation {
+		both.Notation = m.Notation
+	}
+	return &both
+}
+
+// commonValue returns the Value for values of both types, or nil.
+func commonValue(a, b arrow.DataType) arrow.DataType {
+	both := func(is func(arrow.DataType) bool) bool { return is(a) && is(b) }
+	switch {
+	case Equal(a, b), both(IsInteger):
+		return a
+	case both(IsNumeric) && (a == MixedDecimal || b == MixedDecimal):
+		return MixedDecimal
+	case both(IsNumeric):
+		return Double
+	case both(IsMoment):
+		return Timestamp
+	}
+	return nil
+}
+
+// IsMoment reports whether t is date or a timestamp, with or without a zone.
+func IsMoment(t arrow.DataType) bool {
+	_, isLocal := t.(*TimestampLTZType)
+	return t.ID() == arrow.DATE32 || IsTimestamp(t) || IsTimestampTZ(t) || isLocal
+}

@@ -1,0 +1,105 @@
+package bind
+
+import (
+	"slices"
+
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// This file builds the operators that compare rows, for columns that may be mixed strings; see package meaning.
+
+// mapAll returns the results of f for list.
+func mapAll(list []expr.Expr, f func(expr.Expr) (expr.Expr, error)) (out []expr.Expr, err error) {
+	out = make([]expr.Expr, len(list))
+	for i, x := range list {
+		if out[i], err = f(x); err != nil {
+			return nil, err
+		}
+	}
+	return out, nil
+}
+
+func sortedBy(n logical.Node, keys []logical.SortKey) (logical.Node, error) {
+	keys, err := meaning.SortKeys(keys)
+	return &logical.Sort{Input: n, Keys: keys}, err
+}
+
+// groupedByValue makes n group mixed keys by their values. Such a key is shown in one of the spellings that its group
+// has. complete is called with the changed aggregation.
+func (b *binder) groupedByValue(n *logical.Aggregate, complete func(*logical.Aggregate)) (logical.Node, error) {
+	m := build(diag.Span{})
+	shown := map[int]expr.Expr{}
+	wanted, calls := slices.Clone(n.Out), len(n.Calls)
+	for i, x := range n.Keys {
+		key, err := meaning.GroupKey(x)
+		if err != nil {
+			return nil, err
+		}
+		if key == x {
+			continue
+		}
+		spelling := logical.AggCall{Name: "min", Args: []expr.Expr{x}, Out: b.field("", n.Out[i].Name, x.Type())}
+		n.Calls = append(n.Calls, spelling)
+		n.Keys[i], n.Out[i] = key, b.field("", n.Out[i].Name, key.Type())
+		inSet := m.Call("isnotnull", n.Out[i].Column(m.At)) // a total has NULL for its keys
+		shown[i] = m.When(inSet, spelling.Out.Column(m.At), nil)
+	}
+	complete(n)
+	if len(shown) == 0 {
+		return n, nil
+	}
+	p := keepFirst(n, len(n.Out)+calls)
+	for i, x := range shown {
+		p.Exprs[i], p.Out[i] = x, wanted[i]
+	}
+	return p, m.Err
+}
+
+// distinctValues is like distinct, but takes all spellings of a value as one.
+func (b *binder) distinctValues(in logical.Node) (logical.Node, error) {
+	return b.groupedByValue(b.distinct(in), func(*logical.Aggregate) {})
+}
+
+// setOpByValue returns n, or for mixed columns a join that matches their values and keeps the spellings of the left rows.
+func (b *binder) setOpByValue(n *logical.SetOp, at diag.Span) (logical.Node, error) {
+	if !slices.ContainsFunc(columnsAt(n.Out, at), meaning.HasMixed) {
+		return n, nil
+	}
+	sides, keys := []logical.Node{n.Left, n.Right}, make([][]expr.Expr, 2)
+	for i, side := range sides {
+		var err error
+		if keys[i], err = mapAll(columnsAt(side.Fields(), at), meaning.GroupKey); err != nil {
+			return nil, err
+		}
+		if n.All { // the third copy of a row matches only a third copy
+			number := logical.WindowCall{Name: "row_number", Out: b.field("", "copy", datatype.Int)}
+			number.Frame.End.Kind = logical.UnboundedFollowing
+			sides[i] = &logical.Window{Input: side, PartitionBy: keys[i], Calls: []logical.WindowCall{number}}
+			keys[i] = append(keys[i], number.Out.Column(at))
+		}
+	}
+	m, join := build(at), &logical.Join{Kind: logical.Semi, Left: sides[0], Right: sides[1], At: at}
+	if n.Except {
+		join.Kind = logical.Anti
+	}
+	for k := range keys[0] {
+		join.On = append(join.On, m.Call("<=>", keys[0][k], keys[1][k]))
+	}
+	rows := &logical.Project{Input: join, Exprs: columnsAt(n.Left.Fields(), at), Out: n.Out}
+	if n.All || m.Err != nil {
+		return rows, m.Err
+	}
+	return b.distinctValues(rows)
+}
+
+func columnsAt(fields []logical.Field, at diag.Span) []expr.Expr {
+	columns := make([]expr.Expr, len(fields))
+	for i, f := range fields {
+		columns[i] = f.Column(at)
+	}
+	return columns
+}

@@ -1,0 +1,216 @@
+package meaning
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// NewCast is expr.NewCast for types that may have meanings.
+func NewCast(x expr.Expr, t arrow.DataType, at diag.Span) (expr.Expr, error) {
+	var b builder
+	x, err := expr.NewCast(b.operand(x, t, WarnOfWords), datatype.WithoutMeaning(t), at)
+	if err != nil {
+		return nil, err
+	}
+	x = b.labelled(x, t)
+	return x, b.err
+}
+
+// NewCase is expr.NewCase for operands that may have meanings.
+func NewCase(whens []expr.When, els expr.Expr, at diag.Span) (expr.Expr, error) {
+	if els == nil {
+		els = expr.Null(datatype.Void)
+	}
+	var b builder
+	var branches []expr.Expr
+	for _, w := range whens {
+		branches = append(branches, w.Then)
+	}
+	branches = b.arguments(append(branches, els), funcs.Returned.Each, func(args []funcs.Arg) ([]arrow.DataType, error) {
+		types := make([]arrow.DataType, len(args))
+		for i, a := range args {
+			types[i] = a.Type
+		}
+		t, err := funcs.CommonBranch(types...)
+		return slices.Repeat([]arrow.DataType{t}, len(args)), err
+	})
+	whens = slices.Clone(whens)
+	for i, w := range whens {
+		whens[i] = expr.When{Cond: b.values(w.Cond), Then: branches[i]}
+	}
+	x, err := expr.NewCase(whens, branches[len(whens)], at)
+	return x, cmp.Or(b.err, err)
+}
+
+// NewCall is expr.NewCall for arguments that may have meanings.
+func NewCall(name string, args []expr.Expr, at diag.Span) (expr.Expr, error) {
+	f := funcs.FindScalar(name)
+	if f == nil || !slices.ContainsFunc(args, Has) {
+		return expr.NewCall(name, args, at)
+	}
+	var b builder
+	uses := funcs.UsesOf(f.Name)
+	args = b.arguments(args, uses, func(args []funcs.Arg) ([]arrow.DataType, error) {
+		bound, err := f.Bind(args)
+		return bound.Casts, err
+	})
+	x, err := expr.NewCall(name, args, at)
+	if err != nil {
+		return nil, err
+	}
+	returnsFirst := uses(expr.Args(args), 0) == funcs.Returned
+	if returnsFirst && datatype.Equal(x.Type(), args[0].Type()) {
+		x = b.labelled(x, args[0].Type())
+	}
+	x = b.unkeyed(x)
+	return x, b.err
+}
+
+// Signature returns the types to which a function casts the given arguments, or an error if it refuses them.
+type Signature func([]funcs.Arg) ([]arrow.DataType, error)
+
+// Arguments returns args in the forms in which a function needs them. The caller binds the function to them, and passes
+// the call to Result.
+func Arguments(args []expr.Expr, uses funcs.Uses, casts Signature) ([]expr.Expr, error) {
+	var b builder
+	args = b.arguments(args, uses, casts)
+	return args, b.err
+}
+
+func (b *builder) arguments(args []expr.Expr, uses funcs.Uses, casts Signature) []expr.Expr {
+	if !slices.ContainsFunc(args, Has) {
+		return args
+	}
+	asText, given := args, expr.Args(args)
+	use := func(i int) funcs.Use { return uses(given, i) }
+	args = slices.Clone(args)
+	if haveOneUse := len(args) > 1 && use(0) == use(1); haveOneUse {
+		args = b.amongThemselves(args, use(0))
+	}
+	for i, x := range args {
+		args[i] = b.alone(x, use(i))
+	}
+	args = b.accepted(args, casts)
+	types, err := casts(expr.Args(args))
+	if err != nil {
+		return asText // if the function refuses these too, binding the call reports it
+	}
+	target := func(i int) arrow.DataType {
+		if i < len(types) && types[i] != nil {
+			return types[i]
+		}
+		return args[i].Type()
+	}
+	// An array or map of both host names and numbers holds plain strings.
+	var diluted []arrow.DataType
+	for i, x := range args {
+		isTextColumn := datatype.IsText(x.Type()) && !Has(x) && len(expr.Columns(x)) > 0
+		if m := asMixed(target(i)); m != nil && !m.Canonical && isTextColumn && use(i) == funcs.AsCast {
+			diluted = append(diluted, m)
+		}
+	}
+	for i, x := range args {
+		if t := target(i); slices.Contains(diluted, t) {
+			args[i] = b.convert(x, datatype.String)
+		} else {
+			args[i] = b.argument(x, t, use(i))
+		}
+	}
+	return args
+}
+
+// amongThemselves prepares the arguments of a function that compares them with each other.
+func (b *builder) amongThemselves(args []expr.Expr, use funcs.Use) []expr.Expr {
+	switch use {
+	case funcs.Equated:
+		return b.compared(args, use, AllowWords) // no word equals a value
+	case funcs.Compared:
+		return b.compared(args, use, WarnOfWords)
+	case funcs.Minimized, funcs.Maximized:
+		texts := b.compared(args, funcs.Compared, WarnOfWords)
+		if hasWord := !slices.ContainsFunc(texts, isTyped) && slices.ContainsFunc(args, HasMixed); hasWord {
+			return texts
+		}
+	}
+	return args
+}
+
+// alone prepares an argument before the function has chosen its casts.
+func (b *builder) alone(x expr.Expr, use funcs.Use) expr.Expr {
+	m := asMixed(x.Type())
+	switch {
+	case use == funcs.AsTime && x.Type() == datatype.LogTime:
+		return b.call(funcs.ParsableTime, x)
+	case m == nil:
+		return x
+	case use == funcs.NullTested:
+		return b.present(x)
+	case use == funcs.AsValue, use == funcs.Minimized, use == funcs.Maximized, use == funcs.AsTime:
+		return b.values(x)
+	}
+	return x
+}
+
+// accepted replaces mixed strings by their values if the function refuses strings, but as few as possible. It also
+// does so for times that would be cast, since the type of the result depends on theirs.
+func (b *builder) accepted(args []expr.Expr, casts Signature) []expr.Expr {
+	accepts := func(args []expr.Expr) bool {
+		_, err := casts(expr.Args(args))
+		return err == nil
+	}
+	types, err := casts(expr.Args(args))
+	values := slices.Clone(args)
+	for i, x := range args {
+		m := asMixed(x.Type())
+		isCast := i < len(types) && types[i] != nil && !datatype.IsText(types[i])
+		if castsTime := isCast && m != nil && datatype.IsMoment(m.Value); castsTime || err != nil {
+			values[i] = b.values(x)
+		}
+	}
+	if err != nil && !accepts(values) { // a sample cannot tell that all numbers are integers
+		values = logical.MapList(args, b.integers)
+	}
+	if slices.Equal(values, args) || !accepts(values) {
+		return args
+	}
+	for i, value := range values {
+		if err == nil || value == args[i] {
+			continue
+		}
+		values[i] = args[i]
+		if !accepts(values) {
+			values[i] = value
+		}
+	}
+	return values
+}
+
+// argument returns x for a function that casts it to t.
+func (b *builder) argument(x expr.Expr, t arrow.DataType, use funcs.Use) expr.Expr {
+	if !datatype.HasMeaning(t) {
+		return b.operand(x, t, WarnOfWords)
+	}
+	if use == funcs.Equated || use == funcs.Grouped {
+		t = CanonicalType(t)
+	}
+	if x = b.convert(x, t); !HasMixed(x) || !isNested(x) {
+		return x
+	}
+	switch use {
+	case funcs.Compared:
+		return b.comparable(x, WarnOfWords)
+	case funcs.Minimized, funcs.Maximized:
+		return b.keyed(x, use == funcs.Maximized)
+	case funcs.ElementsSorted, funcs.ElementMaximized:
+		return b.mapParts(x, func(element expr.Expr, _ int) expr.Expr { return b.keyed(element, use == funcs.ElementMaximized) })
+	}
+	return x
+}

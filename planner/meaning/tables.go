@@ -1,0 +1,104 @@
+package meaning
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// valueTypes has the types for the values of property.Mostly.
+var valueTypes = map[string]arrow.DataType{
+	"bigint": datatype.BigInt, "double": datatype.Double, "decimal": datatype.MixedDecimal, "boolean": datatype.Bool,
+	"date": datatype.Date, "timestamp": datatype.Timestamp,
+}
+
+// ColumnTypes returns a function that gives the type of a column of t in queries.
+func ColumnTypes(t *catalog.Table) func(catalog.Column) arrow.DataType {
+	hasMixed := false
+	for key := range t.Props {
+		hasMixed = hasMixed || strings.HasPrefix(strings.ToLower(key), strings.TrimSuffix(property.Mostly.Key, "*"))
+	}
+	props := sync.OnceValue(t.Properties)
+	return func(c catalog.Column) arrow.DataType {
+		typ := c.Type
+		if hasMixed {
+			typ = mapPaths(typ, c.Name, func(leaf arrow.DataType, path string) arrow.DataType {
+				return declared(props(), leaf, path)
+			})
+		}
+		namesTime := slices.Contains([]string{"time", "timestamp", "ts", "log_time"}, c.Name) && t.ColumnIndex(c.Name) >= 0
+		isPlain := namesTime && datatype.Equal(typ, datatype.String) && !datatype.HasMeaning(typ)
+		if isPlain && isLog(props()) && property.TimeColumn.Get(props()) != c.Name {
+			return datatype.LogTime
+		}
+		return typ
+	}
+}
+
+// isLog is false for the tables that Hive could read, which keep Hive's results.
+func isLog(props map[string]string) bool {
+	return property.Exact.Get(props) || props[property.RecordStart.Key] != "" ||
+		props[property.LogFields.Key] != "" || props[property.RegexFurther.Key] != ""
+}
+
+// declared returns t, the type of the column or field at path, with the meaning that the table's properties give it.
+func declared(props map[string]string, t arrow.DataType, path string) arrow.DataType {
+	value := valueTypes[property.Mostly.For(path).Get(props)]
+	if value == nil || !datatype.Equal(t, datatype.String) {
+		return t
+	}
+	m := &datatype.Mixed{Value: value, Column: path, Blanks: true}
+	switch own := property.Notation.For(path).Get(props); {
+	case datatype.IsNumeric(value):
+		m.Notation = cmp.Or(own, props[property.DecimalSeparator.Key])
+	case datatype.IsMoment(value):
+		m.Notation = cmp.Or(own, props[property.ColumnFormats.For(path).Key], props[property.TimestampFormats.Key])
+	}
+	return m
+}
+
+// Declare is the reverse of ColumnTypes. It sets the properties by which the column c of the new table t has the
+// meanings of source, the type of its values, unless the table states others.
+func Declare(t *catalog.Table, c catalog.Column, source arrow.DataType) {
+	if !datatype.Equal(c.Type, source) {
+		return
+	}
+	mapPaths(source, c.Name, func(leaf arrow.DataType, path string) arrow.DataType {
+		m, isMixed := leaf.(*datatype.Mixed)
+		if _, stated := property.Mostly.For(path).Text(t.Props); stated || !isMixed {
+			return leaf
+		}
+		if t.Props == nil {
+			t.Props = map[string]string{}
+		}
+		t.Props[property.Mostly.For(path).Key], _, _ = strings.Cut(datatype.Name(m.Value), "(")
+		if m.Notation != "" {
+			t.Props[property.Notation.For(path).Key] = m.Notation
+		}
+		return leaf
+	})
+}
+
+// mapPaths applies f to the parts of t that properties can name. The values in an array or map have its path.
+func mapPaths(t arrow.DataType, path string, f func(leaf arrow.DataType, path string) arrow.DataType) arrow.DataType {
+	switch t := t.(type) {
+	case *arrow.MapType:
+		return datatype.Map(t.KeyType(), mapPaths(t.ItemType(), path, f))
+	case *arrow.ListType:
+		return datatype.Array(mapPaths(t.Elem(), path, f))
+	case *arrow.StructType:
+		fields := t.Fields()
+		for i, field := range fields {
+			fields[i].Type = mapPaths(field.Type, path+"."+strings.ToLower(field.Name), f)
+		}
+		return arrow.StructOf(fields...)
+	}
+	return f(t, path)
+}
