@@ -23,7 +23,13 @@ func compileJava(written string) (*javaPattern, error) {
 	if _, err := javaregex.Compile(expr, 0); err != nil { // the parentheses below could mend it, and shift positions
 		return nil, err
 	}
-	re, err := javaregex.Compile("^(?:"+expr+")", 0)
+	var re *javaregex.Regexp
+	var err error
+	for _, end := range []string{")", "\n)", `\E)`} { // expr may end within a comment or a quotation
+		if re, err = javaregex.Compile("^(?:"+expr+end, 0); err == nil {
+			break
+		}
+	}
 	if err != nil {
 		return nil, err
 	}
