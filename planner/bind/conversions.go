@@ -29,36 +29,47 @@ type conversions struct {
 type precaution uint8
 
 const (
-	noPrecaution precaution = iota
-	hasFallback             // the result may be right, so strict mode accepts it
-	onlyTries               // there is no warning
+	noPrecaution   precaution = iota
+	toleratesWords            // it may test for a separator or a placeholder such as 'n/a', but a misspelled time is a mistake
+	hasFallback               // the result may be right, so strict mode accepts it
+	onlyTries                 // there is no warning
 )
 
 // precautionOf returns the precaution that e takes for its operands. A constant condition counts, because scripts guard
-// their variables with one: '${day}' = 'all' OR day = '${day}'.
+// their variables with one: if('${day}' = 'all', true, day = '${day}').
 func precautionOf(e ast.Expr) precaution {
-	var tries, fallsBack bool
+	var tries, fallsBack, tolerates bool
 	switch e := e.(type) {
 	case *ast.Cast:
-		tries = e.Try
+		tries, tolerates = e.Try, true
 	case *ast.Is:
 		fallsBack = true
 	case *ast.Logical:
-		fallsBack = e.Op == ast.OpOr && slices.ContainsFunc(e.Args, hasNoNames)
+		fallsBack = e.Op == ast.OpOr
+	case *ast.Like:
+		fallsBack, tolerates = e.Quant == ast.LikeAny, e.Not
+	case *ast.InList:
+		tolerates = !e.Not
+	case *ast.Unary:
+		tolerates = e.Op == ast.OpNot
 	case *ast.Case:
 		isConstant := func(w ast.When) bool { return hasNoNames(w.Cond) }
 		fallsBack = hasNoNames(e.Operand) && slices.ContainsFunc(e.Whens, isConstant)
+		tolerates = true
 	case *ast.Call:
 		name := e.Name.Name()
 		tries = name == "try" || strings.HasPrefix(name, "try_")
 		isConstantIf := name == "if" && len(e.Args) > 0 && hasNoNames(e.Args[0])
 		fallsBack = isConstantIf || name == "coalesce" || name == "nvl" || name == "ifnull"
+		tolerates = name == "if" || name == "to_date" || name == "date"
 	}
 	switch {
 	case tries:
 		return onlyTries
 	case fallsBack:
 		return hasFallback
+	case tolerates:
+		return toleratesWords
 	}
 	return noPrecaution
 }
@@ -167,14 +178,19 @@ func (b *binder) warnUnreadable(lit *expr.Literal, t arrow.DataType, effect stri
 	text := datatype.Text(lit.Value, 0)
 	w := warning.SuspiciousSQL.Newf("%s cannot be read as %s, so %s", ast.Quote(text), what, effect)
 	if isDateOrTimestamp(t) && text != "" {
-		w = b.asMistake(w)
+		w = b.asMistake(w, text)
 	}
 	b.warn(w)
 }
 
-// asMistake returns w as a warning that strict mode refuses, unless the statement may have allowed for it.
-func (b *binder) asMistake(w warning.Warning) warning.Warning {
-	if b.conversions.precaution != noPrecaution || b.macros > 0 {
+// asMistake returns w as a warning that strict mode refuses, unless the statement may have allowed for the text that w
+// is about.
+func (b *binder) asMistake(w warning.Warning, text string) warning.Warning {
+	needed := toleratesWords
+	if spellsTime := strings.ContainsAny(text, "123456789"); spellsTime {
+		needed = hasFallback
+	}
+	if b.conversions.precaution >= needed || b.macros > 0 {
 		return w
 	}
 	return w.AsMistake()
@@ -200,13 +216,27 @@ func (b *binder) checkCast(x expr.Expr, t arrow.DataType) {
 		b.checkConstant(lit, t)
 		return
 	}
+	if call, ok := x.(*expr.Call); ok && funcs.IsOfTimes(call.Name) && datatype.IsText(call.T) {
+		b.checkFormatted(call, t)
+	}
 	from := beforeText(x).Type()
 	timeToNumber := isDateOrTimestamp(from) && datatype.IsNumeric(t)
 	numberToTime := datatype.IsNumeric(from) && isDateOrTimestamp(t)
 	truthToValue := from.ID() == arrow.BOOL && (datatype.IsNumeric(t) || isDateOrTimestamp(t))
 	if datatype.IsText(x.Type()) && (timeToNumber || numberToTime || truthToValue) {
 		b.warn(b.asMistake(warning.SuspiciousSQL.Newf("the text of any %s cannot be read as %s, so it is always NULL",
-			datatype.Name(from), wanted(t))))
+			datatype.Name(from), wanted(t)), sampleTime))
+	}
+}
+
+// checkFormatted warns if call formats times in a way that a cast to t cannot read, such as 20240317 for a date.
+func (b *binder) checkFormatted(call *expr.Call, t arrow.DataType) {
+	if datatype.IsNumeric(t) {
+		t = datatype.Double // other times may be in the range of t
+	}
+	if sample, _ := b.sampleResult(call); sample != nil && b.castFails(sample, t) {
+		b.warn(warning.SuspiciousSQL.Newf("%s returns strings like %s, which cannot be read as %s, so they are NULL",
+			dialect.PlainName(call.Name), ast.Quote(datatype.Text(sample.Value, 0)), wanted(t)))
 	}
 }
 
@@ -227,15 +257,24 @@ func (b *binder) checkTimeCall(call *expr.Call) {
 	if !slices.ContainsFunc(call.Args, func(x expr.Expr) bool { return datatype.IsText(x.Type()) }) {
 		return
 	}
+	if sample, texts := b.sampleResult(call); sample != nil && expr.IsNull(sample) {
+		what := strings.Join(texts, " with ")
+		w := warning.SuspiciousSQL.Newf("%s cannot read %s, so it is always NULL", dialect.PlainName(call.Name), what)
+		b.warn(b.asMistake(w, what))
+	}
+}
+
+// sampleResult returns the value of call for sampleTime, and its constant strings in quotes. The value is nil unless all
+// other arguments are constant and not NULL.
+func (b *binder) sampleResult(call *expr.Call) (value *expr.Literal, texts []string) {
 	m := build(call.At)
 	var args []expr.Expr
-	var texts []string
 	for _, arg := range call.Args {
 		switch lit := b.quietConstant(arg); {
 		case lit == nil && isDateOrTimestamp(arg.Type()):
 			args = append(args, m.Cast(expr.String(sampleTime), arg.Type()))
 		case lit == nil || expr.IsNull(lit):
-			return
+			return nil, nil
 		default:
 			args = append(args, &expr.Literal{Value: lit.Value})
 			if text, ok := expr.LiteralText(lit); ok {
@@ -243,8 +282,9 @@ func (b *binder) checkTimeCall(call *expr.Call) {
 			}
 		}
 	}
-	if sample := m.Call(call.Name, args...); m.Err == nil && b.isAlwaysNull(sample) {
-		b.warn(b.asMistake(warning.SuspiciousSQL.Newf("%s cannot read %s, so it is always NULL",
-			dialect.PlainName(call.Name), strings.Join(texts, " with "))))
+	sample := m.Call(call.Name, args...)
+	if m.Err != nil {
+		return nil, nil
 	}
+	return b.quietConstant(sample), texts
 }

@@ -25,7 +25,8 @@ const timeShape = "0000-00-00 00:00:00.000000000"
 func (b *binder) checkTimeText(call *expr.Call) {
 	time, sought := call.Args[0], call.Args[1:]
 	var canOccur func(string) bool
-	switch dialect.PlainName(call.Name) {
+	name := dialect.PlainName(call.Name)
+	switch name {
 	case "like", "ilike":
 		canOccur, sought = likeFitsTime, sought[:1]
 	case "likeany", "likeall":
@@ -37,7 +38,11 @@ func (b *binder) checkTimeText(call *expr.Call) {
 	case "locate", "position":
 		canOccur, time, sought = occursInTime, call.Args[1], call.Args[:1]
 	case "=", "<>", "<=>", "<", "<=", ">", ">=", "in", "between":
-		canOccur = func(s string) bool { return !otherSpelling().MatchString(s) }
+		isBound := name == "<" || name == "<=" || name == ">" || name == "between"
+		canOccur = func(s string) bool {
+			endsDay := isBound && strings.Contains(s, "T23:59:59") // it sorts after all times of its day, as intended
+			return endsDay || !otherSpelling().MatchString(s)
+		}
 		if len(sought) == 1 && isTimeText(sought[0]) {
 			time, sought = sought[0], call.Args[:1]
 		}
@@ -50,12 +55,28 @@ func (b *binder) checkTimeText(call *expr.Call) {
 		if lit == nil {
 			continue
 		}
-		if text, ok := expr.LiteralText(lit); ok && !canOccur(text) {
-			b.warn(b.asMistake(warning.SuspiciousSQL.Newf(
-				"%s does not fit the text of a date or timestamp, which is like '%s' however its file spells it",
-				ast.Quote(text), sampleTime)))
+		text, ok := expr.LiteralText(lit)
+		if !ok || canOccur(text) {
+			continue
 		}
+		w := warning.SuspiciousSQL.Newf(
+			"%s does not fit the text of a date or timestamp, which is like '%s' however its file spells it",
+			ast.Quote(text), sampleTime)
+		if !cutsSuffix(name, time, text) {
+			w = b.asMistake(w, text)
+		}
+		b.warn(w)
 	}
+}
+
+// cutsSuffix reports whether a function splits a time where its text ends anyway, so that the first part is right.
+func cutsSuffix(function string, time expr.Expr, separator string) bool {
+	suffixes := []string{"Z", "+", " +", ",", " UTC"}
+	if beforeText(time).Type().ID() == arrow.DATE32 {
+		suffixes = append(suffixes, "T")
+	}
+	splits := function == "split" || function == "split_part" || function == "substring_index"
+	return splits && slices.Contains(suffixes, separator)
 }
 
 // isTimeText reports whether x is the text of a date or of a timestamp without a zone, or a part of that text.
