@@ -38,6 +38,15 @@ type State struct {
 	Level     compat.Level    // "": the server has no levels
 }
 
+// IsRelease reports whether the server is the release that level names. It then behaves so, but lacks the setting.
+func (s State) IsRelease(level compat.Level) bool {
+	release := compat.V01
+	if s.EventTime {
+		release = compat.V02
+	}
+	return s.Level == "" && level == release
+}
+
 // Rows is the result of a statement. The caller closes it.
 type Rows interface {
 	Schema() *arrow.Schema

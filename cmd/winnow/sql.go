@@ -330,7 +330,7 @@ func (f *sqlFlags) prepare(ctx context.Context, cl client.Client, sh *shell.Shel
 	if f.server != "" && f.engine.Dialect != "" {
 		first = append(first, "set "+sessionsettings.Dialect.Key+"="+f.engine.Dialect)
 	}
-	if f.server != "" && f.engine.Compatibility != "" {
+	if f.server != "" && f.engine.Compatibility != "" && !cl.State().IsRelease(f.engine.Level()) {
 		first = append(first, "set "+sessionsettings.Compatibility.Key+"="+f.engine.Compatibility)
 	}
 	if f.server != "" && f.engine.Engine != "" {

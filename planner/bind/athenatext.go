@@ -35,8 +35,15 @@ func (b *binder) textOverload(m *exprBuilder, name string, args []expr.Expr) exp
 	usual := b.usualName(name)
 	isOther := func(x expr.Expr) bool { return !isBinary(x) && !expr.IsNull(x) }
 	ofBytes := slices.ContainsFunc(args, isBinary) && !slices.ContainsFunc(args, isOther)
-	if ofBytes && (usual == "concat" && len(args) > 1 || usual == "reverse" && len(args) == 1) {
+	hasBytesForm := ofBytes && (usual == "concat" && len(args) > 1 || usual == "reverse" && len(args) == 1)
+	padsBytes := (usual == "lpad" || usual == "rpad") && isBinary(args[0])
+	switch {
+	case (hasBytesForm || padsBytes) && b.lacks(compat.BinaryResults, usual):
+		return m.Call(usual, args...)
+	case hasBytesForm:
 		return m.Call(b.own(usual+"_bytes"), args...)
+	case padsBytes:
+		return m.Call(b.own(usual), args...)
 	}
 	if slices.Contains([]string{"length", "levenshtein", "regexp_count"}, usual) && b.level.Has(compat.BigintCounts) {
 		return m.Cast(m.Call(name, args...), datatype.BigInt)

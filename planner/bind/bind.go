@@ -56,7 +56,7 @@ type Env struct {
 	// IDs are ignored. The rows are Values, or a new Scan. Names are in lower case. Virtual may be nil.
 	Virtual func(database, table string) (logical.Node, error)
 	// File returns the table of the files at the path of t, or rows for files(…) and read_text(…). It may be nil.
-	File func(t *ast.Table, level compat.Level) (*catalog.Table, *logical.Values, error)
+	File func(t *ast.Table, level compat.Level, warn func(warning.Warning)) (*catalog.Table, *logical.Values, error)
 	// Place returns an error if a user with the privileges r may not read a file named by in_file. Inside a view, r are the privileges of the view's
 	// owner. Place may be nil.
 	Place func(r *privileges.Set, path string) error

@@ -36,7 +36,7 @@ func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
 		return nil, p.misplacedClauses(e)
 	}
 	if p.b.d.Functions != "" {
-		if made := trinoCall(e); made != nil {
+		if made := cmp.Or(p.b.earlierForm(e), trinoCall(e)); made != nil {
 			return p.expr(made)
 		}
 	}
@@ -101,6 +101,9 @@ func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
 		err = diag.Place(p.b.env.Place(p.b.env.Rights, datatype.Text(path.Value, 0)), e.Span())
 	}
 	if err != nil {
+		return nil, err
+	}
+	if call, err = p.b.earlierCall(e, args, call); err != nil {
 		return nil, err
 	}
 	if c, ok := call.(*expr.Call); ok && p.b.usualName(name) == funcs.JSONByPath {

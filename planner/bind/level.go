@@ -2,15 +2,18 @@ package bind
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/format/envelope"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -25,22 +28,26 @@ type textLevel struct {
 	compat.Level
 	// undecided names the definition if nothing shows which release stored it. Level is then only assumed.
 	undecided string
+	// fitsEarlier reports whether the query of a view binds at level 0.1. It is nil outside views.
+	fitsEarlier func() bool
 }
 
 // levels is what the binder knows about compatibility levels.
 type levels struct {
-	level      textLevel
-	viewLevels map[string]compat.Level // the results of levelByTypes, by the names of views
-	guesses    map[string]compat.Level // by textLevel.undecided, if a call did not get the assumed level
-	samples    map[*ast.Call]bool      // the calls in conditions such as rand(42) < 0.5
-	tries      int                     // the number of TRY calls around the expression
-	recreates  bool                    // views have only the columns that they would have if they were created again
+	level       textLevel
+	viewLevels  map[string]compat.Level // the results of levelByTypes, by the names of views
+	guesses     map[string]compat.Level // by textLevel.undecided, if a call did not get the assumed level
+	samples     map[*ast.Call]bool      // the calls in conditions such as rand(42) < 0.5
+	strictCalls map[*ast.Call]bool      // the calls that earlierForm has wrapped
+	tries       int                     // the number of TRY calls around the expression
+	recreates   bool                    // views have only the columns that they would have if they were created again
 }
 
 func newLevels(env *Env) levels {
 	return levels{
-		level:      textLevel{compat.Of(env.Session.Settings), env.Undecided},
+		level:      textLevel{Level: compat.Of(env.Session.Settings), undecided: env.Undecided},
 		viewLevels: map[string]compat.Level{}, guesses: map[string]compat.Level{}, samples: map[*ast.Call]bool{},
+		strictCalls: map[*ast.Call]bool{},
 	}
 }
 
@@ -49,7 +56,7 @@ func (b *binder) atLevel(stored compat.Level, name string) (leave func()) {
 	outer := b.level
 	b.level = textLevel{Level: stored}
 	if stored == compat.Unrecorded {
-		b.level = textLevel{b.assumedLevel(), name}
+		b.level = textLevel{Level: b.assumedLevel(), undecided: name}
 	}
 	return func() { b.level = outer }
 }
@@ -62,24 +69,57 @@ func (b *binder) assumedLevel() compat.Level {
 	return compat.Of(b.session.Settings)
 }
 
-// pathLevel returns the level at which paths are inferred. A view names its columns, so that of an undecided one may
-// be the later level: if they do not fit, the statement falls back to the stored records.
-func (b *binder) pathLevel() compat.Level {
-	if b.level.undecided != "" && len(b.views) > 0 {
-		return compat.EnrichedPaths.Since
+// fileAtLevel infers the table of a path. A view names its columns, so an undecided one starts with the later level: if
+// they do not fit, the statement falls back to the stored records. Only batches of events also differ in their rows.
+func (b *binder) fileAtLevel(t *ast.Table) (*catalog.Table, *logical.Values, error) {
+	level, inView := b.level.Level, b.level.fitsEarlier != nil
+	if b.level.undecided != "" {
+		if inView {
+			level = compat.EnrichedPaths.Since
+		}
+		tab, rows, err := b.env.File(t, level, warning.Discard)
+		if err != nil || rows != nil {
+			return nil, rows, err
+		}
+		if hasBatches(tab) && (!inView || b.level.fitsEarlier()) {
+			level = b.level.Level
+			b.warnAssumed("reads batches of events by path", level)
+		}
 	}
-	return b.level.Level
+	return b.env.File(t, level, b.env.Warn)
 }
 
-// changeOf returns the change that concerns a call in Athena's dialect, or nil.
+func hasBatches(t *catalog.Table) bool {
+	e := envelope.Find(property.Envelope.Get(t.Format.Props))
+	return e != nil && e.HasBatches()
+}
+
+// changeOf returns the change that concerns a call in Athena's dialect, as far as its text shows, or nil.
 func changeOf(e *ast.Call) *compat.Change {
-	c := compat.OfFunction(e.Name.Name())
-	hasNoSeed := c == compat.RandomIntegers && len(e.Args) != 1
-	hasBins := e.Name.Name() == "width_bucket" && len(e.Args) == 2
-	if hasNoSeed || hasBins {
+	applies := true
+	switch n := len(e.Args); e.Name.Name() {
+	case "rand", "random":
+		applies = n == 1
+	case "width_bucket":
+		applies = n != 2
+	case "log", "to_date", "to_timestamp":
+		applies = n == 2
+	case "lpad", "rpad", "repeat":
+		applies = n > 1 && slices.ContainsFunc(e.Args[1:], mayBeNegativeOrEmpty)
+	case "chr":
+		applies = slices.ContainsFunc(e.Args, mayBeNegativeOrEmpty)
+	case "array_position", "array_remove", "date_add": // see earlierCall
+		applies = false
+	}
+	if !applies {
 		return nil
 	}
-	return c
+	return compat.OfFunction(e.Name.Name())
+}
+
+func mayBeNegativeOrEmpty(e ast.Expr) bool {
+	literal, ok := e.(*ast.Literal)
+	return !ok || literal.Text == "" || literal.Kind != ast.LitString && literal.Text[0] == '-'
 }
 
 // changesValue reports whether c concerns more than the width of a number.
@@ -105,36 +145,47 @@ func EarlierCall(n ast.Node, l compat.Level) *ast.Call {
 
 // callsHives reports whether the level makes e a call of Hive's function, although the dialect is Athena's.
 func (b *binder) callsHives(e *ast.Call) bool {
-	c := changeOf(e)
-	differsByCast := c == compat.RealSums || e.Name.Name() == "length" // see widenReals and textOverload
-	if b.d.Functions == "" || c == nil || differsByCast {
+	c, name := changeOf(e), e.Name.Name()
+	switch {
+	case b.d.Functions == "" || c == nil || b.strictCalls[e] || slices.Contains(chosenByArguments, name):
 		return false
-	}
-	if b.level.undecided != "" && changesValue(c) {
-		return !b.guessLevel(e, c).Has(c)
-	}
-	if b.samples[e] && b.level.Has(c) {
+	case b.samples[e] && b.level.undecided != "": // the later meaning makes no sense
+		b.warnAssumed("calls "+name, compat.V01)
+		return true
+	case b.samples[e] && b.level.Has(c):
 		b.warn(warning.SuspiciousSQL.Newf("%s(n) is an integer below n, but is compared with a fraction: write %[1]s(), "+
-			"or set %s=%s, at which n is a seed", e.Name.Name(), settings.Compatibility.Key, compat.V01))
+			"or set %s=%s, at which n is a seed", name, settings.Compatibility.Key, compat.V01))
 	}
-	return !b.level.Has(c)
+	return b.lacks(c, name)
 }
 
-// guessLevel returns the level for a call in an undecided definition, and warns. It prefers the earlier meaning where
-// the later one makes no sense, or could only add an error.
-func (b *binder) guessLevel(e *ast.Call, c *compat.Change) compat.Level {
+// lacks reports whether a call of function has its meaning from before c, which may be nil. An undecided definition
+// gets a warning, and the earlier meaning where the later one could only add an error.
+func (b *binder) lacks(c *compat.Change, function string) bool {
+	if c == nil {
+		return false
+	}
 	level := b.level.Level
-	if wouldFail := c == compat.StrictDecoders && b.tries == 0; wouldFail || b.samples[e] {
-		level = compat.V01
-		b.guesses[b.level.undecided] = level
+	if b.level.undecided != "" && c != compat.BigintCounts {
+		if c == compat.StrictArguments && b.tries == 0 {
+			level = compat.V01
+		}
+		b.warnAssumed("calls "+function, level)
 	}
-	what, function := b.level.undecided, e.Name.Name()
+	return !level.Has(c)
+}
+
+// warnAssumed warns that an action of the undecided definition gets the given level, and notes that for CurrentView.
+func (b *binder) warnAssumed(action string, level compat.Level) {
+	what := b.level.undecided
+	if level != b.level.Level {
+		b.guesses[what] = level
+	}
 	if b.foreignText && len(b.views) > 0 { // the user may not know the text
-		what, function = "view "+b.views[0], "a function"
+		what, action = "view "+b.views[0], "has a query"
 	}
-	b.warn(warning.Definition.Newf("%s has no compatibility level, and calls %s, which differs between the releases: "+
-		"level %s is assumed; set %s and create it again", what, function, level, settings.Compatibility.Key))
-	return level
+	b.warn(warning.Definition.Newf("%s has no compatibility level, and %s, which differs between the releases: "+
+		"level %s is assumed; set %s and create it again", what, action, level, settings.Compatibility.Key))
 }
 
 // scalarName returns the name under which the scalar function of e is registered.
@@ -177,12 +228,12 @@ func isProperFraction(e ast.Expr) bool {
 
 // widenReals makes the arguments of an aggregate doubles, if the level has no real results for it.
 func (b *binder) widenReals(e *ast.Call, args []expr.Expr) error {
-	if b.d.Functions == "" || changeOf(e) != compat.RealSums || b.level.Has(compat.RealSums) {
+	if b.d.Functions == "" || changeOf(e) != compat.RealSums {
 		return nil
 	}
 	m := build(e.Span())
 	for i, x := range args {
-		if x.Type().ID() == arrow.FLOAT32 {
+		if x.Type().ID() == arrow.FLOAT32 && b.lacks(compat.RealSums, e.Name.Name()) {
 			args[i] = m.Cast(x, datatype.Double)
 		}
 	}

@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
@@ -23,7 +24,7 @@ type mendedQuery struct {
 }
 
 // lostModifiers compares stored, the query of the view t, with the original one. It returns nil if nothing was lost.
-func (b *binder) lostModifiers(t *catalog.Table, stored *ast.Query) (*mendedQuery, error) {
+func (b *binder) lostModifiers(t *catalog.Table, stored ast.Statement) (*mendedQuery, error) {
 	if t.View.Level.IsRecorded() || !strings.Contains(t.View.Original, "*") {
 		return nil, nil
 	}
@@ -53,6 +54,43 @@ func (b *binder) lostModifiers(t *catalog.Table, stored *ast.Query) (*mendedQuer
 		return nil, nil
 	}
 	return &m, nil
+}
+
+// ShownView returns t with the text and columns that queries get, if it is a view that has lost a modifier. Otherwise
+// the output of SHOW CREATE TABLE would create a view that returns the excluded fields. An invalid view keeps its stored
+// columns, because it must be possible to look at it.
+func ShownView(env *Env, t *catalog.Table) *catalog.Table {
+	if t.Kind != catalog.View || t.View.Level.IsRecorded() {
+		return t
+	}
+	b := newBinder(env)
+	defer b.memory.Close()
+	b.d = viewDialect(t)
+	stored, err := env.ParseStored(b.d, t.View.Text)
+	if err != nil {
+		return t
+	}
+	if lost, err := b.lostModifiers(t, stored); err != nil || lost == nil {
+		return t
+	}
+	out := t.Clone()
+	out.View.Text = t.View.Original
+	if bound, err := b.viewQuery(t); err == nil {
+		out.Columns = bound.shownColumns(t)
+	}
+	return out
+}
+
+// shownColumns returns the columns of the mended view t that are not excluded, with their present types.
+func (v *boundView) shownColumns(t *catalog.Table) (shown []catalog.Column) {
+	for i, f := range v.Fields() {
+		if !f.Hidden && i < len(t.Columns) {
+			c := t.Columns[i]
+			c.Type = f.T
+			shown = append(shown, c)
+		}
+	}
+	return shown
 }
 
 // selectsOf returns the SELECTs in n, except those in stars. inExprs includes those in other expressions.
@@ -110,6 +148,9 @@ func timesSelected(s *ast.Select, row, field string) (n int) {
 // mendedView binds m in place of stored, the plan of the stored query. The result has the columns of stored.
 func (b *binder) mendedView(stored logical.Node, m *mendedQuery) (logical.Node, error) {
 	n, err := b.query(m.Query, queryCtx{})
+	if d, ok := errors.AsType[*diag.Error](err); ok && !errors.Is(err, catalog.ErrStale) {
+		return nil, d.WithHint("the view has an EXCLUDE or REPLACE that version 0.1.0 ignored; correct its query")
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -131,6 +172,6 @@ func (b *binder) mendedView(stored logical.Node, m *mendedQuery) (logical.Node, 
 		rest = rest[at+1:]
 	}
 	b.warn(warning.Definition.Newf("view %s applies an EXCLUDE or REPLACE that version 0.1.0 ignored: "+
-		"create it again from the original query in DESCRIBE FORMATTED", b.knownView()).OnTable(b.knownView()))
+		"create it again with the query in SHOW CREATE TABLE", b.knownView()).OnTable(b.knownView()))
 	return p, nil
 }

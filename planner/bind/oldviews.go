@@ -82,13 +82,13 @@ func CurrentView(env *Env, t *catalog.Table) (*catalog.Table, error) {
 	}
 	out := t.Clone()
 	out.View.Level = cmp.Or(b.guesses[bound.level.undecided], bound.level.Level)
-	if bound.mended {
-		out.View.Text, out.Columns = t.View.Original, nil
-		for i, f := range bound.Fields() {
-			if !f.Hidden && i < len(t.Columns) {
-				out.Columns = append(out.Columns, t.Columns[i])
-			}
+	if bound.level.undecided != "" && b.paths > 0 && out.View.Level == compat.V01 {
+		if _, err := b.viewQuery(out); err != nil { // it names columns that only the later level infers
+			out.View.Level = compat.EnrichedPaths.Since
 		}
+	}
+	if bound.mended {
+		out.View.Text, out.Columns = t.View.Original, bound.shownColumns(t)
 	}
 	return out, nil
 }

@@ -133,7 +133,7 @@ func (b *binder) file(t *ast.Table, alias string) (rel relation, isScan bool, er
 	if b.env.File == nil {
 		return relation{}, false, diag.At(t.Name.Span(), diag.Unsupported, "files cannot be read by their path here")
 	}
-	tab, rows, err := b.env.File(t, b.pathLevel())
+	tab, rows, err := b.fileAtLevel(t)
 	if err != nil {
 		return relation{}, false, diag.Place(err, t.Name.Span())
 	}
@@ -452,6 +452,10 @@ func (b *binder) viewQuery(t *catalog.Table) (*boundView, error) {
 		level = cmp.Or(level, compat.V01)
 	}
 	defer b.atLevel(level, "view "+t.FullName())()
+	b.level.fitsEarlier = func() bool {
+		count, _ := b.fittingColumns(t, q, compat.V01)
+		return count >= 0
+	}
 	n, err := b.query(q, queryCtx{})
 	if err == nil && mended != nil {
 		n, err = b.mendedView(n, mended)

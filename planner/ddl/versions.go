@@ -3,6 +3,7 @@ package ddl
 import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -15,6 +16,12 @@ func (e *Env) Current(n ast.QName) (*catalog.Table, error) {
 	r, whole := e.Bind.Rights, t
 	if r != nil {
 		whole = r.Original(t)
+	}
+	if view := bind.ShownView(e.Bind, whole); view != whole {
+		if r != nil {
+			view = r.Shown(view)
+		}
+		return view, nil
 	}
 	pinned, err := e.Bind.Pinned(whole)
 	switch {

@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // storable returns the type of a column that stores the values of an expression of type t. NULL becomes string, as in Hive.
@@ -83,12 +84,12 @@ func (e *Env) viewQuery(view ast.QName, q *ast.Query, text string, end int) (log
 	env := *e.Bind
 	env.Star = func(at diag.Span, columns string) { stars[at] = columns }
 	if file := env.File; file != nil {
-		env.File = func(t *ast.Table, level compat.Level) (*catalog.Table, *logical.Values, error) {
+		env.File = func(t *ast.Table, level compat.Level, warn func(warning.Warning)) (*catalog.Table, *logical.Values, error) {
 			if t.IsStdin() {
 				return nil, nil, diag.Errorf(diag.Unsupported, "a view cannot read standard input, which ends with this process").
 					WithHint("store the rows with CREATE TABLE … AS, or name the query in a WITH clause")
 			}
-			return file(t, level)
+			return file(t, level, warn)
 		}
 	}
 	n, err := bind.Query(&env, q)

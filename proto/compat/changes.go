@@ -2,7 +2,8 @@ package compat
 
 // Changes lists all differences. The table in docs/upgrade.md is generated from it.
 var Changes = []*Change{
-	TrinoForms, DoubleLiterals, RandomIntegers, BinaryChecksums, StrictDecoders, BigintCounts, RealSums,
+	TrinoForms, DoubleLiterals, RandomIntegers, BinaryChecksums, StrictArguments, NaNResults, BinaryResults,
+	BigintCounts, RealSums,
 	EnrichedPaths, ServiceNames, DetectionKeepsEscapes, RefusedVariables, StoredInstants,
 	GrepNamesFiles, GrepEveryLine, VacuumFails,
 }
@@ -25,10 +26,22 @@ var (
 		Since: V02, Subject: "Athena: the result of", Functions: []string{"checksum"},
 		Before: "A `bigint`, as in the Hive dialect", After: "Trino's `varbinary`",
 	}
-	StrictDecoders = &Change{
+	StrictArguments = &Change{
 		Since: V02, Subject: "Athena: invalid input of",
-		Functions: []string{"url_decode", "from_hex", "from_base32", "from_base64", "from_base64url"},
-		Before:    "NULL, or what can be decoded", After: "An error",
+		Functions: []string{
+			"url_decode", "from_hex", "from_base32", "from_base64", "from_base64url",
+			"lpad", "rpad", "repeat", "chr", "codepoint", "luhn_check", "soundex", "to_date", "to_timestamp", "date_add",
+			"split_to_multimap", "map_from_entries", "transform_keys", "array_position", "array_remove",
+		},
+		Before: "NULL, or a result from what is valid", After: "An error",
+	}
+	NaNResults = &Change{
+		Since: V02, Subject: "Athena: a number outside the domain of", Functions: []string{"asin", "acos", "log"},
+		Before: "NULL", After: "NaN or an infinity",
+	}
+	BinaryResults = &Change{
+		Since: V02, Subject: "Athena: `varbinary` values that are concatenated, reversed or padded",
+		Before: "Text", After: "Bytes",
 	}
 	BigintCounts = &Change{
 		Since: V02, Subject: "Athena: the type of",

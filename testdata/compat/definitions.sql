@@ -17,3 +17,9 @@ create view tried as select try(from_hex('abc')) is null as failed;
 create view lengths as select length(url) as n, url_decode(url) as page from requests;
 create scheduled query shares cron '0 7 * * *' disabled as insert into runs select typeof(1.5) || ' ' || typeof(rand(1)) as t;
 create scheduled query draws cron '0 7 * * *' disabled as insert into runs select typeof(rand(1)) as t;
+create view padded as select count(lpad(url, id - 5, '.')) as n from requests;
+create view angles as select count(asin(id)) as n from requests;
+create view sevenths as select typeof(sum(cast(id as real) / 7)) as t from requests;
+create view usual as select lpad('7', 2, '0') || chr(65) as s, date_add('day', 1, date '2024-05-01') as d, array_position(array[3], 3) as n;
+create view batches as select count(*) as n from 'cw';
+create view messages as select url_decode(message) as m from 'cw'; -- 0.1.0 refuses it

@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/compat"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // bindEnv returns the environment in which the names of a query are resolved.
@@ -43,7 +44,7 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 		Set: s.conn.coord.cfg.Set, Source: s.Source, Guesses: &s.Guesses, Env: s.Env, Warn: s.Warn,
 	}
 	env.Form = func(t *catalog.Table) (*catalog.Table, error) { return paths.Form(ctx, t) }
-	env.File = func(t *ast.Table, level compat.Level) (*catalog.Table, *logical.Values, error) {
+	env.File = func(t *ast.Table, level compat.Level, warn func(warning.Warning)) (*catalog.Table, *logical.Values, error) {
 		if err := user.Place(user.Rights, t.Path); err != nil {
 			return nil, nil, err
 		}
@@ -51,6 +52,8 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 			return nil, nil, err
 		}
 		s.LocalOnly = "the file " + ast.Quote(t.Path)
+		paths := paths
+		paths.Warn = warn
 		return paths.Resolve(ctx, t, level)
 	}
 	return env, nil

@@ -186,6 +186,9 @@ func (r Runner) setStatement(q *schedule.Query, text ast.Definition) {
 		q.Settings = map[string]string{}
 	}
 	q.Settings[settings.Compatibility.Key] = string(compat.Of(q.Settings))
+	if dialect.DoubleLiterals(q.Settings) && parse.MayHaveFraction(q.Statement) { // for coordinators of 0.2.0
+		q.Settings[settings.DecimalLiterals.Key] = settings.AsDouble
+	}
 }
 
 func props(list []ast.Property) map[string]string {

@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/parse"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/diag/redact"
 	"github.com/winnowdb/winnow/proto/settings"
@@ -60,6 +61,9 @@ func (s *Shell) restoreSettings(ctx context.Context, key string) error {
 			continue
 		}
 		value := s.hive.Settings[k]
+		if settings.Compatibility.Names(k) && s.opts.Client.State().IsRelease(compat.Level(value)) {
+			continue
+		}
 		sql := "set " + k + "=" + strings.ReplaceAll(value, ";", `\;`)
 		if err := s.assign(ctx, sql, &ast.Set{Key: k, Value: &value}); err != nil {
 			return err
