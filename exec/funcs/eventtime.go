@@ -25,7 +25,8 @@ var eventTimes = []Scalar{
 	{Name: EventTime, Bind: bindEventTime, Doc: EventTime + "(x, zone, utc, source, modified): the time x on the clock " +
 		"of the session, or of UTC. zone applies if x has none. source is the record of a timestamp or the path of a string"},
 	{Name: SortableTime, Bind: oneText(SortableTime, datatype.String, sortableTime),
-		Doc: SortableTime + "(s): s, or an error if s is a time that does not begin with its year"},
+		Doc:    SortableTime + "(s): s, or an error if s is a time that does not begin with its year",
+		Traits: Traits{Order: orderedAs(Order{NeedsISO: true, KeepsISO: true})}},
 }
 
 func bindEventTime(args []Arg) (Bound, error) {

@@ -17,6 +17,7 @@ const (
 	AsCast           Use = iota // it is cast, read as text, or passed on
 	AsValue                     // the result depends on its type, as a sum does
 	AsTime                      // likewise, and a string is parsed as a time
+	AllDigits                   // it is cast to double, but the result may need the last digits of a long ID
 	Returned                    // the result has the same value
 	NullTested                  // the function asks whether it is NULL
 	Equated                     // it, or its parts, are tested for equality with the other arguments
@@ -61,6 +62,11 @@ func (u Use) keys(_ []Arg, i int) Use          { return u.when(i%2 == 0) }
 
 // sole applies unless there are further arguments, such as a pattern for parsing the first.
 func (u Use) sole(args []Arg, _ int) Use { return u.when(len(args) == 1) }
+
+// amongNumbers applies unless an argument is a time or an interval.
+func (u Use) amongNumbers(args []Arg, _ int) Use {
+	return u.when(!slices.ContainsFunc(args, func(a Arg) bool { return !datatype.IsText(a.Type) && !datatype.IsNumeric(a.Type) }))
+}
 
 // inContainer applies unless the first argument is a string.
 func (u Use) inContainer(args []Arg, _ int) Use { return u.when(datatype.IsNested(args[0].Type)) }

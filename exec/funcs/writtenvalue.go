@@ -145,6 +145,9 @@ func bindCanonicalText(args []Arg) (Bound, error) {
 			if point != "" {
 				text = parser.PlainNumber(text, point[0])
 			}
+			if _, isNumber := textvalue.ScanNumber(text); !isNumber { // a code such as 007 equals only itself
+				return append(dst, texts.at(i)...), true
+			}
 			return appendShortest(dst, text, numbers.Value(i)), true
 		})
 	}}, nil

@@ -87,7 +87,8 @@ func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
 		return p.b.firstPresent(args, e.Span())
 	}
 	m := build(e.Span())
-	if p.b.usualName(name) == "nullif" && len(args) == 2 && slices.ContainsFunc(args, meaning.HasMixed) {
+	areTwoTexts := len(args) == 2 && datatype.IsText(args[0].Type()) && datatype.IsText(args[1].Type())
+	if areTwoTexts && p.b.usualName(name) == "nullif" && slices.ContainsFunc(args, meaning.HasMixed) {
 		// It compares the value of its first argument, but returns the text.
 		x := m.When(p.b.equal(m, meaning.AllowWords, args[0], args[1]), expr.Null(datatype.Void), args[0])
 		return x, m.Err
@@ -227,7 +228,7 @@ func (p *exprContext) expand(m *catalog.Macro, e *ast.Call) (expr.Expr, error) {
 	}
 	params := map[string]expr.Expr{}
 	for i, c := range m.Params {
-		if params[c.Name], err = meaning.NewCast(args[i], c.Type, e.Args[i].Span()); err != nil {
+		if params[c.Name], err = meaning.Declared(args[i], c.Type, e.Args[i].Span()); err != nil {
 			return nil, err
 		}
 	}

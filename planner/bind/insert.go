@@ -384,14 +384,14 @@ func (b *binder) toColumns(t *ast.InsertTarget, out *Target, n logical.Node) (*l
 		return nil, err
 	}
 	p := &logical.Project{Input: n}
-	used := map[uint32]bool{}
+	used, typeOf := map[uint32]bool{}, meaning.ColumnTypes(out.Table)
 	for i, c := range want {
 		var e expr.Expr = expr.Null(c.Type)
 		at := t.Span()
 		f := logical.Field{Name: c.Name, T: c.Type}
 		if from[i] >= 0 {
 			src := fields[from[i]]
-			value, err := meaning.Operand(src.Column(at), c.Type, meaning.WarnOfWords)
+			value, err := meaning.Operand(src.Column(at), typeOf(c), meaning.WarnOfWords)
 			if err != nil {
 				return nil, err
 			}

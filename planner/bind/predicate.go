@@ -151,6 +151,9 @@ func (p *exprContext) like(e *ast.Like) (expr.Expr, error) {
 		return nil, err
 	}
 	patterns, err := p.exprs(e.Patterns)
+	if err == nil {
+		x, err = meaning.Matched(x, patterns)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -53,6 +53,9 @@ func (b *binder) summarize(s *ast.Summarize, c queryCtx) (logical.Node, error) {
 // summaryOf returns the HiveQL text that computes the summary row for one column. name is the column name to display in that row.
 func summaryOf(column, name string, t arrow.DataType) string {
 	numeric, scalar := datatype.IsNumeric(t), !datatype.IsNested(t) && t.ID() != arrow.NULL && t.ID() != arrow.BINARY
+	if m, ok := t.(*datatype.Mixed); ok {
+		numeric = datatype.IsNumeric(m.Value)
+	}
 	text := "cast(%s(#) as string)"
 	if t.ID() == arrow.BOOL {
 		text = "lower(" + text + ")"

@@ -352,15 +352,12 @@ func (b *binder) view(t *catalog.Table, alias string, at diag.Span) (relation, e
 			b.env.Warn(warning.Definition.Newf("column %s of view %s is %s, but its query now returns text: "+
 				"values that are not numbers become NULL; create the view again", c.Name, name, datatype.Name(c.Type)))
 		}
-		if datatype.Equal(c.Type, fields[i].T) && datatype.HasMeaning(fields[i].T) {
-			c.Type = fields[i].T
-		}
-		e, err := meaning.NewCast(fields[i].Column(diag.Span{}), c.Type, diag.Span{})
+		e, err := meaning.Declared(fields[i].Column(diag.Span{}), c.Type, diag.Span{})
 		if err != nil {
 			return relation{}, invalidView(name, at, err)
 		}
 		p.Exprs = append(p.Exprs, e)
-		p.Out = append(p.Out, b.field(alias, c.Name, c.Type))
+		p.Out = append(p.Out, b.field(alias, c.Name, e.Type()))
 		p.Out[i].Hidden = n.mended && fields[i].Hidden
 		p.Out[i].Origin = fields[i].Origin
 	}

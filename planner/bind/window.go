@@ -271,8 +271,10 @@ func (p *exprContext) windowFunction(e *ast.Call, call *logical.WindowCall) erro
 	for i := range args {
 		args[i] = p.b.fold(args[i])
 	}
-	if args, err = mapAll(args, meaning.Present); err != nil {
-		return err
+	if skipsNulls := call.IgnoreNulls || (len(args) == 2 && expr.IsTrue(args[1])); skipsNulls {
+		if args, err = mapAll(args, meaning.Present); err != nil {
+			return err
+		}
 	}
 	if isFrameFunction(name) {
 		return p.frameFunction(e, name, args, call)

@@ -24,6 +24,14 @@ func NewCast(x expr.Expr, t arrow.DataType, at diag.Span) (expr.Expr, error) {
 	return x, b.err
 }
 
+// Declared is NewCast for a type that a definition states, which cannot name the meanings that x has.
+func Declared(x expr.Expr, t arrow.DataType, at diag.Span) (expr.Expr, error) {
+	if datatype.Equal(x.Type(), t) {
+		return x, nil
+	}
+	return NewCast(x, t, at)
+}
+
 // NewCase is expr.NewCase for operands that may have meanings.
 func NewCase(whens []expr.When, els expr.Expr, at diag.Span) (expr.Expr, error) {
 	if els == nil {
@@ -58,6 +66,7 @@ func NewCall(name string, args []expr.Expr, at diag.Span) (expr.Expr, error) {
 	}
 	var b builder
 	uses := funcs.UsesOf(f.Name)
+	given := expr.Args(args)
 	args = b.arguments(args, uses, func(args []funcs.Arg) ([]arrow.DataType, error) {
 		bound, err := f.Bind(args)
 		return bound.Casts, err
@@ -66,9 +75,15 @@ func NewCall(name string, args []expr.Expr, at diag.Span) (expr.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	returnsFirst := uses(expr.Args(args), 0) == funcs.Returned
-	if returnsFirst && datatype.Equal(x.Type(), args[0].Type()) {
-		x = b.labelled(x, args[0].Type())
+	switch uses(given, 0) {
+	case funcs.Returned:
+		if datatype.Equal(x.Type(), args[0].Type()) {
+			x = b.labelled(x, args[0].Type())
+		}
+	case funcs.AllDigits:
+		if ofText, err := f.Bind(given); err == nil && datatype.IsDecimal(x.Type()) {
+			x = b.cast(x, ofText.Type)
+		}
 	}
 	x = b.unkeyed(x)
 	return x, b.err
@@ -151,6 +166,8 @@ func (b *builder) alone(x expr.Expr, use funcs.Use) expr.Expr {
 		return b.call(funcs.ParsableTime, x)
 	case m == nil:
 		return x
+	case use == funcs.AllDigits && orderType(m) == datatype.MixedDecimal:
+		return b.comparable(x, WarnOfWords)
 	case use == funcs.NullTested:
 		return b.present(x)
 	case use == funcs.AsValue, use == funcs.Minimized, use == funcs.Maximized, use == funcs.AsTime:
@@ -201,7 +218,11 @@ func (b *builder) argument(x expr.Expr, t arrow.DataType, use funcs.Use) expr.Ex
 	if use == funcs.Equated || use == funcs.Grouped {
 		t = CanonicalType(t)
 	}
-	if x = b.convert(x, t); !HasMixed(x) || !isNested(x) {
+	x = b.convert(x, t)
+	if use == funcs.Equated {
+		return b.mapMixed(x, func(x expr.Expr, _ *datatype.Mixed) expr.Expr { return b.present(x) })
+	}
+	if !HasMixed(x) || !isNested(x) {
 		return x
 	}
 	switch use {

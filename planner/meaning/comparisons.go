@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/text/textvalue"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
@@ -15,9 +16,8 @@ import (
 
 // How SQL writes numbers and times.
 var (
-	plainNumber    = lazyregexp.New(`^-?\d+(\.\d+)?$`)
-	plainTime      = lazyregexp.New(`^\d{4}-\d\d-\d\d`)
-	beginsWithYear = lazyregexp.New(`^(19|20)\d\d-\d`)
+	plainNumber = lazyregexp.New(`^-?\d+(\.\d+)?$`)
+	plainTime   = lazyregexp.New(`^\d{4}-\d\d-\d\d`)
 )
 
 // Compared returns the operands of a comparison, whose use is funcs.Equated or funcs.Compared. Unless they are
@@ -36,7 +36,7 @@ func (b *builder) compared(args []expr.Expr, use funcs.Use, rule WordRule) []exp
 	if slices.ContainsFunc(args, isNested) { // only the function knows which parts meet
 		return args
 	}
-	args = b.checkedTimes(args)
+	args = b.checkedTimes(args, use)
 	first := slices.IndexFunc(args, HasMixed)
 	if first < 0 {
 		return logical.MapList(args, b.plain)
@@ -66,8 +66,16 @@ func (b *builder) compared(args []expr.Expr, use funcs.Use, rule WordRule) []exp
 	if to == nil {
 		return logical.MapList(args, b.plain)
 	}
-	to.Blanks = words > 0 // one of them may be n/a
+	if !slices.ContainsFunc(args, mayNameBlank) {
+		read = logical.MapList(read, b.present)
+	}
 	return logical.MapList(read, func(x expr.Expr) expr.Expr { return folded(b.plain(b.convert(x, to))) })
+}
+
+// mayNameBlank reports whether x is a plain string that may ask for a word such as n/a.
+func mayNameBlank(x expr.Expr) bool {
+	text, isConstant := expr.LiteralText(x)
+	return datatype.IsText(x.Type()) && !HasMixed(x) && (!isConstant || textvalue.IsMissing([]byte(text)))
 }
 
 func (b *builder) plain(x expr.Expr) expr.Expr {
@@ -112,20 +120,4 @@ func folded(x expr.Expr) expr.Expr {
 		return x
 	}
 	return expr.Fold(Erased(x), &funcs.Session{Zone: time.UTC})
-}
-
-// checkedTimes makes it an error to compare a log's time such as "May  1 10:00:08" with a date, which would select all
-// rows or none.
-func (b *builder) checkedTimes(args []expr.Expr) []expr.Expr {
-	isTime := func(x expr.Expr) bool {
-		text, _ := expr.LiteralText(x)
-		m := asMixed(x.Type())
-		return datatype.IsMoment(x.Type()) || beginsWithYear().MatchString(text) || (m != nil && datatype.IsMoment(m.Value))
-	}
-	return logical.MapList(args, func(x expr.Expr) expr.Expr {
-		if x.Type() == datatype.LogTime && slices.ContainsFunc(args, isTime) {
-			return b.call(funcs.SortableTime, x)
-		}
-		return x
-	})
 }

@@ -1,8 +1,6 @@
 package meaning
 
 import (
-	"cmp"
-
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/expr"
@@ -18,9 +16,9 @@ const WarnOfWords, AllowWords WordRule = true, false
 
 // parse reads x, which is written as m says, as the type t.
 func (b *builder) parse(x expr.Expr, m *datatype.Mixed, t arrow.DataType, rule WordRule) expr.Expr {
-	point, patterns, column := "", m.Notation, ""
+	point, patterns, column := "", m.WrittenIn(), ""
 	if datatype.IsNumeric(m.Value) {
-		point, patterns = m.Notation, ""
+		point, patterns = m.WrittenIn(), ""
 	}
 	if rule == WarnOfWords {
 		column = m.Column
@@ -90,7 +88,9 @@ func CanonicalType(t arrow.DataType) arrow.DataType {
 	}
 	return datatype.MapLeaves(t, func(leaf arrow.DataType) arrow.DataType {
 		if m := asMixed(leaf); m != nil {
-			return &datatype.Mixed{Value: m.Value, Column: m.Column, Canonical: true}
+			m = new(*m)
+			m.Canonical = true
+			return m
 		}
 		return leaf
 	})
@@ -98,20 +98,30 @@ func CanonicalType(t arrow.DataType) arrow.DataType {
 
 // rewritten returns x, which is no container, as the strings of the type to.
 func (b *builder) rewritten(x expr.Expr, to *datatype.Mixed) expr.Expr {
-	from := cmp.Or(asMixed(x.Type()), &datatype.Mixed{Value: to.Value, Notation: to.Notation})
-	if !to.Blanks {
-		x = b.present(x)
+	from := asMixed(x.Type())
+	if isTyped(x) {
+		from = &datatype.Mixed{Value: to.Value}
+	} else if from == nil {
+		from = &datatype.Mixed{Value: to.Value, Notation: to.Notation}
 	}
-	switch {
-	case to.Canonical:
-		wider := *from
-		wider.Value, wider.Canonical = to.Value, from.Canonical && from.Value == to.Value
-		return b.canonicalText(b.cast(x, datatype.String), &wider)
-	case from.Notation != to.Notation:
-		value := b.parse(x, from, from.Value, AllowWords)
-		return b.call("coalesce", b.cast(value, datatype.String), x)
+	x = b.cast(x, datatype.String)
+	if to.Canonical {
+		isDone := from.Canonical && from.Value == to.Value
+		return b.canonicalText(x, &datatype.Mixed{Value: to.Value, Notation: from.WrittenIn(), Canonical: isDone})
 	}
-	return x
+	// Every notation can read the values of SQL, except for a decimal comma.
+	if isReadable := from.WrittenIn() == to.Notation || (from.WrittenIn() == "" && to.Notation != ","); isReadable {
+		return x
+	}
+	if to.Notation == "," {
+		withComma := b.call("replace", b.canonicalText(x, from), expr.String("."), expr.String(","))
+		return b.call("if", b.call("isnull", b.parse(x, from, orderType(from), AllowWords)), x, withComma)
+	}
+	if from.Value != datatype.Double {
+		return b.canonicalText(x, from)
+	}
+	// Doubles are written as the typed ones beside them are, like 7.0.
+	return b.call("coalesce", b.cast(b.parse(x, from, from.Value, AllowWords), datatype.String), x)
 }
 
 // operand returns what to cast in the place of x to get the type t.
@@ -132,7 +142,7 @@ func (b *builder) operand(x expr.Expr, t arrow.DataType, rule WordRule) expr.Exp
 		return b.rewritten(x, asMixed(t))
 	case x.Type() == datatype.LogTime && datatype.IsMoment(t) && rule == WarnOfWords:
 		return b.call(funcs.ParsableTime, x)
-	case m == nil, datatype.IsText(t), t.ID() == arrow.BINARY:
+	case m == nil, datatype.IsText(t), datatype.Equal(t, datatype.Binary):
 		return x
 	case datatype.IsNumeric(m.Value) && datatype.IsInteger(t): // the cast or the writer decides about fractions
 		return b.parse(x, m, datatype.MixedDecimal, rule)
@@ -150,7 +160,7 @@ func (b *builder) convert(x expr.Expr, t arrow.DataType) expr.Expr {
 	return b.labelled(b.cast(b.operand(x, t, WarnOfWords), datatype.WithoutMeaning(t)), t)
 }
 
-// Operand returns what to cast or store in the place of x to get t, a type without meanings.
+// Operand returns what to cast or store in the place of x to get the type t. It has no meanings any more.
 func Operand(x expr.Expr, t arrow.DataType, rule WordRule) (expr.Expr, error) {
 	var b builder
 	x = b.plain(b.operand(x, t, rule))

@@ -19,24 +19,33 @@ var valueTypes = map[string]arrow.DataType{
 	"date": datatype.Date, "timestamp": datatype.Timestamp,
 }
 
+// logNotation is the value of property.Notation for the copy of a log's time.
+const logNotation = "log"
+
 // ColumnTypes returns a function that gives the type of a column of t in queries.
 func ColumnTypes(t *catalog.Table) func(catalog.Column) arrow.DataType {
-	hasMixed := false
+	declaresAny := false
 	for key := range t.Props {
-		hasMixed = hasMixed || strings.HasPrefix(strings.ToLower(key), strings.TrimSuffix(property.Mostly.Key, "*"))
+		is := func(pattern string) bool {
+			return strings.HasPrefix(strings.ToLower(key), strings.TrimSuffix(pattern, "*"))
+		}
+		declaresAny = declaresAny || is(property.Mostly.Key) || is(property.Notation.Key)
 	}
 	props := sync.OnceValue(t.Properties)
 	return func(c catalog.Column) arrow.DataType {
 		typ := c.Type
-		if hasMixed {
+		if declaresAny {
 			typ = mapPaths(typ, c.Name, func(leaf arrow.DataType, path string) arrow.DataType {
 				return declared(props(), leaf, path)
 			})
 		}
-		namesTime := slices.Contains([]string{"time", "timestamp", "ts", "log_time"}, c.Name) && t.ColumnIndex(c.Name) >= 0
+		namesTime := slices.Contains([]string{"time", "timestamp", "ts", "log_time"}, c.Name)
 		isPlain := namesTime && datatype.Equal(typ, datatype.String) && !datatype.HasMeaning(typ)
-		if isPlain && isLog(props()) && property.TimeColumn.Get(props()) != c.Name {
-			return datatype.LogTime
+		if isPlain && isLog(props()) {
+			typ = datatype.LogTime
+		}
+		if typ == datatype.LogTime && (t.ColumnIndex(c.Name) < 0 || property.TimeColumn.Get(props()) == c.Name) {
+			return c.Type // conditions on a partition key or the time column must stay as they are, to prune
 		}
 		return typ
 	}
@@ -51,11 +60,17 @@ func isLog(props map[string]string) bool {
 // declared returns t, the type of the column or field at path, with the meaning that the table's properties give it.
 func declared(props map[string]string, t arrow.DataType, path string) arrow.DataType {
 	value := valueTypes[property.Mostly.For(path).Get(props)]
-	if value == nil || !datatype.Equal(t, datatype.String) {
+	own := property.Notation.For(path).Get(props)
+	switch {
+	case !datatype.Equal(t, datatype.String):
+		return t
+	case own == logNotation:
+		return datatype.LogTime
+	case value == nil:
 		return t
 	}
 	m := &datatype.Mixed{Value: value, Column: path, Blanks: true}
-	switch own := property.Notation.For(path).Get(props); {
+	switch {
 	case datatype.IsNumeric(value):
 		m.Notation = cmp.Or(own, props[property.DecimalSeparator.Key])
 	case datatype.IsMoment(value):
@@ -71,15 +86,19 @@ func Declare(t *catalog.Table, c catalog.Column, source arrow.DataType) {
 		return
 	}
 	mapPaths(source, c.Name, func(leaf arrow.DataType, path string) arrow.DataType {
-		m, isMixed := leaf.(*datatype.Mixed)
-		if _, stated := property.Mostly.For(path).Text(t.Props); stated || !isMixed {
+		if _, stated := property.Mostly.For(path).Text(t.Props); stated || !datatype.HasMeaning(leaf) {
 			return leaf
 		}
 		if t.Props == nil {
 			t.Props = map[string]string{}
 		}
+		m := asMixed(leaf)
+		if m == nil {
+			t.Props[property.Notation.For(path).Key] = logNotation
+			return leaf
+		}
 		t.Props[property.Mostly.For(path).Key], _, _ = strings.Cut(datatype.Name(m.Value), "(")
-		if m.Notation != "" {
+		if m.WrittenIn() != "" {
 			t.Props[property.Notation.For(path).Key] = m.Notation
 		}
 		return leaf

@@ -15,8 +15,17 @@ type Mixed struct {
 	Notation string
 	// Blanks is set if words such as n/a stand for NULL, as they would in a column of the type Value.
 	Blanks bool
-	// Canonical is set if equal values are equal strings.
+	// Canonical is set if equal values are equal strings, in the notation of SQL. Notation then applies only to the
+	// plain strings that they are compared with.
 	Canonical bool
+}
+
+// WrittenIn returns the notation that the strings have.
+func (m *Mixed) WrittenIn() string {
+	if m.Canonical {
+		return ""
+	}
+	return m.Notation
 }
 
 // MixedDecimal is the type of mixed numbers that have too many digits for a double.
@@ -84,14 +93,14 @@ func WithMeanings(common, a, b arrow.DataType) arrow.DataType {
 // joined returns the type of a string column with the values of m and values of the type t.
 func (m *Mixed) joined(t arrow.DataType) arrow.DataType {
 	other, isMixed := t.(*Mixed)
-	if !isMixed {
+	isPlain := !isMixed && IsText(t) // its n/a is an ordinary word
+	if isPlain {
+		other = &Mixed{Value: m.Value, Notation: m.Notation}
+	} else if !isMixed {
 		other = &Mixed{Value: t}
-		if IsText(t) {
-			other = &Mixed{Value: m.Value, Notation: m.Notation}
-		}
 	}
 	both := Mixed{Value: commonValue(m.Value, other.Value), Column: m.Column,
-		Blanks: m.Blanks && other.Blanks, Canonical: m.Canonical || other.Canonical}
+		Blanks: (m.Blanks || other.Blanks) && !isPlain, Canonical: m.Canonical || other.Canonical}
 	if both.Value == nil {
 		return String
 	}

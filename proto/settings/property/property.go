@@ -152,7 +152,8 @@ var (
 	Mostly           = settings.Enum("winnow.mostly.*", "", []string{"bigint", "double", "decimal", "date", "timestamp", "boolean"},
 		"the type by which the string column * is computed with and sorted")
 	Notation = settings.Text("winnow.notation.*", "", ",",
-		"with winnow.mostly.*: the decimal separator or the time patterns of the column *, if they are not the table's")
+		"with winnow.mostly.*: the decimal separator or the time patterns of the column *, if they are not the table's; "+
+			"or log, if it holds the times of a log")
 	Currency = settings.Text("winnow.currency.*", "", "$", "with winnow.exact: the currency symbol that numbers in the column * may have")
 	Exact    = settings.Bool("winnow.exact", "false", "parse a field as a number or time only if no information is lost, read n/a as NULL, and follow RFC 4180 for quotes")
 	Stated   = settings.Names("winnow.stated.columns", "", "n", nil, "the columns, separated by commas, that accept every valid value of their type even though winnow.exact is set")

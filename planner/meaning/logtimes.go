@@ -1,0 +1,68 @@
+package meaning
+
+import (
+	"slices"
+
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
+)
+
+// Comparing a log's time such as "May  1 10:00:08" with a date would select all rows or none. This file makes it an error.
+
+const yearFirst = `^(19|20)\d\d-`
+
+var (
+	beginsWithYear  = lazyregexp.New(yearFirst)
+	beginsWithDigit = lazyregexp.New(`^\d`)
+)
+
+// checkedTimes returns the operands of a comparison, with checks of those that are such times.
+func (b *builder) checkedTimes(args []expr.Expr, use funcs.Use) []expr.Expr {
+	return logical.MapList(args, func(x expr.Expr) expr.Expr {
+		if x.Type() != datatype.LogTime {
+			return x
+		}
+		checked := b.call(funcs.SortableTime, x)
+		if slices.ContainsFunc(args, isDate) {
+			return checked
+		}
+		for _, other := range args {
+			if mismatch := b.mismatch(x, other); mismatch != nil && use == funcs.Compared {
+				return b.call("if", mismatch, checked, x)
+			}
+		}
+		return x
+	})
+}
+
+func isDate(x expr.Expr) bool {
+	if m := asMixed(x.Type()); m != nil {
+		return datatype.IsMoment(m.Value)
+	}
+	text, _ := expr.LiteralText(x)
+	return datatype.IsMoment(x.Type()) || beginsWithYear().MatchString(text)
+}
+
+// mismatch returns the condition under which other is written unlike the time x, or nil if it never is.
+func (b *builder) mismatch(x, other expr.Expr) expr.Expr {
+	text, isConstant := expr.LiteralText(other)
+	switch {
+	case datatype.IsNumeric(other.Type()), beginsWithDigit().MatchString(text):
+		return b.call(">=", x, expr.String("A")) // it begins with the name of a month or day
+	case datatype.IsText(other.Type()) && !isConstant && !Has(other):
+		return b.call("rlike", other, expr.String(yearFirst))
+	}
+	return nil
+}
+
+// Matched returns the operand x of LIKE.
+func Matched(x expr.Expr, patterns []expr.Expr) (expr.Expr, error) {
+	var b builder
+	if x.Type() == datatype.LogTime && slices.ContainsFunc(patterns, isDate) {
+		x = b.call(funcs.SortableTime, x)
+	}
+	return x, b.err
+}
