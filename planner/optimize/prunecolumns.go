@@ -41,13 +41,13 @@ func (p *pruner) plan(n logical.Node) logical.Node {
 	n = p.prune(n, want)
 	for _, id := range shared.order {
 		shared.inputs[id] = p.prune(shared.inputs[id], p.wanted[id])
+	}
+	for _, id := range slices.Backward(shared.order) { // a subtree may return the columns of another one
+		shared.inputs[id] = p.narrow(shared.inputs[id])
 		p.kept[id] = set{}
 		for _, f := range shared.inputs[id].Fields() {
 			p.kept[id][f.ID] = true
 		}
-	}
-	for id, in := range shared.inputs {
-		shared.inputs[id] = p.narrow(in)
 	}
 	return shared.put(p.narrow(n))
 }
