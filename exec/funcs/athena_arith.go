@@ -21,7 +21,7 @@ var athenaOperators = []Scalar{
 		Traits: Traits{NeverFails: returnsFloat, Nulls: NullIfAny, Order: differenceOrder}},
 	{Name: "*", Bind: bindAthenaArith("*"),
 		Traits: Traits{NeverFails: returnsFloat, Nulls: NullIfAny, Order: productOrder}},
-	{Name: "/", Uses: AsValue.Each, Bind: bindAthenaArith("/"),
+	{Name: "/", Bind: bindAthenaArith("/"),
 		Traits: Traits{NeverFails: returnsFloat, Nulls: NullIfAny, Order: quotientOrder}},
 	{Name: "%", Bind: bindAthenaArith("%")},
 	{Name: "mod", Bind: bindAthenaArith("%")},

@@ -65,7 +65,8 @@ func (u Use) sole(args []Arg, _ int) Use { return u.when(len(args) == 1) }
 
 // amongNumbers applies unless an argument is a time or an interval.
 func (u Use) amongNumbers(args []Arg, _ int) Use {
-	return u.when(!slices.ContainsFunc(args, func(a Arg) bool { return !datatype.IsText(a.Type) && !datatype.IsNumeric(a.Type) }))
+	isOther := func(a Arg) bool { return !datatype.IsText(a.Type) && !datatype.IsNumeric(a.Type) }
+	return u.when(!slices.ContainsFunc(args, isOther))
 }
 
 // inContainer applies unless the first argument is a string.

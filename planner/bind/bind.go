@@ -22,6 +22,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/decorrelate"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -137,18 +138,22 @@ func Expr(env *Env, e ast.Expr) (expr.Expr, error) {
 	return b.fold(x), b.meter.Err()
 }
 
-// Predicate binds a condition over partition columns, such as the one of SHOW PARTITIONS … WHERE. Column i has the ID i+1.
-func Predicate(env *Env, columns []catalog.Column, e ast.Expr) (expr.Expr, error) {
+// Predicate binds a condition over the partition columns of t, such as the one of SHOW PARTITIONS … WHERE. Column i has the ID i+1.
+func Predicate(env *Env, t *catalog.Table, e ast.Expr) (expr.Expr, error) {
 	b := newBinder(env)
 	defer b.memory.Close()
-	s := &scope{}
-	for _, c := range columns {
-		f := b.field("", c.Name, c.Type)
+	s, typeOf := &scope{}, meaning.ColumnTypes(t)
+	for _, c := range t.Partition {
+		f := b.field("", c.Name, typeOf(c))
 		f.PartitionKey = true
 		s.cols = append(s.cols, column{Field: f})
 	}
 	p := &exprContext{b: b, clause: "WHERE", scope: s}
-	return p.condition(e)
+	x, err := p.condition(e)
+	if err != nil {
+		return nil, err
+	}
+	return meaning.Erased(x), nil
 }
 
 // binder binds one statement.
@@ -164,7 +169,7 @@ type binder struct {
 	innerMacros int             // calls of macros by macros so far
 	closed      int             // tables read so far that the user may not read as they are stored
 	timed       bool            // the statement names the event time, so tables get that column
-	meanings    bool            // a table has a column with a meaning
+	meanings    bool            // a column may have a meaning, which the plan must lose
 	// session is that of the statement, also while env is that of a view or rule.
 	session   *funcs.Session
 	fractions fractions

@@ -48,6 +48,8 @@ func precautionOf(e ast.Expr) precaution {
 		fallsBack = e.Op == ast.OpOr
 	case *ast.Like:
 		fallsBack, tolerates = e.Quant == ast.LikeAny, e.Not
+	case *ast.Binary:
+		tolerates = slices.Contains([]ast.Op{ast.OpEq, ast.OpNullEq, ast.OpSame, ast.OpDistinct}, e.Op)
 	case *ast.InList:
 		tolerates = !e.Not
 	case *ast.Unary:
@@ -177,7 +179,7 @@ func (b *binder) warnUnreadable(lit *expr.Literal, t arrow.DataType, effect stri
 	}
 	text := datatype.Text(lit.Value, 0)
 	w := warning.SuspiciousSQL.Newf("%s cannot be read as %s, so %s", ast.Quote(text), what, effect)
-	if isDateOrTimestamp(t) && text != "" {
+	if datatype.IsMoment(t) && text != "" {
 		w = b.asMistake(w, text)
 	}
 	b.warn(w)
@@ -194,11 +196,6 @@ func (b *binder) asMistake(w warning.Warning, text string) warning.Warning {
 		return w
 	}
 	return w.AsMistake()
-}
-
-func isDateOrTimestamp(t arrow.DataType) bool {
-	isInstant := datatype.IsZoned(t) && !datatype.IsTimeOfDay(t)
-	return t.ID() == arrow.DATE32 || datatype.IsTimestamp(t) || isInstant
 }
 
 // isCast reports whether call is a CAST of either dialect, or a function with the name of its type, such as date(x).
@@ -220,9 +217,9 @@ func (b *binder) checkCast(x expr.Expr, t arrow.DataType) {
 		b.checkFormatted(call, t)
 	}
 	from := beforeText(x).Type()
-	timeToNumber := isDateOrTimestamp(from) && datatype.IsNumeric(t)
-	numberToTime := datatype.IsNumeric(from) && isDateOrTimestamp(t)
-	truthToValue := from.ID() == arrow.BOOL && (datatype.IsNumeric(t) || isDateOrTimestamp(t))
+	timeToNumber := datatype.IsMoment(from) && datatype.IsNumeric(t)
+	numberToTime := datatype.IsNumeric(from) && datatype.IsMoment(t)
+	truthToValue := from.ID() == arrow.BOOL && (datatype.IsNumeric(t) || datatype.IsMoment(t))
 	if datatype.IsText(x.Type()) && (timeToNumber || numberToTime || truthToValue) {
 		b.warn(b.asMistake(warning.SuspiciousSQL.Newf("the text of any %s cannot be read as %s, so it is always NULL",
 			datatype.Name(from), wanted(t)), sampleTime))
@@ -271,7 +268,7 @@ func (b *binder) sampleResult(call *expr.Call) (value *expr.Literal, texts []str
 	var args []expr.Expr
 	for _, arg := range call.Args {
 		switch lit := b.quietConstant(arg); {
-		case lit == nil && isDateOrTimestamp(arg.Type()):
+		case lit == nil && datatype.IsMoment(arg.Type()):
 			args = append(args, m.Cast(expr.String(sampleTime), arg.Type()))
 		case lit == nil || expr.IsNull(lit):
 			return nil, nil

@@ -125,6 +125,7 @@ func (b *binder) newCall(name string, args []expr.Expr, at diag.Span) (expr.Expr
 	call, err := meaning.NewCall(name, b.alikeFractions(args), at)
 	if err == nil {
 		b.warnRoundedQuotient(call)
+		b.warnUnroundedQuotient(name, args)
 		return call, nil
 	}
 	if exact, again := meaning.NewCall(name, b.asDecimals(args), at); again == nil {

@@ -95,8 +95,9 @@ func MultiInsert(env *Env, ins *ast.MultiInsert) ([]*Target, error) {
 func Delete(env *Env, st *ast.Delete, t *catalog.Table, keys arrow.Record) (logical.Node, error) {
 	const index = "$index"
 	partitions := &logical.Values{Out: []logical.Field{{Name: index, T: datatype.BigInt}}}
+	typeOf := meaning.ColumnTypes(t)
 	for _, c := range t.Partition {
-		partitions.Out = append(partitions.Out, logical.Field{Name: c.Name, T: c.Type})
+		partitions.Out = append(partitions.Out, logical.Field{Name: c.Name, T: typeOf(c)})
 	}
 	for i := range keys.NumRows() {
 		row := []expr.Expr{expr.BigInt(i)}
@@ -108,6 +109,7 @@ func Delete(env *Env, st *ast.Delete, t *catalog.Table, keys arrow.Record) (logi
 	b := newBinder(env)
 	defer b.memory.Close()
 	b.noteTime(st)
+	b.meanings = true
 	source := b.virtual(partitions, cmp.Or(st.Alias.Name, t.Name))
 	for i := range source.cols {
 		source.cols[i].db = t.DatabaseThere()

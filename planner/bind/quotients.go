@@ -7,6 +7,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -73,4 +74,26 @@ func (b *binder) dividesExactly(quotient *expr.Call) bool {
 	m := build(quotient.At)
 	same := m.Call("=", m.Call("*", m.Call(quotient.Name, x, y), y), x)
 	return m.Err == nil && expr.IsTrue(expr.Fold(same, b.env.Session))
+}
+
+// warnUnroundedQuotient warns of a division that would be one of integers if a column had no words. It keeps its
+// fraction, since a sample cannot tell that all numbers are integers, and stored views rely on that.
+func (b *binder) warnUnroundedQuotient(name string, args []expr.Expr) {
+	if name != dialect.Athena.Functions+"/" || !b.ownText() {
+		return
+	}
+	column := ""
+	for _, x := range args {
+		t := x.Type()
+		if m, ok := t.(*datatype.Mixed); ok {
+			t, column = m.Value, m.Column
+		}
+		if !datatype.IsInteger(t) {
+			return
+		}
+	}
+	if column != "" {
+		b.warn(warning.SuspiciousSQL.Newf("%s has words among its integers, so / keeps the fraction: "+
+			"cast it to bigint or double to choose", column))
+	}
 }

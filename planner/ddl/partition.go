@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -163,7 +164,7 @@ func (e *Env) Where(ctx context.Context, t *catalog.Table, where ast.Expr) ([]ca
 	if where == nil {
 		return e.matching(ctx, t, nil)
 	}
-	c, err := bind.Predicate(e.Bind, t.Partition, where)
+	c, err := bind.Predicate(e.Bind, t, where)
 	if err != nil {
 		return nil, err
 	}
@@ -228,11 +229,14 @@ func (e *Env) condition(t *catalog.Table, spec ast.PartSpec) (expr.Expr, error) 
 			continue
 		}
 		col := &expr.Column{ID: uint32(i + 1), Name: t.Partition[i].Name, T: t.Partition[i].Type, At: item.Key.Span()}
+		if isRange := slices.Contains([]ast.Op{ast.OpLt, ast.OpLe, ast.OpGt, ast.OpGe}, item.Op); isRange {
+			col.T = meaning.ColumnTypes(t)(t.Partition[i]) // the other operators name folders
+		}
 		c, err := e.compare(col, item)
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, c)
+		all = append(all, meaning.Erased(c))
 	}
 	if len(all) == 0 {
 		return expr.Bool(true), nil
@@ -259,7 +263,7 @@ func (e *Env) compare(col *expr.Column, item ast.PartItem) (expr.Expr, error) {
 	if item.Op == ast.OpLike {
 		return expr.NewCall("like", []expr.Expr{col, v}, item.Key.Span())
 	}
-	cast, err := expr.NewCast(v, col.T, item.Value.Span())
+	cast, err := expr.NewCast(v, datatype.WithoutMeaning(col.T), item.Value.Span())
 	if err != nil {
 		return nil, err
 	}
@@ -267,7 +271,7 @@ func (e *Env) compare(col *expr.Column, item ast.PartItem) (expr.Expr, error) {
 	if item.Op == ast.OpNe {
 		op = "<>"
 	}
-	return expr.NewCall(op, []expr.Expr{col, expr.Fold(cast, e.Bind.Session)}, item.Key.Span())
+	return meaning.NewCall(op, []expr.Expr{col, expr.Fold(cast, e.Bind.Session)}, item.Key.Span())
 }
 
 // DropPartitions returns the partitions that ALTER TABLE … DROP PARTITION removes.

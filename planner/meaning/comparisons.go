@@ -95,8 +95,7 @@ func (b *builder) readLike(x expr.Expr, m *datatype.Mixed) (_ expr.Expr, isWord 
 	}
 	if inSQL().MatchString(text) {
 		like.Notation = ""
-	}
-	if isConstant && expr.IsNull(folded(b.parse(x, like, orderType(like), AllowWords))) {
+	} else if isConstant && expr.IsNull(folded(b.parse(x, like, orderType(like), AllowWords))) {
 		return x, true
 	}
 	return b.labelled(b.cast(x, datatype.String), like), false

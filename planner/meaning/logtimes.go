@@ -2,6 +2,7 @@ package meaning
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
@@ -58,10 +59,14 @@ func (b *builder) mismatch(x, other expr.Expr) expr.Expr {
 	return nil
 }
 
-// Matched returns the operand x of LIKE.
+// Matched returns the operand x of LIKE or RLIKE.
 func Matched(x expr.Expr, patterns []expr.Expr) (expr.Expr, error) {
+	seeksYear := func(pattern expr.Expr) bool {
+		text, _ := expr.LiteralText(pattern)
+		return beginsWithYear().MatchString(strings.TrimLeft(text, "^%"))
+	}
 	var b builder
-	if x.Type() == datatype.LogTime && slices.ContainsFunc(patterns, isDate) {
+	if x.Type() == datatype.LogTime && slices.ContainsFunc(patterns, seeksYear) {
 		x = b.call(funcs.SortableTime, x)
 	}
 	return x, b.err

@@ -45,7 +45,7 @@ var spellings = []spelling{
 	{"booleans", datatype.Bool, "true", "false|TRUE|true|True|FALSE", "false|true|true|true|false"},
 }
 
-// exempt matches the queries to which the law does not apply, after the name of the spelling.
+// exempt matches the queries to which the law does not apply, after the names of the dialect and the spelling.
 var exempt = regexp.MustCompile(strings.Join([]string{
 	// These write, hash, mask or name a value of any type. They see the string that the column is.
 	`\b(typeof|string|hex|array_join|json_format|(murmur_)?hash|checksum|bloom_filter|approx_set|mask\w*)\(`,
@@ -54,10 +54,11 @@ var exempt = regexp.MustCompile(strings.Join([]string{
 	`(greatest|least|concat)\(.*'day'[,)]`,      // a further word
 	`approx_top_k\(.*, 2\)|frequent\(2|qdigest`, // ties are broken by the text; the bytes show the type
 	`\btinyint\(`,                               // out of range, it is NULL instead of wrapping around
+	`^athena integers .*x / `,                   // it keeps the fraction, and warns
 	// Hive compares a boolean with a string as numbers, and has no type for both.
-	`^booleans .*(@|varchar|union select y from typed)`,
-	`^(booleans|times) .*(lag|lead)\(x, 2, 2`, // a default of another kind
-	`\bmap\((x|[^,]*, [^,]*, x)`,              // an empty key stays, as an empty group does
+	`^\w+ booleans .*(@|varchar|union select y from typed)`,
+	`^\w+ (booleans|times) .*(lag|lead)\(x, 2, 2`, // a default of another kind
+	`\bmap\((x|[^,]*, [^,]*, x)`,                  // an empty key stays, as an empty group does
 }, "|"))
 
 // TestWordsChangeNoOtherRows: a word in a row that is filtered out makes the column a string, and changes no value of
@@ -79,7 +80,7 @@ func TestWordsChangeNoOtherRows(t *testing.T) {
 					queries = append(queries, calls[:min(len(calls), scaletest.Count(t, 1))]...)
 				}
 				for _, sql := range queries {
-					if exempt.MatchString(s.name + " " + sql) {
+					if exempt.MatchString(dialect + " " + s.name + " " + sql) {
 						continue
 					}
 					sql = constants.Replace(sql)
