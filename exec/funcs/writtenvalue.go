@@ -2,12 +2,10 @@ package funcs
 
 import (
 	"bytes"
-	"math"
 	"slices"
 	"strconv"
 
 	"github.com/apache/arrow/go/v15/arrow"
-	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/text/logtime"
@@ -117,66 +115,69 @@ func bindCanonicalText(args []Arg) (Bound, error) {
 	if err != nil {
 		return Bound{}, err
 	}
-	name, point, patterns := texts[0], "", texts[1]
+	name, notation := texts[0], texts[1]
 	if name == datatype.Name(datatype.Double) {
-		point, patterns = texts[1], ""
+		return Bound{Casts: []arrow.DataType{datatype.String}, Type: datatype.String, Kernel: canonicalNumbers(notation)}, nil
 	}
-	value, err := writtenAs(name, point, patterns, "")
-	if err != nil {
-		return Bound{}, err
-	}
+	value, err := writtenAs(name, "", notation, "")
 	return Bound{Casts: value.Casts, Type: datatype.String, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		values, err := value.Kernel(c, args, n)
 		if err != nil {
 			return nil, err
 		}
 		defer values.Release()
-		var parser textvalue.Parser
 		texts := bytesOf(args[0])
-		numbers, areNumbers := values.(*array.Float64)
 		return textRows(c, datatype.String, args[:1], values.Len(), func(dst []byte, i int) ([]byte, bool) {
-			switch {
-			case values.IsNull(i):
-				return append(dst, texts.at(i)...), true
-			case !areNumbers:
-				return datatype.AppendText(dst, values, i), true
-			}
-			text := datatype.TrimBlanks(texts.at(i))
-			if point != "" {
-				text = parser.PlainNumber(text, point[0])
-			}
-			if _, isNumber := textvalue.ScanNumber(text); !isNumber { // a code such as 007 equals only itself
+			if values.IsNull(i) {
 				return append(dst, texts.at(i)...), true
 			}
-			return appendShortest(dst, text, numbers.Value(i)), true
+			return datatype.AppendText(dst, values, i), true
 		})
-	}}, nil
+	}}, err
 }
 
-// appendShortest appends the number v, which was parsed from text. It prefers the digits of text, since a double
-// cannot tell long IDs apart.
-func appendShortest(dst, text []byte, v float64) []byte {
-	if v == 0 {
-		return append(dst, '0')
+// canonicalNumbers works on the digits, since a double cannot tell long IDs apart.
+func canonicalNumbers(point string) Kernel {
+	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+		var parser textvalue.Parser
+		return mapText(datatype.String, func(dst, text []byte) []byte {
+			if onlyDigits := !slices.ContainsFunc(text, func(b byte) bool { return b-'0' > 9 }); onlyDigits {
+				return append(dst, text...)
+			}
+			number := datatype.TrimBlanks(text)
+			if point != "" {
+				number = parser.PlainNumber(number, point[0])
+			}
+			if _, isNumber := textvalue.ScanNumber(number); !isNumber { // a word, or a code such as 038.9
+				return append(dst, text...)
+			}
+			return appendShortest(dst, number)
+		})(c, args, n)
 	}
-	if v < 0 {
-		dst = append(dst, '-')
+}
+
+// appendShortest appends a number without an exponent, and without needless signs and zeros.
+func appendShortest(dst, number []byte) []byte {
+	if hasExponent := slices.Max(number) > '9'; hasExponent {
+		v, _ := datatype.ParseDouble(number)
+		return strconv.AppendFloat(dst, v+0, 'f', -1, 64) // -0 becomes 0
 	}
-	digits := bytes.TrimLeft(text, "+-0")
-	if hasLetter := slices.Max(digits) > '9'; hasLetter {
-		return strconv.AppendFloat(dst, math.Abs(v), 'f', -1, 64)
-	}
-	if digits[0] == '.' {
-		dst = append(dst, '0')
-	}
+	digits := bytes.TrimLeft(number, "+-0")
 	if bytes.IndexByte(digits, '.') >= 0 {
 		digits = bytes.TrimRight(bytes.TrimRight(digits, "0"), ".")
+	}
+	if number[0] == '-' && len(digits) > 0 {
+		dst = append(dst, '-')
+	}
+	if len(digits) == 0 || digits[0] == '.' {
+		dst = append(dst, '0')
 	}
 	return append(dst, digits...)
 }
 
 func unlessBlank(dst, text []byte) ([]byte, bool) {
-	return append(dst, text...), !textvalue.IsMissing(datatype.TrimBlanks(text))
+	beginsWithDigit := len(text) > 0 && text[0]-'0' <= 9
+	return append(dst, text...), beginsWithDigit || !textvalue.IsMissing(datatype.TrimBlanks(text))
 }
 
 func parsableTime(c *Ctx, args []Vec, n int) (arrow.Array, error) {

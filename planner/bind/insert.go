@@ -325,14 +325,6 @@ func (b *binder) partitionSpec(t *catalog.Table, spec *ast.PartSpec) (static []c
 	return static, dynamic, nil
 }
 
-// PartitionValue binds the value e of partition column c and checks that it fits the type. It returns the text as written, so 06 stays 06. Booleans are
-// an exception: they are normalized to true or false.
-func PartitionValue(env *Env, c catalog.Column, e ast.Expr) (catalog.Value, error) {
-	b := newBinder(env)
-	defer b.memory.Close()
-	return b.partitionValue(c, e)
-}
-
 func (b *binder) partitionValue(c catalog.Column, e ast.Expr) (catalog.Value, error) {
 	p := &exprContext{b: b, clause: onlyConstants, scope: &scope{}}
 	x, err := p.expr(e)

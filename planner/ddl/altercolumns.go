@@ -139,9 +139,13 @@ func renameInProperties(t *catalog.Table, from, to string) {
 	}
 	for _, props := range []map[string]string{t.Props, t.Format.Props} {
 		for _, p := range own {
-			if value, ok := props[p.For(from).Key]; ok {
-				delete(props, p.For(from).Key)
-				props[p.For(to).Key] = value
+			for key, value := range maps.Clone(props) {
+				part, ok := strings.CutPrefix(key, p.For(from).Key)
+				isField := strings.HasPrefix(part, ".") && !t.Has(from+part)
+				if ok && (part == "" || isField) {
+					delete(props, key)
+					props[p.For(to).Key+part] = value
+				}
 			}
 		}
 		if stated := property.Stated.Get(props); slices.Contains(stated, from) {

@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -73,6 +74,9 @@ func NewCall(name string, args []expr.Expr, at diag.Span) (expr.Expr, error) {
 	x, err := expr.NewCall(name, args, at)
 	if err != nil {
 		return nil, err
+	}
+	if !Has(x) { // the type of the result may depend on the length of a varchar
+		x = b.orElse(x)(expr.NewCall(name, logical.MapList(args, b.plain), at))
 	}
 	switch uses(given, 0) {
 	case funcs.Returned:

@@ -66,7 +66,7 @@ func (b *builder) present(x expr.Expr) expr.Expr {
 	}
 	t := *m
 	t.Blanks = false
-	return b.labelled(b.call(funcs.UnlessBlank, x), &t)
+	return b.labelled(b.cast(b.call(funcs.UnlessBlank, x), datatype.WithoutMeaning(m)), &t)
 }
 
 // canonicalText returns one text for all spellings of a value.
@@ -89,7 +89,7 @@ func CanonicalType(t arrow.DataType) arrow.DataType {
 	return datatype.MapLeaves(t, func(leaf arrow.DataType) arrow.DataType {
 		if m := asMixed(leaf); m != nil {
 			m = new(*m)
-			m.Canonical = true
+			m.Canonical, m.Text = true, nil // the text may be longer
 			return m
 		}
 		return leaf

@@ -22,6 +22,9 @@ var valueTypes = map[string]arrow.DataType{
 // logNotation is the value of property.Notation for the copy of a log's time.
 const logNotation = "log"
 
+// keyPath follows the path of a map to name its keys, which are stored in their canonical form.
+const keyPath = ".$key"
+
 // ColumnTypes returns a function that gives the type of a column of t in queries.
 func ColumnTypes(t *catalog.Table) func(catalog.Column) arrow.DataType {
 	declaresAny := false
@@ -62,14 +65,15 @@ func declared(props map[string]string, t arrow.DataType, path string) arrow.Data
 	value := valueTypes[property.Mostly.For(path).Get(props)]
 	own := property.Notation.For(path).Get(props)
 	switch {
-	case !datatype.Equal(t, datatype.String):
-		return t
-	case own == logNotation:
+	case own == logNotation && datatype.Equal(t, datatype.String):
 		return datatype.LogTime
-	case value == nil:
+	case value == nil || !datatype.IsText(t):
 		return t
 	}
-	m := &datatype.Mixed{Value: value, Column: path, Blanks: true}
+	m := &datatype.Mixed{Value: value, Column: path, Blanks: true, Canonical: strings.HasSuffix(path, keyPath)}
+	if !datatype.Equal(t, datatype.String) {
+		m.Text = t
+	}
 	switch {
 	case datatype.IsNumeric(value):
 		m.Notation = cmp.Or(own, props[property.DecimalSeparator.Key])
@@ -82,7 +86,7 @@ func declared(props map[string]string, t arrow.DataType, path string) arrow.Data
 // Declare is the reverse of ColumnTypes. It sets the properties by which the column c of the new table t has the
 // meanings of source, the type of its values, unless the table states others.
 func Declare(t *catalog.Table, c catalog.Column, source arrow.DataType) {
-	if !datatype.Equal(c.Type, source) {
+	if areTexts := datatype.IsText(c.Type) && datatype.IsText(source); !areTexts && !datatype.Equal(c.Type, source) {
 		return
 	}
 	mapPaths(source, c.Name, func(leaf arrow.DataType, path string) arrow.DataType {
@@ -97,8 +101,12 @@ func Declare(t *catalog.Table, c catalog.Column, source arrow.DataType) {
 			t.Props[property.Notation.For(path).Key] = logNotation
 			return leaf
 		}
+		isKey := strings.HasSuffix(path, keyPath)
+		if isKey && !m.Canonical {
+			return leaf
+		}
 		t.Props[property.Mostly.For(path).Key], _, _ = strings.Cut(datatype.Name(m.Value), "(")
-		if m.WrittenIn() != "" {
+		if m.Notation != "" && (isKey || !m.Canonical) {
 			t.Props[property.Notation.For(path).Key] = m.Notation
 		}
 		return leaf
@@ -109,7 +117,7 @@ func Declare(t *catalog.Table, c catalog.Column, source arrow.DataType) {
 func mapPaths(t arrow.DataType, path string, f func(leaf arrow.DataType, path string) arrow.DataType) arrow.DataType {
 	switch t := t.(type) {
 	case *arrow.MapType:
-		return datatype.Map(t.KeyType(), mapPaths(t.ItemType(), path, f))
+		return datatype.Map(mapPaths(t.KeyType(), path+keyPath, f), mapPaths(t.ItemType(), path, f))
 	case *arrow.ListType:
 		return datatype.Array(mapPaths(t.Elem(), path, f))
 	case *arrow.StructType:

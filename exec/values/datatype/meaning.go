@@ -1,15 +1,20 @@
 package datatype
 
-import "github.com/apache/arrow/go/v15/arrow"
+import (
+	"cmp"
+
+	"github.com/apache/arrow/go/v15/arrow"
+)
 
 // The types of this file are strings with a meaning. They exist only while a statement is bound: package
-// planner/meaning converts them where they are used, and then erases them. Their Name is "string", so Equal ignores the
-// meaning, and a function that returns the type of its argument passes it on.
+// planner/meaning converts them where they are used, and then erases them. They have the Name of the plain type, so Equal
+// ignores the meaning, and a function that returns the type of its argument passes it on.
 
 // Mixed is a string that holds numbers, times or booleans apart from a few words, such as TBD.
 type Mixed struct {
 	arrow.StringType
 	Value  arrow.DataType // BigInt, Double, MixedDecimal, Bool, Date or Timestamp
+	Text   arrow.DataType // a varchar or char; nil: String
 	Column string         // where the strings come from, for messages
 	// Notation is the decimal separator of numbers, or the patterns of times; "": values are written as in SQL.
 	Notation string
@@ -36,7 +41,7 @@ var LogTime arrow.DataType = &logTimeType{}
 
 type logTimeType struct{ arrow.StringType }
 
-func (*Mixed) String() string       { return "string" }
+func (m *Mixed) String() string     { return Name(cmp.Or(m.Text, String)) }
 func (*logTimeType) String() string { return "string" }
 
 func isMeaning(t arrow.DataType) bool {
@@ -53,6 +58,9 @@ func WithoutMeaning(t arrow.DataType) arrow.DataType {
 		return t
 	}
 	return MapLeaves(t, func(leaf arrow.DataType) arrow.DataType {
+		if m, ok := leaf.(*Mixed); ok && m.Text != nil {
+			return m.Text
+		}
 		if isMeaning(leaf) {
 			return String
 		}
@@ -82,7 +90,7 @@ func WithMeanings(common, a, b arrow.DataType) arrow.DataType {
 		return arrow.StructOf(fields...)
 	}
 	switch {
-	case !Equal(common, String):
+	case !IsText(common):
 		return common
 	case a == LogTime || b == LogTime:
 		return LogTime
@@ -103,6 +111,9 @@ func (m *Mixed) joined(t arrow.DataType) arrow.DataType {
 		Blanks: (m.Blanks || other.Blanks) && !isPlain, Canonical: m.Canonical || other.Canonical}
 	if both.Value == nil {
 		return String
+	}
+	if Equal(m, t) {
+		both.Text = m.Text
 	}
 	if m.Notation == other.Notation {
 		both.Notation = m.Notation
