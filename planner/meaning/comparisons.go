@@ -109,7 +109,8 @@ func folded(x expr.Expr) expr.Expr {
 		case *expr.Literal:
 			isConversion = isConversion && datatype.IsText(part.Type())
 		case *expr.Call:
-			isConversion = isConversion && (isLabel(part) || part.Name == funcs.WrittenValue || part.Name == funcs.CanonicalText)
+			parses := part.Name == funcs.WrittenValue || part.Name == funcs.CanonicalText
+			isConversion = isConversion && (parses || isLabel(part))
 		default:
 			isConversion = false
 		}
