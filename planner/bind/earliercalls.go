@@ -18,23 +18,18 @@ var chosenByArguments = []string{"repeat", "chr", "length", "sum", "avg"}
 
 // earlierForm returns an expression that accepts the invalid input of e, if the level asks for that, and else nil.
 func (b *binder) earlierForm(e *ast.Call) ast.Expr {
-	id := func(name string) []ast.Ident { return []ast.Ident{{Pos: e.Pos, Name: name}} }
-	call := func(name string, args ...ast.Expr) ast.Expr {
-		return &ast.Call{Pos: e.Pos, Name: ast.QName{Pos: e.Pos, Parts: id(name)}, Args: args}
-	}
+	w := writer{e.Pos}
 	switch name := e.Name.Name(); {
 	case (name == "to_date" || name == "to_timestamp") && b.callsHives(e):
-		return call("try", trinoCall(e))
+		return w.call("try", trinoCall(e))
 	case name == "split_to_multimap" && len(e.Args) == 3 && b.callsHives(e):
-		part := func(n string) ast.Expr {
-			index := &ast.Literal{Pos: e.Pos, Kind: ast.LitInt, Text: n}
-			return call("split_part", &ast.Name{Pos: e.Pos, Parts: id("$pair")}, e.Args[2], index)
-		}
-		entry := &ast.Lambda{Pos: e.Pos, Params: id("$pair"), Body: call("row", part("1"), part("2"))}
-		lenient := call("multimap_from_entries", call("transform", call("split", e.Args[:2]...), entry))
+		pair := &ast.Name{Pos: e.Pos, Parts: w.name("$pair").Parts}
+		part := func(n string) ast.Expr { return w.call("split_part", pair, e.Args[2], w.number(n)) }
+		entry := &ast.Lambda{Pos: e.Pos, Params: pair.Parts, Body: w.call("row", part("1"), part("2"))}
+		lenient := w.call("multimap_from_entries", w.call("transform", w.call("split", e.Args[:2]...), entry))
 		strict := *e // it comes first, because split_part cuts a value at a second delimiter
 		b.strictCalls[&strict] = true
-		return call("coalesce", call("try", &strict), lenient)
+		return w.call("coalesce", w.call("try", &strict), lenient)
 	}
 	return nil
 }

@@ -136,12 +136,9 @@ func mapChildren(e expr.Expr, f func(expr.Expr) (expr.Expr, error)) (expr.Expr, 
 	switch x := e.(type) {
 	case *expr.Call:
 		c := *x
-		c.Args = make([]expr.Expr, len(x.Args))
-		for i, a := range x.Args {
-			var err error
-			if c.Args[i], err = f(a); err != nil {
-				return nil, err
-			}
+		var err error
+		if c.Args, err = mapAll(x.Args, f); err != nil {
+			return nil, err
 		}
 		return &c, nil
 	case *expr.Case:

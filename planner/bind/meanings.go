@@ -66,13 +66,13 @@ func (b *binder) distinctValues(in logical.Node) (logical.Node, error) {
 
 // setOpByValue returns n, or for mixed columns a join that matches their values and keeps the spellings of the left rows.
 func (b *binder) setOpByValue(n *logical.SetOp, at diag.Span) (logical.Node, error) {
-	if !slices.ContainsFunc(columnsAt(n.Out, at), meaning.HasMixed) {
+	if !slices.ContainsFunc(logical.Columns(n.Out), meaning.HasMixed) {
 		return n, nil
 	}
 	sides, keys := []logical.Node{n.Left, n.Right}, make([][]expr.Expr, 2)
 	for i, side := range sides {
 		var err error
-		if keys[i], err = mapAll(columnsAt(side.Fields(), at), meaning.GroupKey); err != nil {
+		if keys[i], err = mapAll(logical.Columns(side.Fields()), meaning.GroupKey); err != nil {
 			return nil, err
 		}
 		if n.All { // the third copy of a row matches only a third copy
@@ -89,17 +89,9 @@ func (b *binder) setOpByValue(n *logical.SetOp, at diag.Span) (logical.Node, err
 	for k := range keys[0] {
 		join.On = append(join.On, m.Call("<=>", keys[0][k], keys[1][k]))
 	}
-	rows := &logical.Project{Input: join, Exprs: columnsAt(n.Left.Fields(), at), Out: n.Out}
+	rows := &logical.Project{Input: join, Exprs: logical.Columns(n.Left.Fields()), Out: n.Out}
 	if n.All || m.Err != nil {
 		return rows, m.Err
 	}
 	return b.distinctValues(rows)
-}
-
-func columnsAt(fields []logical.Field, at diag.Span) []expr.Expr {
-	columns := make([]expr.Expr, len(fields))
-	for i, f := range fields {
-		columns[i] = f.Column(at)
-	}
-	return columns
 }

@@ -33,6 +33,6 @@ func Inline(n, rows logical.Node, keepsRows bool) (out logical.Node, ok bool) {
 // passing returns a copy of the projection n that also passes through the given fields of its input.
 func passing(n *logical.Project, fields []logical.Field) *logical.Project {
 	c := *n
-	c.Exprs, c.Out = slices.Concat(n.Exprs, read(fields)), slices.Concat(n.Out, fields)
+	c.Exprs, c.Out = slices.Concat(n.Exprs, logical.Columns(fields)), slices.Concat(n.Out, fields)
 	return &c
 }

@@ -104,7 +104,7 @@ func fieldsOf(columns []*expr.Column) (fields []logical.Field) {
 // identities returns the columns, followed by what tells their equal values apart: a subquery can have other rows for
 // the same instant in another zone, or for -0.0 than for 0.0.
 func identities(columns []logical.Field) []expr.Expr {
-	list := read(columns)
+	list := logical.Columns(columns)
 	for _, c := range columns {
 		if datatype.IsFloating(c.T) {
 			m := expr.Builder{}

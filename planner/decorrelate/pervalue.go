@@ -75,14 +75,6 @@ func (k keyed) only(fields []logical.Field) logical.Node {
 	return passing(&logical.Project{Input: k.Node}, slices.Concat(fields, k.keys))
 }
 
-func read(fields []logical.Field) []expr.Expr {
-	out := make([]expr.Expr, len(fields))
-	for i, f := range fields {
-		out[i] = f.Column(diag.Span{})
-	}
-	return out
-}
-
 // newKeys returns a new key field for each column that the subquery reads from the enclosing query.
 func (p *perValue) newKeys() []logical.Field {
 	keys := make([]logical.Field, len(p.columns))
@@ -147,7 +139,7 @@ func (p *perValue) node(n logical.Node) (keyed, error) {
 	case *logical.Project:
 		return keyed{passing(n, in.keys), in.keys}, nil
 	case *logical.Window:
-		n.PartitionBy = append(n.PartitionBy, read(in.keys)...)
+		n.PartitionBy = append(n.PartitionBy, logical.Columns(in.keys)...)
 		return keyed{n, in.keys}, nil
 	case *logical.Aggregate:
 		return p.aggregate(n, in.keys)
@@ -181,7 +173,7 @@ func (p *perValue) rows(n *logical.Values) keyed {
 func (p *perValue) aggregate(n *logical.Aggregate, inputKeys []logical.Field) (keyed, error) {
 	own, total, keys := n.Fields(), slices.Clone(n.Always), p.newKeys()
 	width := len(n.Keys)
-	n.Keys, n.Out, n.Always = append(n.Keys, read(inputKeys)...), slices.Concat(n.Out, keys), nil
+	n.Keys, n.Out, n.Always = append(n.Keys, logical.Columns(inputKeys)...), slices.Concat(n.Out, keys), nil
 	if width > 0 && total == nil {
 		return keyed{n, keys}, nil
 	}
@@ -218,7 +210,7 @@ func (p *perValue) limit(n *logical.Limit) (keyed, error) {
 	if err != nil {
 		return keyed{}, err
 	}
-	in.Node, err = p.limitEach(in.Node, read(in.keys), p.over(sort, in.keys).(*logical.Sort).Keys, n)
+	in.Node, err = p.limitEach(in.Node, logical.Columns(in.keys), p.over(sort, in.keys).(*logical.Sort).Keys, n)
 	return in, err
 }
 

@@ -35,6 +35,15 @@ func (f Field) Column(at diag.Span) *expr.Column {
 	return &expr.Column{ID: f.ID, Name: f.Name, T: f.T, At: at, Origin: f.Origin}
 }
 
+// Columns returns expressions that read the fields.
+func Columns(fields []Field) []expr.Expr {
+	out := make([]expr.Expr, len(fields))
+	for i, f := range fields {
+		out[i] = f.Column(diag.Span{})
+	}
+	return out
+}
+
 // HasField reports whether a column with this ID is in fields.
 func HasField(fields []Field, id uint32) bool {
 	return slices.ContainsFunc(fields, func(f Field) bool { return f.ID == id })

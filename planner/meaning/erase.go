@@ -28,7 +28,7 @@ func isLabel(c *expr.Call) bool {
 	return c.Name == expr.CastName && datatype.Equal(c.T, c.Args[0].Type())
 }
 
-// Erased is Erase for an expression. It leaves the bodies of lambdas alone: no rule reads them,
+// Erased is Erase for an expression. It leaves the bodies of lambdas alone: they get their operands from outside,
 // and a plan message has only the names of types.
 func Erased(x expr.Expr) expr.Expr {
 	return expr.Rewrite(x, func(x expr.Expr) expr.Expr {

@@ -30,8 +30,11 @@ func (b *builder) checkedTimes(args []expr.Expr, use funcs.Use) []expr.Expr {
 		if slices.ContainsFunc(args, isDate) {
 			return checked
 		}
+		if use != funcs.Compared {
+			return x
+		}
 		for _, other := range args {
-			if mismatch := b.mismatch(x, other); mismatch != nil && use == funcs.Compared {
+			if mismatch := b.mismatch(x, other); mismatch != nil {
 				return b.call("if", mismatch, checked, x)
 			}
 		}

@@ -157,7 +157,7 @@ func (b *bounder) reached(ctx context.Context, n logical.Node, inputs []logical.
 			return nil, err
 		}
 		var row []expr.Expr
-		for _, e := range columnsOf(in.Fields()) {
+		for _, e := range logical.Columns(in.Fields()) {
 			row = append(row, mark(e, []logical.Node{in}))
 		}
 		p.rows[in] = &logical.Values{Out: in.Fields(), Rows: [][]expr.Expr{row}}
@@ -243,7 +243,7 @@ func (b *bounder) compute(ctx context.Context, plan, in logical.Node) (*logical.
 	if len(p.Out) == 0 || slices.ContainsFunc(p.Out, func(f logical.Field) bool { return datatype.IsNested(f.T) }) { // it could be of any size
 		return nil, nil
 	}
-	p.Exprs = columnsOf(p.Out)
+	p.Exprs = logical.Columns(p.Out)
 	var query logical.Node = p
 	if b.guess {
 		query = &logical.Limit{Input: p, Count: 2}

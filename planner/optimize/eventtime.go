@@ -35,7 +35,7 @@ func expandEventTime(_ context.Context, env *Env, n logical.Node) (logical.Node,
 			scan.Sample = new(*s.Sample)
 			scan.Sample.On = expanded(s, s.Sample.On)
 		}
-		return &logical.Project{Input: &scan, Out: s.Fields(), Exprs: expanded(s, columnsOf(s.Fields()))}, nil
+		return &logical.Project{Input: &scan, Out: s.Fields(), Exprs: expanded(s, logical.Columns(s.Fields()))}, nil
 	})
 }
 

@@ -241,7 +241,7 @@ func (k knowledge) collect(list []expr.Expr, n logical.Node) []expr.Expr {
 	case *logical.Aggregate:
 		k[n] = k.throughProjection(n.Input, n.Keys, n.Out)
 	case *logical.Shared:
-		k[n] = k.throughProjection(n.Input, columnsOf(n.Input.Fields()), n.Out)
+		k[n] = k.throughProjection(n.Input, logical.Columns(n.Input.Fields()), n.Out)
 	}
 	list = append(list, k[n]...)
 	if _, isShared := n.(*logical.Shared); !isShared && terms(k[n]) > maxRemembered {

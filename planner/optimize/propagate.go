@@ -6,7 +6,6 @@ import (
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/logical"
-	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // propagator performs constant propagation. It replaces join inputs that have at most one row by their computed values, and substitutes these values
@@ -32,7 +31,7 @@ func (p *propagator) whole(n logical.Node) logical.Node {
 	if len(known) == 0 || len(out.Fields()) == len(fields) {
 		return out
 	}
-	return &logical.Project{Input: out, Exprs: p.put(columnsOf(fields), known), Out: fields}
+	return &logical.Project{Input: out, Exprs: p.put(logical.Columns(fields), known), Out: fields}
 }
 
 // node returns the rewritten plan for n and the values of its constant columns. The plan may omit these columns, because a projection that added them
@@ -126,14 +125,6 @@ func constantsOf(fields []logical.Field, exprs []expr.Expr) constants {
 		}
 	}
 	return known
-}
-
-func columnsOf(fields []logical.Field) []expr.Expr {
-	out := make([]expr.Expr, len(fields))
-	for i, f := range fields {
-		out[i] = f.Column(diag.Span{})
-	}
-	return out
 }
 
 func nulls(fields []logical.Field) []expr.Expr {

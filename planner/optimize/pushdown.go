@@ -263,7 +263,7 @@ func (p *pusher) eachInput(n logical.Node, conds []expr.Expr, compares bool) log
 		if p.meter.Add(size) != nil {
 			return in
 		}
-		return p.push(in, substituteAll(down, n.Fields(), columnsOf(in.Fields())))
+		return p.push(in, substituteAll(down, n.Fields(), logical.Columns(in.Fields())))
 	}), stay)
 }
 
