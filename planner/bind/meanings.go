@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/meaning"
@@ -43,6 +44,9 @@ func (b *binder) groupedByValue(n *logical.Aggregate, complete func(*logical.Agg
 			continue
 		}
 		spelling := logical.AggCall{Name: "min", Args: []expr.Expr{x}, Out: b.field("", n.Out[i].Name, x.Type())}
+		if _, err := funcs.FindAggregate(spelling.Name).Bind(expr.Args(spelling.Args)); err != nil { // maps have no order
+			spelling.Name = "any_value"
+		}
 		n.Calls = append(n.Calls, spelling)
 		n.Keys[i], n.Out[i] = key, b.field("", n.Out[i].Name, key.Type())
 		inSet := m.Call("isnotnull", n.Out[i].Column(m.At)) // a total has NULL for its keys

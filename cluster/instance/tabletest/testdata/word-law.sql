@@ -100,6 +100,7 @@ select id from t order by y fetch first 4 rows with ties
 select id from (select * from t sort by x, id limit 3) s
 select distinct x from t
 select distinct array[y], named_struct('a', y) from t
+select distinct map(array['a'], array[y]) from t
 select x, count(*) from t group by x
 select x, y, count(*) from t group by all
 select y, x, count(*), grouping(x) from t group by rollup (y, x)
