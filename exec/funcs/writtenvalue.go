@@ -2,6 +2,7 @@ package funcs
 
 import (
 	"bytes"
+	"math"
 	"slices"
 	"strconv"
 
@@ -106,8 +107,25 @@ func readWritten(shared textvalue.Parser, t arrow.DataType, column string) Kerne
 			c.Warn(warning.LostFractions.Newf("numbers of %s lose their fractions: cast the column to double", column).
 				OfColumn(column))
 		}
+		if t.ID() == arrow.FLOAT64 && column != "" && losesDigits(values.Float64s, texts.at) {
+			c.Warn(warning.SuspiciousSQL.Newf("integers of %s lose their last digits as doubles: "+
+				"cast the column to bigint or decimal", column).OfColumn(column))
+		}
 		return values.Finish(), nil
 	}
+}
+
+// losesDigits reports whether one of the doubles was read from a bigint that it does not equal.
+func losesDigits(doubles []float64, text func(i int) []byte) bool {
+	for i, v := range doubles {
+		if math.Abs(v) < 1<<53 {
+			continue
+		}
+		if n, ok := textvalue.ExactInt(text(i)); ok && int64(v) != n {
+			return true
+		}
+	}
+	return false
 }
 
 func bindCanonicalText(args []Arg) (Bound, error) {

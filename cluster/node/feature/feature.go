@@ -50,6 +50,7 @@ var all = []Feature{
 	{"the corrected results of 0.2.0", 12, differsIn11},
 	RecordedTimes,
 	{"INSERT converts as CAST does", 13, calls(funcs.Assign)},
+	{"a warning of lost digits", 13, readsWrittenDoubles},
 	{"tables with a compatibility level", 13, readsProperty(settings.Compatibility.Key)},
 }
 
@@ -72,6 +73,11 @@ func Needed(plan *winnowpb.Plan) (protocol int) {
 
 func calls(functions ...string) func(proto.Message) bool {
 	return func(part proto.Message) bool { return slices.Contains(functions, functionOf(part)) }
+}
+
+func readsWrittenDoubles(part proto.Message) bool {
+	e, ok := part.(*winnowpb.Expr)
+	return ok && e.Type == "double" && e.GetCall().GetName() == funcs.WrittenValue
 }
 
 func readsProperty(key string) func(proto.Message) bool {
