@@ -108,6 +108,10 @@ func Infer(samples []Sample, o Options) *Guess {
 		g.Notes = []warning.Warning{warning.Inferred.New("the files contain no text to sample")}
 		return g
 	}
+	isBanner := func(s Sample) bool { return serde.IsOnlyBanner(s.Text) }
+	if withEntries := slices.DeleteFunc(slices.Clone(samples), isBanner); len(withEntries) > 0 {
+		samples = withEntries
+	}
 	g, note := judgeAll(samples, o)
 	if g.Recoded = recoded; note != "" {
 		g.Notes = append(g.Notes, warning.MixedFormats.New(note))

@@ -422,6 +422,9 @@ func (g *Guess) timeFrom(names string) {
 // when the second has changed, but each entry sets the timestamp of its session.
 func slowQueries(g *Guess, s Sample) *Guess {
 	g.detectEvents()
+	if g.Columns[0].Type == "timestamp" { // the order of 240501 is not in doubt here
+		g.Columns[0].Note, g.Columns[0].Tell = "", false
+	}
 	times := g.Columns[0].values
 	if len(times) >= strings.Count(string(s.Text), "# User@Host: ") && strings.Contains(times[0].text, "T") {
 		return g

@@ -421,7 +421,8 @@ func (s *sorter) lookAt(ctx context.Context, o connectors.Object) look {
 		g = infer.WholeLines(start, stored)
 		return lookOf(g, g.Kind())
 	}
-	if mayMix := l.prefix == "" && l.class != infer.JSONKind && l.class != infer.DelimitedKind; mayMix && !s.glances {
+	isTable := l.class == infer.DelimitedKind && len(l.columns) > 1
+	if mayMix := l.prefix == "" && l.class != infer.JSONKind && !isTable; mayMix && !s.glances {
 		stored.Plain = false
 		l.formats = infer.Infer([]infer.Sample{start}, stored).LineFormats()
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"github.com/winnowdb/winnow/exec/format/textfile"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -12,6 +13,13 @@ import (
 
 // bannerLines is the number of lines that may precede the first entry of a log without a warning.
 const bannerLines = 10
+
+var mysqlBanner = lazyregexp.New(`^(?:.*, Version: .* started with:\r?\n(?i:tcp port).*\nTime\s+Id Command\s+Argument\s*)+$`)
+
+// IsOnlyBanner reports whether text is all that MySQL and MariaDB write to a log that has no entry yet.
+func IsOnlyBanner(text []byte) bool {
+	return bytes.HasSuffix(bytes.TrimSpace(text), []byte("Argument")) && mysqlBanner().Match(text)
+}
 
 // CheckStart checks the first chunk of a log file. It warns if the chunk begins with a lot of text that is not a log entry, or if the file contains only
 // such text.
@@ -31,7 +39,7 @@ func (t *Table) CheckStart(path string, c textfile.Chunk, warn warning.Func) {
 	case c.Long:
 		warn(warning.MergedLines.Newf("%s begins with text that is not a log entry and is too long for a row: %s",
 			path, hint))
-	case len(bytes.TrimSpace(rec)) == 0:
+	case len(bytes.TrimSpace(rec)) == 0, IsOnlyBanner(rec):
 	case c.Single:
 		warn(warning.MergedLines.Newf("no log entry begins in %s, so all its text is one row: %s", path, hint))
 	case lines > bannerLines:
