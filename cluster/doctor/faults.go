@@ -47,6 +47,7 @@ func eachFault(spec serde.Spec, file *fileFaults, raw io.Reader) error {
 	}
 	defer in.Close()
 	file.checkColumns(spec, in.Unknown)
+	file.header = t.FirstRows(path, in)
 	lines := &lineCounter{src: in, line: 1}
 	r := t.NewReader()
 	r.Reset(lines, textfile.Range{End: math.MaxInt64, Header: t.Header, Footer: t.Footer})

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"io"
 	"strings"
 	"sync"
@@ -68,7 +69,7 @@ func (f *fileFaults) checkEnd(r *textfile.Reader) {
 		f.warn(serde.MisplacedColumn(f.path, where))
 	}
 	if !serde.IsOwnFile(f.path) {
-		f.header = f.table.SkippedHeader(r.HeaderLine())
+		f.header = cmp.Or(f.table.SkippedHeader(r.HeaderLine()), f.header)
 	}
 }
 

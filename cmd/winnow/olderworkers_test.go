@@ -37,6 +37,9 @@ func TestOlderWorkers(t *testing.T) {
 	for name, s := range suites {
 		t.Run(name, func(t *testing.T) {
 			s.eachFile(t, testdata, func(t *testing.T, file string) {
+				if filepath.Base(file) == "shifted-fields.txtar" {
+					t.Skip("outside strict mode, workers of 0.2.0 read these files without the warning")
+				}
 				c := s.read(t, file)
 				if name == "funcs" {
 					computeInTasks(c)

@@ -32,7 +32,7 @@ func NewCall(name string, args []Expr, at diag.Span) (Expr, error) {
 	if err != nil {
 		return nil, located(err, at)
 	}
-	cast, err := CastArgs(args, bound.Casts, at)
+	cast, err := castArgs(args, bound.Casts, checkOf(f), at)
 	if err != nil {
 		return nil, err
 	}
@@ -42,8 +42,10 @@ func NewCall(name string, args []Expr, at diag.Span) (Expr, error) {
 	if f.Name == "if" {
 		return &Case{Whens: []When{{Cond: cast[0], Then: cast[1]}}, Else: cast[2], T: bound.Type, At: at}, nil
 	}
-	return &Call{Name: f.Name, Args: cast, T: bound.Type, Kernel: bound.Kernel, Volatile: f.Volatile, At: at,
-		json: bound.JSON}, nil
+	call := &Call{Name: f.Name, Args: cast, T: bound.Type, Kernel: bound.Kernel, Volatile: f.Volatile, At: at,
+		json: bound.JSON}
+	call.mark(checkOf(f))
+	return call, nil
 }
 
 // scalarNames returns the names of all scalar functions.
@@ -66,6 +68,17 @@ func Args(args []Expr) []funcs.Arg {
 	return out
 }
 
+// NamedArgs is like Args, but adds the names of strings, for the warnings of an aggregate.
+func NamedArgs(args []Expr) []funcs.Arg {
+	out := Args(args)
+	for i, a := range args {
+		if out[i].Const == nil && datatype.IsText(a.Type()) {
+			out[i].Name = Print(a)
+		}
+	}
+	return out
+}
+
 func argOf(e Expr) funcs.Arg {
 	if l, ok := e.(*Literal); ok {
 		return funcs.Arg{Type: l.Type(), Const: l.Value}
@@ -76,6 +89,10 @@ func argOf(e Expr) funcs.Arg {
 // CastArgs casts each argument to the corresponding type in casts, unless that type is nil or the argument already has it. casts is the Casts field of a
 // funcs.Bound, AggBound, WindowBound or TableBound.
 func CastArgs(args []Expr, casts []arrow.DataType, at diag.Span) ([]Expr, error) {
+	return castArgs(args, casts, checkAll, at)
+}
+
+func castArgs(args []Expr, casts []arrow.DataType, with check, at diag.Span) ([]Expr, error) {
 	if casts == nil {
 		return args, nil
 	}
@@ -92,6 +109,9 @@ func CastArgs(args []Expr, casts []arrow.DataType, at diag.Span) ([]Expr, error)
 		var err error
 		if out[i], err = NewCast(a, casts[i], place); err != nil {
 			return nil, err
+		}
+		if cast, ok := out[i].(*Call); ok && out[i] != a {
+			cast.mark(with)
 		}
 	}
 	return out, nil

@@ -40,7 +40,7 @@ func evalPortions(c *funcs.Ctx, e Expr, b arrow.Record, whole *input) (funcs.Vec
 			in = wholeBatch(some)
 			defer in.release()
 		}
-		v, err := eval(c, e, in)
+		v, err := evalAndWarn(c, e, in)
 		if err == nil {
 			parts = append(parts, v)
 		}
@@ -126,6 +126,9 @@ func EvalBool(c *funcs.Ctx, e Expr, b arrow.Record) ([]int32, error) {
 		in := wholeBatch(some)
 		defer in.release()
 		t, err := whereAll(c, conds, in, allTrue(in.n))
+		if err == nil {
+			err = warnOfLosses(c, e, in)
+		}
 		if err != nil {
 			return err
 		}
@@ -218,6 +221,12 @@ func computeCall(c *funcs.Ctx, e *Call, in *input) (funcs.Vec, error) {
 		got := a.Len()
 		a.Release()
 		return funcs.Vec{}, diag.At(e.At, diag.Internal, "%s returned %d values for %d rows", e.Name, got, n)
+	}
+	if e.check != noCheck {
+		if err := in.noteLosses(c, e, args, a); err != nil {
+			a.Release()
+			return funcs.Vec{}, err
+		}
 	}
 	return funcs.Vec{Array: a, Const: constant}, nil
 }

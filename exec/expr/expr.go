@@ -61,6 +61,7 @@ type Call struct {
 	Captured int
 
 	tentative bool             // see Tentative
+	check     check            // see implicit.go
 	json      *funcs.JSONQuery // as in funcs.Bound
 	notes     *notes
 }

@@ -22,6 +22,7 @@ type input struct {
 	values       map[Expr]funcs.Vec   // of shared expressions
 	dictionaries map[Expr]*dictionary // by source; nil: its values do not repeat
 	distinct     bool                 // the rows are (part of) those of a dictionary
+	hasLosses    bool                 // of a whole batch: an implicit cast has failed; see losses.go
 }
 
 // columns are the columns of a batch.

@@ -38,6 +38,9 @@ func NewLambdaCall(name string, args []Expr, lambdas []LambdaSource, at diag.Spa
 		if err != nil {
 			return nil, err
 		}
+		if f.Guards {
+			l.Body = Unchecked(l.Body)
+		}
 		l.Body = capture(l.Body, l.params, !f.Guards, &captures)
 		volatile = volatile || IsVolatile(l.Body)
 		bound = append(bound, l.Lambda)
@@ -237,7 +240,7 @@ func bodyKernel(body Expr) funcs.Kernel {
 		}
 		in := &input{batch: cols, n: n}
 		defer in.release()
-		v, err := eval(c, body, in)
+		v, err := evalAndWarn(c, body, in)
 		if err != nil {
 			return nil, err
 		}

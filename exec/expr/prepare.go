@@ -122,7 +122,7 @@ func (p *preparer) describe(e Expr) string {
 	case *Literal:
 		id, encoded = []byte("literal"), []Expr{e}
 	case *Call:
-		id = fmt.Appendf(nil, "call %s %s %t", e.Name, datatype.Name(e.T), e.tentative)
+		id = fmt.Appendf(nil, "call %s %s %t %d", e.Name, datatype.Name(e.T), e.tentative, e.check)
 		for _, l := range e.Lambdas {
 			id, encoded = fmt.Appendf(id, " lambda %d", len(l.Params)), append(encoded, l.Body)
 		}

@@ -36,7 +36,7 @@ func toProto(e Expr, levels int) *winnowpb.Expr {
 	case *Literal:
 		out.Kind = &winnowpb.Expr_Literal{Literal: literalToProto(e.Value)}
 	case *Call:
-		call := &winnowpb.Call{Name: e.Name, Args: make([]*winnowpb.Expr, len(e.Args)), Tentative: e.tentative}
+		call := &winnowpb.Call{Name: e.Name, Args: make([]*winnowpb.Expr, len(e.Args)), Tentative: e.tentative, Check: e.check}
 		for i, a := range e.Args {
 			call.Args[i] = toProto(a, levels-1)
 		}
@@ -118,6 +118,7 @@ func callFromProto(p *winnowpb.Call, t arrow.DataType, depth int) (Expr, error) 
 			return nil, diag.Errorf(diag.Protocol, "invalid plan: a cast has %d arguments instead of one", len(args))
 		}
 		call.Kernel, err = funcs.CastKernel(args[0].Type(), t)
+		call.mark(p.GetCheck())
 		return call, err
 	}
 	f := funcs.FindScalar(call.Name)
@@ -141,6 +142,7 @@ func callFromProto(p *winnowpb.Call, t arrow.DataType, depth int) (Expr, error) 
 		return nil, diag.Errorf(diag.Protocol, "invalid plan: %s returns %s, but the plan expects %s", call.Name, datatype.Name(bound.Type), datatype.Name(t))
 	}
 	call.Kernel, call.json, call.Volatile = bound.Kernel, bound.JSON, f.Volatile || call.Volatile
+	call.mark(p.GetCheck())
 	return call, nil
 }
 

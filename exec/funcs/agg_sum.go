@@ -1,12 +1,15 @@
 package funcs
 
 import (
+	"bytes"
+
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // sums lists the aggregates sum and avg.
@@ -46,7 +49,7 @@ func bindSum(args []Arg) (AggBound, error) {
 	}
 	switch {
 	case datatype.IsText(t):
-		b.Casts, b.New = nil, func(*Ctx) State { return &sumText{} }
+		b.Casts, b.New = nil, func(c *Ctx) State { return &sumText{c: c, column: args[0].Name} }
 		return b, nil
 	case isTimestamp(t):
 		return inSeconds(b), nil
@@ -87,18 +90,29 @@ func (s *sumDouble) Size() int64 { return sizeOf(s.sum) + sizeOf(s.seen) }
 
 // sumText sums strings as doubles. As in Hive, and unlike avg, a string that is not a number counts as 0, so the sum of only such strings is 0, not
 // NULL.
-type sumText struct{ sumDouble }
+type sumText struct {
+	sumDouble
+	c      *Ctx
+	column string
+}
 
 func (s *sumText) Update(groups []uint32, args []Vec) error {
 	in := bytesOf(args[0])
+	var lost []byte // the least, as the example
 	for i, g := range groups {
 		if in.nulls.at(i) {
 			continue
 		}
-		if v, ok := datatype.ParseDouble(in.at(i)); ok {
+		text := in.at(i)
+		if v, ok := datatype.ParseDouble(text); ok {
 			s.sum[g] += v
+		} else if isLeast := lost == nil || bytes.Compare(text, lost) < 0; isLeast && !IsBlank(text) {
+			lost = text
 		}
 		s.seen[g] = true
+	}
+	if lost != nil && s.column != "" {
+		s.c.Warn(warning.Unconverted(s.column, datatype.Name(datatype.Double), lost))
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ var dateFormats = []Scalar{
 	{Name: "parse_datetime", Doc: "parse_datetime(s, pattern): parses s as a timestamp with a Java pattern; parse_datetime('05.01.2020', 'dd.MM.yyyy') is timestamp '2020-01-05 00:00:00'", Bind: bindParseDatetime,
 		Traits: Traits{Order: javaPatternOrder}},
 	{Name: "to_timestamp", Uses: AsTime.sole, Doc: "to_timestamp(x[, pattern]): parses a string as a timestamp, with a Spark pattern if one is given. A number is interpreted as seconds since 1970; to_timestamp('05.01.2020 10', 'dd.MM.yyyy HH') is timestamp '2020-01-05 10:00:00'", Bind: bindToTimestamp,
-		Traits: Traits{Order: toTimeOrder}},
+		Traits: Traits{Order: toTimeOrder, Converts: true}},
 	{Name: "strftime", Doc: "strftime(t, format): formats t with a strftime format; strftime(timestamp '2020-01-05 13:00:00', '%d.%m.%y %H') is '05.01.20 13'", Bind: bindStrftime,
 		Traits: Traits{Order: patternOrder(javatime.NewPercent)}},
 }

@@ -15,7 +15,7 @@ import (
 // dateShifts are the functions for date arithmetic.
 var dateShifts = []Scalar{
 	{Name: "to_date", Doc: "to_date(x[, pattern]): the date part of x. With a Spark pattern, parses the string x as a date; to_date('05.01.2020', 'dd.MM.yyyy') is date '2020-01-05'", Bind: bindToDate,
-		Traits: Traits{NeverFails: withConstants, Order: toTimeOrder}},
+		Traits: Traits{NeverFails: withConstants, Order: toTimeOrder, Converts: true}},
 	{Name: "date_add", Doc: "date_add(d, n): n days after d; date_add(unit, n, t): n units after t; date_add('2020-02-28', 2) is date '2020-03-01'", Bind: bindDateAdd("date_add", 1),
 		Traits: Traits{Order: dateAddOrder}},
 	{Name: "date_sub", Doc: "date_sub(d, n): n days before d; date_sub('2020-03-01', 1) is date '2020-02-29'", Bind: bindDateAdd("date_sub", -1),

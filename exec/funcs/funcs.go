@@ -86,6 +86,8 @@ type Kernel func(c *Ctx, args []Vec, n int) (arrow.Array, error)
 type Arg struct {
 	Type  arrow.DataType
 	Const arrow.Array // one value, or nil if the argument is not constant
+	// Name is how warnings call the argument of an aggregate in a task. It is empty for a constant.
+	Name string
 	// Lambda is set if the argument is a lambda. Type is then the type of its body.
 	Lambda *Lambda
 }

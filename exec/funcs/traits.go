@@ -25,6 +25,8 @@ type Traits struct {
 	// IgnoresZone claims that only the instant of a timestamp with time zone matters.
 	IgnoresZone Claim
 	ResultZone  ZoneRule
+	// Converts is set if the function is a way to write CAST, so that a string that it cannot read causes no warning.
+	Converts bool
 }
 
 // Call is a bound call, as its traits see it. The arguments have been cast.

@@ -193,9 +193,12 @@ func appendShortest(dst, number []byte) []byte {
 	return append(dst, digits...)
 }
 
+// IsBlank reports whether text is empty or a word for a missing value, so that reading it as NULL loses nothing.
+func IsBlank(text []byte) bool { return textvalue.IsMissing(datatype.TrimBlanks(text)) }
+
 func unlessBlank(dst, text []byte) ([]byte, bool) {
 	beginsWithDigit := len(text) > 0 && text[0]-'0' <= 9
-	return append(dst, text...), beginsWithDigit || !textvalue.IsMissing(datatype.TrimBlanks(text))
+	return append(dst, text...), beginsWithDigit || !IsBlank(text)
 }
 
 func parsableTime(c *Ctx, args []Vec, n int) (arrow.Array, error) {

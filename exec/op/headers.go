@@ -17,14 +17,21 @@ import (
 // mostHeaders bounds Stats.Headers. Only files without headers reach it.
 const mostHeaders = 64
 
-// AppendHeader appends h, unless it is nil, as the header of a file of a table.
-func AppendHeader(list []*winnowpb.Header, h *winnowpb.Header, table, file string) []*winnowpb.Header {
+// AppendHeader appends h, unless it is nil, as the header of a file of a scan.
+func AppendHeader(list []*winnowpb.Header, h *winnowpb.Header, scan *winnowpb.Scan, file string) []*winnowpb.Header {
 	if h == nil {
 		return list
 	}
+	unread := h.Columns
+	for _, c := range scan.Columns {
+		if c.Source == winnowpb.ScanColumn_DATA {
+			unread = min(unread, h.Columns-int32(c.Index)-1)
+		}
+	}
 	return append(list, &winnowpb.Header{
-		Table: table, File: strings.ToValidUTF8(file, "\ufffd"),
+		Table: scan.Table, File: strings.ToValidUTF8(file, "\ufffd"),
 		Names: h.Names, Columns: h.Columns, Named: h.Named, MayBeRow: h.MayBeRow,
+		Rows: h.Rows, Separator: h.Separator, Fields: h.Fields, Unread: unread,
 	})
 }
 
@@ -38,9 +45,12 @@ func mergeHeader(dst *winnowpb.Stats, h *winnowpb.Header) {
 	}
 	have := dst.Headers[at]
 	shared := have.Shared || h.Shared || have.File != h.File
-	if shared != have.Shared || h.File < have.File {
+	if shared != have.Shared || h.File < have.File || h.Unread < have.Unread {
 		both := proto.CloneOf(have)
-		both.File, both.Shared = min(have.File, h.File), shared
+		both.Shared, both.Unread = shared, min(have.Unread, h.Unread)
+		if h.File < have.File {
+			both.File, both.Rows, both.Separator = h.File, h.Rows, h.Separator
+		}
 		dst.Headers[at] = both
 	}
 }
@@ -49,7 +59,8 @@ func mergeHeader(dst *winnowpb.Stats, h *winnowpb.Header) {
 func compareHeaders(a, b *winnowpb.Header) int {
 	switch {
 	case a.Named == b.Named:
-		return cmp.Or(cmp.Compare(a.Table, b.Table), slices.Compare(a.Names, b.Names))
+		return cmp.Or(cmp.Compare(a.Table, b.Table), slices.Compare(a.Names, b.Names),
+			cmp.Compare(a.Fields, b.Fields), cmp.Compare(a.Columns, b.Columns))
 	case a.Named:
 		return -1
 	}
@@ -65,6 +76,11 @@ func HeaderWarning(h *winnowpb.Header, merged []*winnowpb.Header) (_ warning.War
 	for _, other := range merged {
 		if other.Table != h.Table {
 			continue
+		}
+		if h.Fields > 0 && other.Fields > 0 {
+			if w, isShifted := shiftWarning(h, other); isShifted {
+				return w, true
+			}
 		}
 		if isRowBeside(first, other) {
 			const text = "%s seems to lack the header that %s has, so a row is skipped in its place: run winnow doctor"

@@ -57,7 +57,7 @@ func (g *grouping) aggregate(f *funcs.Aggregate, e *ast.Call) (expr.Expr, error)
 }
 
 func sameCall(a, b logical.AggCall) bool {
-	if a.Name != b.Name || a.Distinct != b.Distinct || (a.Filter == nil) != (b.Filter == nil) || !slices.EqualFunc(a.Args, b.Args, expr.Equal) {
+	if a.Name != b.Name || a.Distinct != b.Distinct || (a.Filter == nil) != (b.Filter == nil) || !slices.EqualFunc(a.Args, b.Args, expr.Interchangeable) {
 		return false
 	}
 	return (a.Filter == nil || expr.Equal(a.Filter, b.Filter)) && !slices.ContainsFunc(a.Args, expr.IsVolatile)

@@ -198,7 +198,7 @@ func (w *windows) definition(def *ast.Window, depth int) (*ast.Window, error) {
 func (c windowCall) sameAs(d windowCall) bool {
 	a, b := c.call, d.call
 	return a.Name == b.Name && a.Distinct == b.Distinct && a.IgnoreNulls == b.IgnoreNulls && c.sameWindow(d) &&
-		slices.EqualFunc(a.Args, b.Args, expr.Equal) && sameFrame(a.Frame, b.Frame) &&
+		slices.EqualFunc(a.Args, b.Args, expr.Interchangeable) && sameFrame(a.Frame, b.Frame) &&
 		(a.Filter == nil) == (b.Filter == nil) && (a.Filter == nil || expr.Equal(a.Filter, b.Filter))
 }
 
@@ -244,7 +244,7 @@ func (p *exprContext) framedAggregate(f *funcs.Aggregate, e *ast.Call) (logical.
 		return logical.WindowCall{}, nil, err
 	}
 	for i, x := range c.Args {
-		if c.Filter != nil && expr.CanFail(x) { // a window computes the arguments of all rows
+		if c.Filter != nil && (expr.CanFail(x) || expr.ChecksCasts(x)) { // a window computes the arguments of all rows
 			whens := []expr.When{{Cond: c.Filter, Then: x}}
 			c.Args[i] = &expr.Case{Whens: whens, Else: expr.Null(x.Type()), T: x.Type(), At: x.Span()}
 		}

@@ -211,7 +211,7 @@ type partialState struct {
 
 // same reports whether s and o are the same state, which is then sent once.
 func (s partialState) same(o partialState) bool {
-	if s.core == "" || s.core != o.core || !expr.Equal(s.call.Args[0], o.call.Args[0]) || expr.IsVolatile(s.call.Args[0]) {
+	if s.core == "" || s.core != o.core || !expr.Interchangeable(s.call.Args[0], o.call.Args[0]) || expr.IsVolatile(s.call.Args[0]) {
 		return false
 	}
 	a, b := s.call.Filter, o.call.Filter

@@ -69,7 +69,7 @@ func isLiteral(e expr.Expr) bool {
 
 // sameArgs reports whether a and b have the same values in each row.
 func sameArgs(a, b []expr.Expr) bool {
-	return slices.EqualFunc(a, b, func(x, y expr.Expr) bool { return !expr.IsVolatile(x) && expr.Equal(x, y) })
+	return slices.EqualFunc(a, b, func(x, y expr.Expr) bool { return !expr.IsVolatile(x) && expr.Interchangeable(x, y) })
 }
 
 // allPresent returns a condition that is true if no argument is NULL. It is needed because count(distinct a, b) ignores tuples that contain a NULL.

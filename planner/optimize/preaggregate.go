@@ -144,6 +144,9 @@ func (s *estimator) adds(in logical.Node, c logical.AggCall) bool {
 	if c.Name != "sum" {
 		return c.Traits().Counts || isExtreme(c) || (c.Name == "avg" && c.Args[0].Type().ID() == arrow.FLOAT64)
 	}
+	if datatype.IsText(c.Args[0].Type()) { // it would warn of the words in those rows
+		return false
+	}
 	// No part of the sum may overflow.
 	if d, ok := c.Out.T.(*arrow.Decimal128Type); ok {
 		return d.Precision < 38

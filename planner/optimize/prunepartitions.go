@@ -266,23 +266,23 @@ func (k *keyFilter) satisfy(ctx context.Context, conds []expr.Expr, keys, typed 
 			k.env.WarnValues(w)
 		}
 	}
+	var known []expr.Expr
 	for _, cond := range conds {
 		placed, ok := k.place(cond, func(i int) bool { return i < have && keys.Column(i).DataType().ID() != arrow.NULL })
-		if !ok {
-			continue
+		if ok {
+			known = append(known, expr.Tentative(placed))
 		}
-		rows, err := expr.EvalBool(c, expr.Tentative(placed), typed)
-		if err != nil {
-			return nil, err
-		}
-		next := 0
-		for i := range keep {
-			if next < len(rows) && int(rows[next]) == i {
-				next++
-			} else {
-				keep[i] = false
-			}
-		}
+	}
+	if len(known) == 0 {
+		return keep, nil
+	}
+	rows, err := expr.EvalBool(c, expr.All(known), typed) // together, since one may guard another
+	if err != nil {
+		return nil, err
+	}
+	clear(keep)
+	for _, row := range rows {
+		keep[row] = true
 	}
 	return keep, nil
 }

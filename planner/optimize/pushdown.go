@@ -171,6 +171,9 @@ func (p *pusher) project(n *logical.Project, conds []expr.Expr) logical.Node {
 			return e, false
 		}
 		moved, ok := expr.Inline(e, value)
+		if ok && n.Barrier { // a warning would tell of hidden rows
+			moved = expr.Unchecked(moved)
+		}
 		return moved, ok && !expr.IsVolatile(moved) && (!n.Barrier || cannotFail(moved))
 	})
 }

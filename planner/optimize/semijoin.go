@@ -83,7 +83,8 @@ func sink(j *logical.Join, n logical.Node, on []expr.Expr) (logical.Node, bool) 
 				return nil, false
 			}
 		}
-		if slices.ContainsFunc(moved, expr.IsVolatile) || n.Barrier && !allOf(moved, cannotFail) {
+		mayReveal := !allOf(moved, cannotFail) || slices.ContainsFunc(moved, expr.ChecksCasts)
+		if slices.ContainsFunc(moved, expr.IsVolatile) || (n.Barrier && mayReveal) {
 			return nil, false
 		}
 		in, ok := sink(j, n.Input, moved)

@@ -23,6 +23,7 @@ func (l *List) Add(w Warning) {
 	if at := slices.IndexFunc(list, w.repeats); at >= 0 {
 		list[at].Count += w.Count
 		list[at].More += w.More
+		list[at].Text = min(list[at].Text, w.Text) // equal runs should show the same example
 		return
 	}
 	at := -1
@@ -54,7 +55,8 @@ func (w Warning) resembles(other Warning) bool {
 }
 
 func (w Warning) repeats(other Warning) bool {
-	return w.resembles(other) && w.File == other.File && w.Text == other.Text
+	onlyExamplesDiffer := w.isUnconverted() && other.isUnconverted()
+	return w.resembles(other) && w.File == other.File && (w.Text == other.Text || onlyExamplesDiffer)
 }
 
 // Where returns the warnings for which keep is true.

@@ -57,6 +57,18 @@ func (c Code) New(text string) Warning {
 // Newf is like New, but formats the text.
 func (c Code) Newf(format string, args ...any) Warning { return c.New(fmt.Sprintf(format, args...)) }
 
+// Unconverted returns the warning for strings that an implicit cast has turned into NULL.
+func Unconverted(column, typeName string, example []byte) Warning {
+	const text = "values of %s that are not of the type %s count as NULL, such as %.60q: " +
+		"leave them out with WHERE, or use try_cast"
+	return BadValues.Newf(text, column, typeName, example).OfColumn(column)
+}
+
+// isUnconverted reports whether w is about the values of a column in an expression, rather than in a file or a write.
+func (w Warning) isUnconverted() bool {
+	return w.Code == BadValues && w.Column != "" && w.Table == "" && w.File == "" && w.Count == 0
+}
+
 // valid makes s fit for protocol buffers, which refuse strings that are not UTF-8.
 func valid(s string) string { return strings.ToValidUTF8(s, "\uFFFD") }
 

@@ -23,6 +23,56 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// Check says which strings cause a warning if the call cannot convert them.
+type Call_Check int32
+
+const (
+	Call_NONE        Call_Check = 0
+	Call_ALL         Call_Check = 1 // apart from the marks of a missing value
+	Call_WITH_DIGITS Call_Check = 2
+)
+
+// Enum value maps for Call_Check.
+var (
+	Call_Check_name = map[int32]string{
+		0: "NONE",
+		1: "ALL",
+		2: "WITH_DIGITS",
+	}
+	Call_Check_value = map[string]int32{
+		"NONE":        0,
+		"ALL":         1,
+		"WITH_DIGITS": 2,
+	}
+)
+
+func (x Call_Check) Enum() *Call_Check {
+	p := new(Call_Check)
+	*p = x
+	return p
+}
+
+func (x Call_Check) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Call_Check) Descriptor() protoreflect.EnumDescriptor {
+	return file_plan_proto_enumTypes[0].Descriptor()
+}
+
+func (Call_Check) Type() protoreflect.EnumType {
+	return &file_plan_proto_enumTypes[0]
+}
+
+func (x Call_Check) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Call_Check.Descriptor instead.
+func (Call_Check) EnumDescriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{3, 0}
+}
+
 type Output_Kind int32
 
 const (
@@ -56,11 +106,11 @@ func (x Output_Kind) String() string {
 }
 
 func (Output_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_plan_proto_enumTypes[0].Descriptor()
+	return file_plan_proto_enumTypes[1].Descriptor()
 }
 
 func (Output_Kind) Type() protoreflect.EnumType {
-	return &file_plan_proto_enumTypes[0]
+	return &file_plan_proto_enumTypes[1]
 }
 
 func (x Output_Kind) Number() protoreflect.EnumNumber {
@@ -105,11 +155,11 @@ func (x TimeForm_Clock) String() string {
 }
 
 func (TimeForm_Clock) Descriptor() protoreflect.EnumDescriptor {
-	return file_plan_proto_enumTypes[1].Descriptor()
+	return file_plan_proto_enumTypes[2].Descriptor()
 }
 
 func (TimeForm_Clock) Type() protoreflect.EnumType {
-	return &file_plan_proto_enumTypes[1]
+	return &file_plan_proto_enumTypes[2]
 }
 
 func (x TimeForm_Clock) Number() protoreflect.EnumNumber {
@@ -169,11 +219,11 @@ func (x ScanColumn_Source) String() string {
 }
 
 func (ScanColumn_Source) Descriptor() protoreflect.EnumDescriptor {
-	return file_plan_proto_enumTypes[2].Descriptor()
+	return file_plan_proto_enumTypes[3].Descriptor()
 }
 
 func (ScanColumn_Source) Type() protoreflect.EnumType {
-	return &file_plan_proto_enumTypes[2]
+	return &file_plan_proto_enumTypes[3]
 }
 
 func (x ScanColumn_Source) Number() protoreflect.EnumNumber {
@@ -221,11 +271,11 @@ func (x Aggregate_Phase) String() string {
 }
 
 func (Aggregate_Phase) Descriptor() protoreflect.EnumDescriptor {
-	return file_plan_proto_enumTypes[3].Descriptor()
+	return file_plan_proto_enumTypes[4].Descriptor()
 }
 
 func (Aggregate_Phase) Type() protoreflect.EnumType {
-	return &file_plan_proto_enumTypes[3]
+	return &file_plan_proto_enumTypes[4]
 }
 
 func (x Aggregate_Phase) Number() protoreflect.EnumNumber {
@@ -297,11 +347,11 @@ func (x Join_Kind) String() string {
 }
 
 func (Join_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_plan_proto_enumTypes[4].Descriptor()
+	return file_plan_proto_enumTypes[5].Descriptor()
 }
 
 func (Join_Kind) Type() protoreflect.EnumType {
-	return &file_plan_proto_enumTypes[4]
+	return &file_plan_proto_enumTypes[5]
 }
 
 func (x Join_Kind) Number() protoreflect.EnumNumber {
@@ -346,11 +396,11 @@ func (x Window_Ranking) String() string {
 }
 
 func (Window_Ranking) Descriptor() protoreflect.EnumDescriptor {
-	return file_plan_proto_enumTypes[5].Descriptor()
+	return file_plan_proto_enumTypes[6].Descriptor()
 }
 
 func (Window_Ranking) Type() protoreflect.EnumType {
-	return &file_plan_proto_enumTypes[5]
+	return &file_plan_proto_enumTypes[6]
 }
 
 func (x Window_Ranking) Number() protoreflect.EnumNumber {
@@ -402,11 +452,11 @@ func (x RowPattern_Output) String() string {
 }
 
 func (RowPattern_Output) Descriptor() protoreflect.EnumDescriptor {
-	return file_plan_proto_enumTypes[6].Descriptor()
+	return file_plan_proto_enumTypes[7].Descriptor()
 }
 
 func (RowPattern_Output) Type() protoreflect.EnumType {
-	return &file_plan_proto_enumTypes[6]
+	return &file_plan_proto_enumTypes[7]
 }
 
 func (x RowPattern_Output) Number() protoreflect.EnumNumber {
@@ -454,11 +504,11 @@ func (x RowPattern_Skip) String() string {
 }
 
 func (RowPattern_Skip) Descriptor() protoreflect.EnumDescriptor {
-	return file_plan_proto_enumTypes[7].Descriptor()
+	return file_plan_proto_enumTypes[8].Descriptor()
 }
 
 func (RowPattern_Skip) Type() protoreflect.EnumType {
-	return &file_plan_proto_enumTypes[7]
+	return &file_plan_proto_enumTypes[8]
 }
 
 func (x RowPattern_Skip) Number() protoreflect.EnumNumber {
@@ -518,11 +568,11 @@ func (x PatternTerm_Kind) String() string {
 }
 
 func (PatternTerm_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_plan_proto_enumTypes[8].Descriptor()
+	return file_plan_proto_enumTypes[9].Descriptor()
 }
 
 func (PatternTerm_Kind) Type() protoreflect.EnumType {
-	return &file_plan_proto_enumTypes[8]
+	return &file_plan_proto_enumTypes[9]
 }
 
 func (x PatternTerm_Kind) Number() protoreflect.EnumNumber {
@@ -567,11 +617,11 @@ func (x MatchValue_Column) String() string {
 }
 
 func (MatchValue_Column) Descriptor() protoreflect.EnumDescriptor {
-	return file_plan_proto_enumTypes[9].Descriptor()
+	return file_plan_proto_enumTypes[10].Descriptor()
 }
 
 func (MatchValue_Column) Type() protoreflect.EnumType {
-	return &file_plan_proto_enumTypes[9]
+	return &file_plan_proto_enumTypes[10]
 }
 
 func (x MatchValue_Column) Number() protoreflect.EnumNumber {
@@ -616,11 +666,11 @@ func (x Frame_Unit) String() string {
 }
 
 func (Frame_Unit) Descriptor() protoreflect.EnumDescriptor {
-	return file_plan_proto_enumTypes[10].Descriptor()
+	return file_plan_proto_enumTypes[11].Descriptor()
 }
 
 func (Frame_Unit) Type() protoreflect.EnumType {
-	return &file_plan_proto_enumTypes[10]
+	return &file_plan_proto_enumTypes[11]
 }
 
 func (x Frame_Unit) Number() protoreflect.EnumNumber {
@@ -669,11 +719,11 @@ func (x Frame_Exclude) String() string {
 }
 
 func (Frame_Exclude) Descriptor() protoreflect.EnumDescriptor {
-	return file_plan_proto_enumTypes[11].Descriptor()
+	return file_plan_proto_enumTypes[12].Descriptor()
 }
 
 func (Frame_Exclude) Type() protoreflect.EnumType {
-	return &file_plan_proto_enumTypes[11]
+	return &file_plan_proto_enumTypes[12]
 }
 
 func (x Frame_Exclude) Number() protoreflect.EnumNumber {
@@ -724,11 +774,11 @@ func (x Frame_Bound_Kind) String() string {
 }
 
 func (Frame_Bound_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_plan_proto_enumTypes[12].Descriptor()
+	return file_plan_proto_enumTypes[13].Descriptor()
 }
 
 func (Frame_Bound_Kind) Type() protoreflect.EnumType {
-	return &file_plan_proto_enumTypes[12]
+	return &file_plan_proto_enumTypes[13]
 }
 
 func (x Frame_Bound_Kind) Number() protoreflect.EnumNumber {
@@ -1077,6 +1127,7 @@ type Call struct {
 	Lambdas       []*Lambda              `protobuf:"bytes,3,rep,name=lambdas,proto3" json:"lambdas,omitempty"`
 	Captured      uint32                 `protobuf:"varint,4,opt,name=captured,proto3" json:"captured,omitempty"`   // number of args, at their end, that are only for the lambdas
 	Tentative     bool                   `protobuf:"varint,5,opt,name=tentative,proto3" json:"tentative,omitempty"` // the call is a condition that counts as true where it fails
+	Check         Call_Check             `protobuf:"varint,6,opt,name=check,proto3,enum=winnow.v1.Call_Check" json:"check,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1144,6 +1195,13 @@ func (x *Call) GetTentative() bool {
 		return x.Tentative
 	}
 	return false
+}
+
+func (x *Call) GetCheck() Call_Check {
+	if x != nil {
+		return x.Check
+	}
+	return Call_NONE
 }
 
 // Lambda is x -> body. The columns of body are the parameters and then the captured arguments.
@@ -5768,7 +5826,7 @@ func (x *Stats) GetHeaders() []*Header {
 	return nil
 }
 
-// Header is a line that a table has skipped as the header of a file.
+// Header is a line that a table has skipped as the header of a file, or else the first rows of the file.
 type Header struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Table         string                 `protobuf:"bytes,1,opt,name=table,proto3" json:"table,omitempty"`
@@ -5778,6 +5836,10 @@ type Header struct {
 	Named         bool                   `protobuf:"varint,5,opt,name=named,proto3" json:"named,omitempty"`                         // it names a column of the table
 	Shared        bool                   `protobuf:"varint,6,opt,name=shared,proto3" json:"shared,omitempty"`                       // several files have it
 	MayBeRow      bool                   `protobuf:"varint,7,opt,name=may_be_row,json=mayBeRow,proto3" json:"may_be_row,omitempty"` // nothing in it tells it from a row
+	Rows          []byte                 `protobuf:"bytes,8,opt,name=rows,proto3" json:"rows,omitempty"`                            // lines without quotes and escapes
+	Separator     uint32                 `protobuf:"varint,9,opt,name=separator,proto3" json:"separator,omitempty"`                 // of the fields in rows
+	Fields        int32                  `protobuf:"varint,10,opt,name=fields,proto3" json:"fields,omitempty"`                      // in each of rows
+	Unread        int32                  `protobuf:"varint,11,opt,name=unread,proto3" json:"unread,omitempty"`                      // the number of columns after the last one that the statement reads
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5859,6 +5921,34 @@ func (x *Header) GetMayBeRow() bool {
 		return x.MayBeRow
 	}
 	return false
+}
+
+func (x *Header) GetRows() []byte {
+	if x != nil {
+		return x.Rows
+	}
+	return nil
+}
+
+func (x *Header) GetSeparator() uint32 {
+	if x != nil {
+		return x.Separator
+	}
+	return 0
+}
+
+func (x *Header) GetFields() int32 {
+	if x != nil {
+		return x.Fields
+	}
+	return 0
+}
+
+func (x *Header) GetUnread() int32 {
+	if x != nil {
+		return x.Unread
+	}
+	return 0
 }
 
 // Warning is warning.Warning.
@@ -6463,13 +6553,18 @@ const file_plan_proto_rawDesc = "" +
 	"\bfloating\x18\x04 \x01(\x01H\x00R\bfloating\x12\x16\n" +
 	"\x05bytes\x18\x05 \x01(\fH\x00R\x05bytes\x12\x12\n" +
 	"\x03ipc\x18\x06 \x01(\fH\x00R\x03ipcB\a\n" +
-	"\x05value\"\xa6\x01\n" +
+	"\x05value\"\x80\x02\n" +
 	"\x04Call\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12#\n" +
 	"\x04args\x18\x02 \x03(\v2\x0f.winnow.v1.ExprR\x04args\x12+\n" +
 	"\alambdas\x18\x03 \x03(\v2\x11.winnow.v1.LambdaR\alambdas\x12\x1a\n" +
 	"\bcaptured\x18\x04 \x01(\rR\bcaptured\x12\x1c\n" +
-	"\ttentative\x18\x05 \x01(\bR\ttentative\"W\n" +
+	"\ttentative\x18\x05 \x01(\bR\ttentative\x12+\n" +
+	"\x05check\x18\x06 \x01(\x0e2\x15.winnow.v1.Call.CheckR\x05check\"+\n" +
+	"\x05Check\x12\b\n" +
+	"\x04NONE\x10\x00\x12\a\n" +
+	"\x03ALL\x10\x01\x12\x0f\n" +
+	"\vWITH_DIGITS\x10\x02\"W\n" +
 	"\x06Lambda\x12(\n" +
 	"\x06params\x18\x01 \x03(\v2\x10.winnow.v1.FieldR\x06params\x12#\n" +
 	"\x04body\x18\x02 \x01(\v2\x0f.winnow.v1.ExprR\x04body\"R\n" +
@@ -7002,7 +7097,7 @@ const file_plan_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1a@\n" +
 	"\x12FilesRuledOutEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xae\x01\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x90\x02\n" +
 	"\x06Header\x12\x14\n" +
 	"\x05table\x18\x01 \x01(\tR\x05table\x12\x12\n" +
 	"\x04file\x18\x02 \x01(\tR\x04file\x12\x14\n" +
@@ -7011,7 +7106,12 @@ const file_plan_proto_rawDesc = "" +
 	"\x05named\x18\x05 \x01(\bR\x05named\x12\x16\n" +
 	"\x06shared\x18\x06 \x01(\bR\x06shared\x12\x1c\n" +
 	"\n" +
-	"may_be_row\x18\a \x01(\bR\bmayBeRow\"\xb3\x01\n" +
+	"may_be_row\x18\a \x01(\bR\bmayBeRow\x12\x12\n" +
+	"\x04rows\x18\b \x01(\fR\x04rows\x12\x1c\n" +
+	"\tseparator\x18\t \x01(\rR\tseparator\x12\x16\n" +
+	"\x06fields\x18\n" +
+	" \x01(\x05R\x06fields\x12\x16\n" +
+	"\x06unread\x18\v \x01(\x05R\x06unread\"\xb3\x01\n" +
 	"\aWarning\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12\x14\n" +
@@ -7059,249 +7159,251 @@ func file_plan_proto_rawDescGZIP() []byte {
 	return file_plan_proto_rawDescData
 }
 
-var file_plan_proto_enumTypes = make([]protoimpl.EnumInfo, 13)
+var file_plan_proto_enumTypes = make([]protoimpl.EnumInfo, 14)
 var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
 var file_plan_proto_goTypes = []any{
-	(Output_Kind)(0),             // 0: winnow.v1.Output.Kind
-	(TimeForm_Clock)(0),          // 1: winnow.v1.TimeForm.Clock
-	(ScanColumn_Source)(0),       // 2: winnow.v1.ScanColumn.Source
-	(Aggregate_Phase)(0),         // 3: winnow.v1.Aggregate.Phase
-	(Join_Kind)(0),               // 4: winnow.v1.Join.Kind
-	(Window_Ranking)(0),          // 5: winnow.v1.Window.Ranking
-	(RowPattern_Output)(0),       // 6: winnow.v1.RowPattern.Output
-	(RowPattern_Skip)(0),         // 7: winnow.v1.RowPattern.Skip
-	(PatternTerm_Kind)(0),        // 8: winnow.v1.PatternTerm.Kind
-	(MatchValue_Column)(0),       // 9: winnow.v1.MatchValue.Column
-	(Frame_Unit)(0),              // 10: winnow.v1.Frame.Unit
-	(Frame_Exclude)(0),           // 11: winnow.v1.Frame.Exclude
-	(Frame_Bound_Kind)(0),        // 12: winnow.v1.Frame.Bound.Kind
-	(*Field)(nil),                // 13: winnow.v1.Field
-	(*Expr)(nil),                 // 14: winnow.v1.Expr
-	(*Literal)(nil),              // 15: winnow.v1.Literal
-	(*Call)(nil),                 // 16: winnow.v1.Call
-	(*Lambda)(nil),               // 17: winnow.v1.Lambda
-	(*Case)(nil),                 // 18: winnow.v1.Case
-	(*When)(nil),                 // 19: winnow.v1.When
-	(*Session)(nil),              // 20: winnow.v1.Session
-	(*Plan)(nil),                 // 21: winnow.v1.Plan
-	(*Stage)(nil),                // 22: winnow.v1.Stage
-	(*Output)(nil),               // 23: winnow.v1.Output
-	(*ScanSource)(nil),           // 24: winnow.v1.ScanSource
-	(*PartitionDir)(nil),         // 25: winnow.v1.PartitionDir
-	(*TimeRange)(nil),            // 26: winnow.v1.TimeRange
-	(*TimeColumn)(nil),           // 27: winnow.v1.TimeColumn
-	(*TimeForm)(nil),             // 28: winnow.v1.TimeForm
-	(*PartitionValue)(nil),       // 29: winnow.v1.PartitionValue
-	(*Split)(nil),                // 30: winnow.v1.Split
-	(*Caching)(nil),              // 31: winnow.v1.Caching
-	(*WantedSummary)(nil),        // 32: winnow.v1.WantedSummary
-	(*FileSummary)(nil),          // 33: winnow.v1.FileSummary
-	(*FileRange)(nil),            // 34: winnow.v1.FileRange
-	(*ListedFile)(nil),           // 35: winnow.v1.ListedFile
-	(*DeleteFile)(nil),           // 36: winnow.v1.DeleteFile
-	(*FieldConstant)(nil),        // 37: winnow.v1.FieldConstant
-	(*FieldID)(nil),              // 38: winnow.v1.FieldID
-	(*MappedName)(nil),           // 39: winnow.v1.MappedName
-	(*Excerpt)(nil),              // 40: winnow.v1.Excerpt
-	(*Task)(nil),                 // 41: winnow.v1.Task
-	(*Node)(nil),                 // 42: winnow.v1.Node
-	(*Scan)(nil),                 // 43: winnow.v1.Scan
-	(*ScanColumn)(nil),           // 44: winnow.v1.ScanColumn
-	(*HandlerScan)(nil),          // 45: winnow.v1.HandlerScan
-	(*Values)(nil),               // 46: winnow.v1.Values
-	(*Row)(nil),                  // 47: winnow.v1.Row
-	(*Filter)(nil),               // 48: winnow.v1.Filter
-	(*Project)(nil),              // 49: winnow.v1.Project
-	(*Aggregate)(nil),            // 50: winnow.v1.Aggregate
-	(*AggCall)(nil),              // 51: winnow.v1.AggCall
-	(*GroupingSets)(nil),         // 52: winnow.v1.GroupingSets
-	(*Join)(nil),                 // 53: winnow.v1.Join
-	(*SortKey)(nil),              // 54: winnow.v1.SortKey
-	(*Sort)(nil),                 // 55: winnow.v1.Sort
-	(*Limit)(nil),                // 56: winnow.v1.Limit
-	(*Window)(nil),               // 57: winnow.v1.Window
-	(*RowPattern)(nil),           // 58: winnow.v1.RowPattern
-	(*PatternTerm)(nil),          // 59: winnow.v1.PatternTerm
-	(*MatchValue)(nil),           // 60: winnow.v1.MatchValue
-	(*WindowCall)(nil),           // 61: winnow.v1.WindowCall
-	(*Frame)(nil),                // 62: winnow.v1.Frame
-	(*Union)(nil),                // 63: winnow.v1.Union
-	(*SetOp)(nil),                // 64: winnow.v1.SetOp
-	(*EnforceSingleRow)(nil),     // 65: winnow.v1.EnforceSingleRow
-	(*Generate)(nil),             // 66: winnow.v1.Generate
-	(*Sample)(nil),               // 67: winnow.v1.Sample
-	(*Transform)(nil),            // 68: winnow.v1.Transform
-	(*Exchange)(nil),             // 69: winnow.v1.Exchange
-	(*Write)(nil),                // 70: winnow.v1.Write
-	(*Run)(nil),                  // 71: winnow.v1.Run
-	(*Stats)(nil),                // 72: winnow.v1.Stats
-	(*Header)(nil),               // 73: winnow.v1.Header
-	(*Warning)(nil),              // 74: winnow.v1.Warning
-	(*Stray)(nil),                // 75: winnow.v1.Stray
-	(*BadValues)(nil),            // 76: winnow.v1.BadValues
-	(*NodeStats)(nil),            // 77: winnow.v1.NodeStats
-	nil,                          // 78: winnow.v1.Session.SettingsEntry
-	nil,                          // 79: winnow.v1.Scan.PropertiesEntry
-	nil,                          // 80: winnow.v1.HandlerScan.PropertiesEntry
-	(*GroupingSets_Set)(nil),     // 81: winnow.v1.GroupingSets.Set
-	(*RowPattern_Variable)(nil),  // 82: winnow.v1.RowPattern.Variable
-	(*RowPattern_Condition)(nil), // 83: winnow.v1.RowPattern.Condition
-	(*Frame_Bound)(nil),          // 84: winnow.v1.Frame.Bound
-	nil,                          // 85: winnow.v1.Transform.InFormatEntry
-	nil,                          // 86: winnow.v1.Transform.OutFormatEntry
-	nil,                          // 87: winnow.v1.Write.PropertiesEntry
-	nil,                          // 88: winnow.v1.Write.HandlerPropertiesEntry
-	nil,                          // 89: winnow.v1.Stats.BadTextsEntry
-	nil,                          // 90: winnow.v1.Stats.FilesRuledOutEntry
-	nil,                          // 91: winnow.v1.Stray.FilesEntry
+	(Call_Check)(0),              // 0: winnow.v1.Call.Check
+	(Output_Kind)(0),             // 1: winnow.v1.Output.Kind
+	(TimeForm_Clock)(0),          // 2: winnow.v1.TimeForm.Clock
+	(ScanColumn_Source)(0),       // 3: winnow.v1.ScanColumn.Source
+	(Aggregate_Phase)(0),         // 4: winnow.v1.Aggregate.Phase
+	(Join_Kind)(0),               // 5: winnow.v1.Join.Kind
+	(Window_Ranking)(0),          // 6: winnow.v1.Window.Ranking
+	(RowPattern_Output)(0),       // 7: winnow.v1.RowPattern.Output
+	(RowPattern_Skip)(0),         // 8: winnow.v1.RowPattern.Skip
+	(PatternTerm_Kind)(0),        // 9: winnow.v1.PatternTerm.Kind
+	(MatchValue_Column)(0),       // 10: winnow.v1.MatchValue.Column
+	(Frame_Unit)(0),              // 11: winnow.v1.Frame.Unit
+	(Frame_Exclude)(0),           // 12: winnow.v1.Frame.Exclude
+	(Frame_Bound_Kind)(0),        // 13: winnow.v1.Frame.Bound.Kind
+	(*Field)(nil),                // 14: winnow.v1.Field
+	(*Expr)(nil),                 // 15: winnow.v1.Expr
+	(*Literal)(nil),              // 16: winnow.v1.Literal
+	(*Call)(nil),                 // 17: winnow.v1.Call
+	(*Lambda)(nil),               // 18: winnow.v1.Lambda
+	(*Case)(nil),                 // 19: winnow.v1.Case
+	(*When)(nil),                 // 20: winnow.v1.When
+	(*Session)(nil),              // 21: winnow.v1.Session
+	(*Plan)(nil),                 // 22: winnow.v1.Plan
+	(*Stage)(nil),                // 23: winnow.v1.Stage
+	(*Output)(nil),               // 24: winnow.v1.Output
+	(*ScanSource)(nil),           // 25: winnow.v1.ScanSource
+	(*PartitionDir)(nil),         // 26: winnow.v1.PartitionDir
+	(*TimeRange)(nil),            // 27: winnow.v1.TimeRange
+	(*TimeColumn)(nil),           // 28: winnow.v1.TimeColumn
+	(*TimeForm)(nil),             // 29: winnow.v1.TimeForm
+	(*PartitionValue)(nil),       // 30: winnow.v1.PartitionValue
+	(*Split)(nil),                // 31: winnow.v1.Split
+	(*Caching)(nil),              // 32: winnow.v1.Caching
+	(*WantedSummary)(nil),        // 33: winnow.v1.WantedSummary
+	(*FileSummary)(nil),          // 34: winnow.v1.FileSummary
+	(*FileRange)(nil),            // 35: winnow.v1.FileRange
+	(*ListedFile)(nil),           // 36: winnow.v1.ListedFile
+	(*DeleteFile)(nil),           // 37: winnow.v1.DeleteFile
+	(*FieldConstant)(nil),        // 38: winnow.v1.FieldConstant
+	(*FieldID)(nil),              // 39: winnow.v1.FieldID
+	(*MappedName)(nil),           // 40: winnow.v1.MappedName
+	(*Excerpt)(nil),              // 41: winnow.v1.Excerpt
+	(*Task)(nil),                 // 42: winnow.v1.Task
+	(*Node)(nil),                 // 43: winnow.v1.Node
+	(*Scan)(nil),                 // 44: winnow.v1.Scan
+	(*ScanColumn)(nil),           // 45: winnow.v1.ScanColumn
+	(*HandlerScan)(nil),          // 46: winnow.v1.HandlerScan
+	(*Values)(nil),               // 47: winnow.v1.Values
+	(*Row)(nil),                  // 48: winnow.v1.Row
+	(*Filter)(nil),               // 49: winnow.v1.Filter
+	(*Project)(nil),              // 50: winnow.v1.Project
+	(*Aggregate)(nil),            // 51: winnow.v1.Aggregate
+	(*AggCall)(nil),              // 52: winnow.v1.AggCall
+	(*GroupingSets)(nil),         // 53: winnow.v1.GroupingSets
+	(*Join)(nil),                 // 54: winnow.v1.Join
+	(*SortKey)(nil),              // 55: winnow.v1.SortKey
+	(*Sort)(nil),                 // 56: winnow.v1.Sort
+	(*Limit)(nil),                // 57: winnow.v1.Limit
+	(*Window)(nil),               // 58: winnow.v1.Window
+	(*RowPattern)(nil),           // 59: winnow.v1.RowPattern
+	(*PatternTerm)(nil),          // 60: winnow.v1.PatternTerm
+	(*MatchValue)(nil),           // 61: winnow.v1.MatchValue
+	(*WindowCall)(nil),           // 62: winnow.v1.WindowCall
+	(*Frame)(nil),                // 63: winnow.v1.Frame
+	(*Union)(nil),                // 64: winnow.v1.Union
+	(*SetOp)(nil),                // 65: winnow.v1.SetOp
+	(*EnforceSingleRow)(nil),     // 66: winnow.v1.EnforceSingleRow
+	(*Generate)(nil),             // 67: winnow.v1.Generate
+	(*Sample)(nil),               // 68: winnow.v1.Sample
+	(*Transform)(nil),            // 69: winnow.v1.Transform
+	(*Exchange)(nil),             // 70: winnow.v1.Exchange
+	(*Write)(nil),                // 71: winnow.v1.Write
+	(*Run)(nil),                  // 72: winnow.v1.Run
+	(*Stats)(nil),                // 73: winnow.v1.Stats
+	(*Header)(nil),               // 74: winnow.v1.Header
+	(*Warning)(nil),              // 75: winnow.v1.Warning
+	(*Stray)(nil),                // 76: winnow.v1.Stray
+	(*BadValues)(nil),            // 77: winnow.v1.BadValues
+	(*NodeStats)(nil),            // 78: winnow.v1.NodeStats
+	nil,                          // 79: winnow.v1.Session.SettingsEntry
+	nil,                          // 80: winnow.v1.Scan.PropertiesEntry
+	nil,                          // 81: winnow.v1.HandlerScan.PropertiesEntry
+	(*GroupingSets_Set)(nil),     // 82: winnow.v1.GroupingSets.Set
+	(*RowPattern_Variable)(nil),  // 83: winnow.v1.RowPattern.Variable
+	(*RowPattern_Condition)(nil), // 84: winnow.v1.RowPattern.Condition
+	(*Frame_Bound)(nil),          // 85: winnow.v1.Frame.Bound
+	nil,                          // 86: winnow.v1.Transform.InFormatEntry
+	nil,                          // 87: winnow.v1.Transform.OutFormatEntry
+	nil,                          // 88: winnow.v1.Write.PropertiesEntry
+	nil,                          // 89: winnow.v1.Write.HandlerPropertiesEntry
+	nil,                          // 90: winnow.v1.Stats.BadTextsEntry
+	nil,                          // 91: winnow.v1.Stats.FilesRuledOutEntry
+	nil,                          // 92: winnow.v1.Stray.FilesEntry
 }
 var file_plan_proto_depIdxs = []int32{
-	15,  // 0: winnow.v1.Expr.literal:type_name -> winnow.v1.Literal
-	16,  // 1: winnow.v1.Expr.call:type_name -> winnow.v1.Call
-	18,  // 2: winnow.v1.Expr.case:type_name -> winnow.v1.Case
-	14,  // 3: winnow.v1.Call.args:type_name -> winnow.v1.Expr
-	17,  // 4: winnow.v1.Call.lambdas:type_name -> winnow.v1.Lambda
-	13,  // 5: winnow.v1.Lambda.params:type_name -> winnow.v1.Field
-	14,  // 6: winnow.v1.Lambda.body:type_name -> winnow.v1.Expr
-	19,  // 7: winnow.v1.Case.whens:type_name -> winnow.v1.When
-	14,  // 8: winnow.v1.Case.else:type_name -> winnow.v1.Expr
-	14,  // 9: winnow.v1.When.cond:type_name -> winnow.v1.Expr
-	14,  // 10: winnow.v1.When.then:type_name -> winnow.v1.Expr
-	78,  // 11: winnow.v1.Session.settings:type_name -> winnow.v1.Session.SettingsEntry
-	22,  // 12: winnow.v1.Plan.stages:type_name -> winnow.v1.Stage
-	20,  // 13: winnow.v1.Plan.session:type_name -> winnow.v1.Session
-	42,  // 14: winnow.v1.Stage.root:type_name -> winnow.v1.Node
-	13,  // 15: winnow.v1.Stage.schema:type_name -> winnow.v1.Field
-	23,  // 16: winnow.v1.Stage.output:type_name -> winnow.v1.Output
-	24,  // 17: winnow.v1.Stage.scans:type_name -> winnow.v1.ScanSource
-	0,   // 18: winnow.v1.Output.kind:type_name -> winnow.v1.Output.Kind
-	14,  // 19: winnow.v1.Output.keys:type_name -> winnow.v1.Expr
-	25,  // 20: winnow.v1.ScanSource.partitions:type_name -> winnow.v1.PartitionDir
-	29,  // 21: winnow.v1.PartitionDir.values:type_name -> winnow.v1.PartitionValue
-	26,  // 22: winnow.v1.PartitionDir.time:type_name -> winnow.v1.TimeRange
-	28,  // 23: winnow.v1.TimeColumn.forms:type_name -> winnow.v1.TimeForm
-	1,   // 24: winnow.v1.TimeForm.clock:type_name -> winnow.v1.TimeForm.Clock
-	34,  // 25: winnow.v1.Split.files:type_name -> winnow.v1.FileRange
-	31,  // 26: winnow.v1.Split.caching:type_name -> winnow.v1.Caching
-	32,  // 27: winnow.v1.Caching.summaries:type_name -> winnow.v1.WantedSummary
-	32,  // 28: winnow.v1.FileSummary.of:type_name -> winnow.v1.WantedSummary
-	74,  // 29: winnow.v1.FileSummary.flaws:type_name -> winnow.v1.Warning
-	73,  // 30: winnow.v1.FileSummary.header:type_name -> winnow.v1.Header
-	29,  // 31: winnow.v1.FileRange.values:type_name -> winnow.v1.PartitionValue
-	26,  // 32: winnow.v1.FileRange.time:type_name -> winnow.v1.TimeRange
-	40,  // 33: winnow.v1.FileRange.excerpt:type_name -> winnow.v1.Excerpt
-	35,  // 34: winnow.v1.FileRange.listed:type_name -> winnow.v1.ListedFile
-	36,  // 35: winnow.v1.ListedFile.deletes:type_name -> winnow.v1.DeleteFile
-	37,  // 36: winnow.v1.ListedFile.constants:type_name -> winnow.v1.FieldConstant
-	14,  // 37: winnow.v1.FieldConstant.value:type_name -> winnow.v1.Expr
-	38,  // 38: winnow.v1.FieldID.parts:type_name -> winnow.v1.FieldID
-	39,  // 39: winnow.v1.MappedName.parts:type_name -> winnow.v1.MappedName
-	22,  // 40: winnow.v1.Task.stage:type_name -> winnow.v1.Stage
-	30,  // 41: winnow.v1.Task.splits:type_name -> winnow.v1.Split
-	20,  // 42: winnow.v1.Task.session:type_name -> winnow.v1.Session
-	42,  // 43: winnow.v1.Node.inputs:type_name -> winnow.v1.Node
-	13,  // 44: winnow.v1.Node.schema:type_name -> winnow.v1.Field
-	43,  // 45: winnow.v1.Node.scan:type_name -> winnow.v1.Scan
-	46,  // 46: winnow.v1.Node.values:type_name -> winnow.v1.Values
-	48,  // 47: winnow.v1.Node.filter:type_name -> winnow.v1.Filter
-	49,  // 48: winnow.v1.Node.project:type_name -> winnow.v1.Project
-	50,  // 49: winnow.v1.Node.aggregate:type_name -> winnow.v1.Aggregate
-	53,  // 50: winnow.v1.Node.join:type_name -> winnow.v1.Join
-	55,  // 51: winnow.v1.Node.sort:type_name -> winnow.v1.Sort
-	56,  // 52: winnow.v1.Node.limit:type_name -> winnow.v1.Limit
-	57,  // 53: winnow.v1.Node.window:type_name -> winnow.v1.Window
-	63,  // 54: winnow.v1.Node.union:type_name -> winnow.v1.Union
-	66,  // 55: winnow.v1.Node.generate:type_name -> winnow.v1.Generate
-	68,  // 56: winnow.v1.Node.transform:type_name -> winnow.v1.Transform
-	69,  // 57: winnow.v1.Node.exchange:type_name -> winnow.v1.Exchange
-	70,  // 58: winnow.v1.Node.write:type_name -> winnow.v1.Write
-	52,  // 59: winnow.v1.Node.grouping_sets:type_name -> winnow.v1.GroupingSets
-	45,  // 60: winnow.v1.Node.handler_scan:type_name -> winnow.v1.HandlerScan
-	64,  // 61: winnow.v1.Node.set_op:type_name -> winnow.v1.SetOp
-	65,  // 62: winnow.v1.Node.enforce_single_row:type_name -> winnow.v1.EnforceSingleRow
-	67,  // 63: winnow.v1.Node.sample:type_name -> winnow.v1.Sample
-	79,  // 64: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
-	13,  // 65: winnow.v1.Scan.data_columns:type_name -> winnow.v1.Field
-	13,  // 66: winnow.v1.Scan.partition_columns:type_name -> winnow.v1.Field
-	44,  // 67: winnow.v1.Scan.columns:type_name -> winnow.v1.ScanColumn
-	14,  // 68: winnow.v1.Scan.filters:type_name -> winnow.v1.Expr
-	27,  // 69: winnow.v1.Scan.time:type_name -> winnow.v1.TimeColumn
-	38,  // 70: winnow.v1.Scan.field_ids:type_name -> winnow.v1.FieldID
-	39,  // 71: winnow.v1.Scan.name_mapping:type_name -> winnow.v1.MappedName
-	2,   // 72: winnow.v1.ScanColumn.source:type_name -> winnow.v1.ScanColumn.Source
-	80,  // 73: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
-	47,  // 74: winnow.v1.Values.rows:type_name -> winnow.v1.Row
-	14,  // 75: winnow.v1.Row.values:type_name -> winnow.v1.Expr
-	14,  // 76: winnow.v1.Filter.predicate:type_name -> winnow.v1.Expr
-	14,  // 77: winnow.v1.Project.exprs:type_name -> winnow.v1.Expr
-	3,   // 78: winnow.v1.Aggregate.phase:type_name -> winnow.v1.Aggregate.Phase
-	14,  // 79: winnow.v1.Aggregate.keys:type_name -> winnow.v1.Expr
-	51,  // 80: winnow.v1.Aggregate.calls:type_name -> winnow.v1.AggCall
-	14,  // 81: winnow.v1.Aggregate.always:type_name -> winnow.v1.Expr
-	14,  // 82: winnow.v1.AggCall.args:type_name -> winnow.v1.Expr
-	14,  // 83: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
-	14,  // 84: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
-	81,  // 85: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
-	50,  // 86: winnow.v1.GroupingSets.merge:type_name -> winnow.v1.Aggregate
-	4,   // 87: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
-	14,  // 88: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
-	14,  // 89: winnow.v1.Join.right_keys:type_name -> winnow.v1.Expr
-	14,  // 90: winnow.v1.Join.residual:type_name -> winnow.v1.Expr
-	14,  // 91: winnow.v1.SortKey.expr:type_name -> winnow.v1.Expr
-	54,  // 92: winnow.v1.Sort.keys:type_name -> winnow.v1.SortKey
-	14,  // 93: winnow.v1.Window.partition_by:type_name -> winnow.v1.Expr
-	54,  // 94: winnow.v1.Window.order_by:type_name -> winnow.v1.SortKey
-	61,  // 95: winnow.v1.Window.calls:type_name -> winnow.v1.WindowCall
-	5,   // 96: winnow.v1.Window.first_by:type_name -> winnow.v1.Window.Ranking
-	58,  // 97: winnow.v1.Window.pattern:type_name -> winnow.v1.RowPattern
-	59,  // 98: winnow.v1.RowPattern.pattern:type_name -> winnow.v1.PatternTerm
-	14,  // 99: winnow.v1.RowPattern.inputs:type_name -> winnow.v1.Expr
-	82,  // 100: winnow.v1.RowPattern.variables:type_name -> winnow.v1.RowPattern.Variable
-	60,  // 101: winnow.v1.RowPattern.measures:type_name -> winnow.v1.MatchValue
-	6,   // 102: winnow.v1.RowPattern.output:type_name -> winnow.v1.RowPattern.Output
-	7,   // 103: winnow.v1.RowPattern.skip:type_name -> winnow.v1.RowPattern.Skip
-	62,  // 104: winnow.v1.RowPattern.frame:type_name -> winnow.v1.Frame
-	8,   // 105: winnow.v1.PatternTerm.kind:type_name -> winnow.v1.PatternTerm.Kind
-	59,  // 106: winnow.v1.PatternTerm.terms:type_name -> winnow.v1.PatternTerm
-	61,  // 107: winnow.v1.MatchValue.call:type_name -> winnow.v1.WindowCall
-	14,  // 108: winnow.v1.WindowCall.args:type_name -> winnow.v1.Expr
-	62,  // 109: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
-	14,  // 110: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
-	10,  // 111: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
-	84,  // 112: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
-	84,  // 113: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
-	11,  // 114: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
-	14,  // 115: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
-	14,  // 116: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
-	14,  // 117: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
-	85,  // 118: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
-	86,  // 119: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
-	54,  // 120: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
-	87,  // 121: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
-	13,  // 122: winnow.v1.Write.columns:type_name -> winnow.v1.Field
-	88,  // 123: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
-	71,  // 124: winnow.v1.Write.run:type_name -> winnow.v1.Run
-	76,  // 125: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
-	77,  // 126: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
-	89,  // 127: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
-	33,  // 128: winnow.v1.Stats.summaries:type_name -> winnow.v1.FileSummary
-	75,  // 129: winnow.v1.Stats.strays:type_name -> winnow.v1.Stray
-	90,  // 130: winnow.v1.Stats.files_ruled_out:type_name -> winnow.v1.Stats.FilesRuledOutEntry
-	74,  // 131: winnow.v1.Stats.coded_warnings:type_name -> winnow.v1.Warning
-	73,  // 132: winnow.v1.Stats.headers:type_name -> winnow.v1.Header
-	91,  // 133: winnow.v1.Stray.files:type_name -> winnow.v1.Stray.FilesEntry
-	83,  // 134: winnow.v1.RowPattern.Variable.whole:type_name -> winnow.v1.RowPattern.Condition
-	83,  // 135: winnow.v1.RowPattern.Variable.fixed:type_name -> winnow.v1.RowPattern.Condition
-	14,  // 136: winnow.v1.RowPattern.Condition.expr:type_name -> winnow.v1.Expr
-	60,  // 137: winnow.v1.RowPattern.Condition.operands:type_name -> winnow.v1.MatchValue
-	12,  // 138: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
-	14,  // 139: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
-	26,  // 140: winnow.v1.Stray.FilesEntry.value:type_name -> winnow.v1.TimeRange
-	141, // [141:141] is the sub-list for method output_type
-	141, // [141:141] is the sub-list for method input_type
-	141, // [141:141] is the sub-list for extension type_name
-	141, // [141:141] is the sub-list for extension extendee
-	0,   // [0:141] is the sub-list for field type_name
+	16,  // 0: winnow.v1.Expr.literal:type_name -> winnow.v1.Literal
+	17,  // 1: winnow.v1.Expr.call:type_name -> winnow.v1.Call
+	19,  // 2: winnow.v1.Expr.case:type_name -> winnow.v1.Case
+	15,  // 3: winnow.v1.Call.args:type_name -> winnow.v1.Expr
+	18,  // 4: winnow.v1.Call.lambdas:type_name -> winnow.v1.Lambda
+	0,   // 5: winnow.v1.Call.check:type_name -> winnow.v1.Call.Check
+	14,  // 6: winnow.v1.Lambda.params:type_name -> winnow.v1.Field
+	15,  // 7: winnow.v1.Lambda.body:type_name -> winnow.v1.Expr
+	20,  // 8: winnow.v1.Case.whens:type_name -> winnow.v1.When
+	15,  // 9: winnow.v1.Case.else:type_name -> winnow.v1.Expr
+	15,  // 10: winnow.v1.When.cond:type_name -> winnow.v1.Expr
+	15,  // 11: winnow.v1.When.then:type_name -> winnow.v1.Expr
+	79,  // 12: winnow.v1.Session.settings:type_name -> winnow.v1.Session.SettingsEntry
+	23,  // 13: winnow.v1.Plan.stages:type_name -> winnow.v1.Stage
+	21,  // 14: winnow.v1.Plan.session:type_name -> winnow.v1.Session
+	43,  // 15: winnow.v1.Stage.root:type_name -> winnow.v1.Node
+	14,  // 16: winnow.v1.Stage.schema:type_name -> winnow.v1.Field
+	24,  // 17: winnow.v1.Stage.output:type_name -> winnow.v1.Output
+	25,  // 18: winnow.v1.Stage.scans:type_name -> winnow.v1.ScanSource
+	1,   // 19: winnow.v1.Output.kind:type_name -> winnow.v1.Output.Kind
+	15,  // 20: winnow.v1.Output.keys:type_name -> winnow.v1.Expr
+	26,  // 21: winnow.v1.ScanSource.partitions:type_name -> winnow.v1.PartitionDir
+	30,  // 22: winnow.v1.PartitionDir.values:type_name -> winnow.v1.PartitionValue
+	27,  // 23: winnow.v1.PartitionDir.time:type_name -> winnow.v1.TimeRange
+	29,  // 24: winnow.v1.TimeColumn.forms:type_name -> winnow.v1.TimeForm
+	2,   // 25: winnow.v1.TimeForm.clock:type_name -> winnow.v1.TimeForm.Clock
+	35,  // 26: winnow.v1.Split.files:type_name -> winnow.v1.FileRange
+	32,  // 27: winnow.v1.Split.caching:type_name -> winnow.v1.Caching
+	33,  // 28: winnow.v1.Caching.summaries:type_name -> winnow.v1.WantedSummary
+	33,  // 29: winnow.v1.FileSummary.of:type_name -> winnow.v1.WantedSummary
+	75,  // 30: winnow.v1.FileSummary.flaws:type_name -> winnow.v1.Warning
+	74,  // 31: winnow.v1.FileSummary.header:type_name -> winnow.v1.Header
+	30,  // 32: winnow.v1.FileRange.values:type_name -> winnow.v1.PartitionValue
+	27,  // 33: winnow.v1.FileRange.time:type_name -> winnow.v1.TimeRange
+	41,  // 34: winnow.v1.FileRange.excerpt:type_name -> winnow.v1.Excerpt
+	36,  // 35: winnow.v1.FileRange.listed:type_name -> winnow.v1.ListedFile
+	37,  // 36: winnow.v1.ListedFile.deletes:type_name -> winnow.v1.DeleteFile
+	38,  // 37: winnow.v1.ListedFile.constants:type_name -> winnow.v1.FieldConstant
+	15,  // 38: winnow.v1.FieldConstant.value:type_name -> winnow.v1.Expr
+	39,  // 39: winnow.v1.FieldID.parts:type_name -> winnow.v1.FieldID
+	40,  // 40: winnow.v1.MappedName.parts:type_name -> winnow.v1.MappedName
+	23,  // 41: winnow.v1.Task.stage:type_name -> winnow.v1.Stage
+	31,  // 42: winnow.v1.Task.splits:type_name -> winnow.v1.Split
+	21,  // 43: winnow.v1.Task.session:type_name -> winnow.v1.Session
+	43,  // 44: winnow.v1.Node.inputs:type_name -> winnow.v1.Node
+	14,  // 45: winnow.v1.Node.schema:type_name -> winnow.v1.Field
+	44,  // 46: winnow.v1.Node.scan:type_name -> winnow.v1.Scan
+	47,  // 47: winnow.v1.Node.values:type_name -> winnow.v1.Values
+	49,  // 48: winnow.v1.Node.filter:type_name -> winnow.v1.Filter
+	50,  // 49: winnow.v1.Node.project:type_name -> winnow.v1.Project
+	51,  // 50: winnow.v1.Node.aggregate:type_name -> winnow.v1.Aggregate
+	54,  // 51: winnow.v1.Node.join:type_name -> winnow.v1.Join
+	56,  // 52: winnow.v1.Node.sort:type_name -> winnow.v1.Sort
+	57,  // 53: winnow.v1.Node.limit:type_name -> winnow.v1.Limit
+	58,  // 54: winnow.v1.Node.window:type_name -> winnow.v1.Window
+	64,  // 55: winnow.v1.Node.union:type_name -> winnow.v1.Union
+	67,  // 56: winnow.v1.Node.generate:type_name -> winnow.v1.Generate
+	69,  // 57: winnow.v1.Node.transform:type_name -> winnow.v1.Transform
+	70,  // 58: winnow.v1.Node.exchange:type_name -> winnow.v1.Exchange
+	71,  // 59: winnow.v1.Node.write:type_name -> winnow.v1.Write
+	53,  // 60: winnow.v1.Node.grouping_sets:type_name -> winnow.v1.GroupingSets
+	46,  // 61: winnow.v1.Node.handler_scan:type_name -> winnow.v1.HandlerScan
+	65,  // 62: winnow.v1.Node.set_op:type_name -> winnow.v1.SetOp
+	66,  // 63: winnow.v1.Node.enforce_single_row:type_name -> winnow.v1.EnforceSingleRow
+	68,  // 64: winnow.v1.Node.sample:type_name -> winnow.v1.Sample
+	80,  // 65: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
+	14,  // 66: winnow.v1.Scan.data_columns:type_name -> winnow.v1.Field
+	14,  // 67: winnow.v1.Scan.partition_columns:type_name -> winnow.v1.Field
+	45,  // 68: winnow.v1.Scan.columns:type_name -> winnow.v1.ScanColumn
+	15,  // 69: winnow.v1.Scan.filters:type_name -> winnow.v1.Expr
+	28,  // 70: winnow.v1.Scan.time:type_name -> winnow.v1.TimeColumn
+	39,  // 71: winnow.v1.Scan.field_ids:type_name -> winnow.v1.FieldID
+	40,  // 72: winnow.v1.Scan.name_mapping:type_name -> winnow.v1.MappedName
+	3,   // 73: winnow.v1.ScanColumn.source:type_name -> winnow.v1.ScanColumn.Source
+	81,  // 74: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
+	48,  // 75: winnow.v1.Values.rows:type_name -> winnow.v1.Row
+	15,  // 76: winnow.v1.Row.values:type_name -> winnow.v1.Expr
+	15,  // 77: winnow.v1.Filter.predicate:type_name -> winnow.v1.Expr
+	15,  // 78: winnow.v1.Project.exprs:type_name -> winnow.v1.Expr
+	4,   // 79: winnow.v1.Aggregate.phase:type_name -> winnow.v1.Aggregate.Phase
+	15,  // 80: winnow.v1.Aggregate.keys:type_name -> winnow.v1.Expr
+	52,  // 81: winnow.v1.Aggregate.calls:type_name -> winnow.v1.AggCall
+	15,  // 82: winnow.v1.Aggregate.always:type_name -> winnow.v1.Expr
+	15,  // 83: winnow.v1.AggCall.args:type_name -> winnow.v1.Expr
+	15,  // 84: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
+	15,  // 85: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
+	82,  // 86: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
+	51,  // 87: winnow.v1.GroupingSets.merge:type_name -> winnow.v1.Aggregate
+	5,   // 88: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
+	15,  // 89: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
+	15,  // 90: winnow.v1.Join.right_keys:type_name -> winnow.v1.Expr
+	15,  // 91: winnow.v1.Join.residual:type_name -> winnow.v1.Expr
+	15,  // 92: winnow.v1.SortKey.expr:type_name -> winnow.v1.Expr
+	55,  // 93: winnow.v1.Sort.keys:type_name -> winnow.v1.SortKey
+	15,  // 94: winnow.v1.Window.partition_by:type_name -> winnow.v1.Expr
+	55,  // 95: winnow.v1.Window.order_by:type_name -> winnow.v1.SortKey
+	62,  // 96: winnow.v1.Window.calls:type_name -> winnow.v1.WindowCall
+	6,   // 97: winnow.v1.Window.first_by:type_name -> winnow.v1.Window.Ranking
+	59,  // 98: winnow.v1.Window.pattern:type_name -> winnow.v1.RowPattern
+	60,  // 99: winnow.v1.RowPattern.pattern:type_name -> winnow.v1.PatternTerm
+	15,  // 100: winnow.v1.RowPattern.inputs:type_name -> winnow.v1.Expr
+	83,  // 101: winnow.v1.RowPattern.variables:type_name -> winnow.v1.RowPattern.Variable
+	61,  // 102: winnow.v1.RowPattern.measures:type_name -> winnow.v1.MatchValue
+	7,   // 103: winnow.v1.RowPattern.output:type_name -> winnow.v1.RowPattern.Output
+	8,   // 104: winnow.v1.RowPattern.skip:type_name -> winnow.v1.RowPattern.Skip
+	63,  // 105: winnow.v1.RowPattern.frame:type_name -> winnow.v1.Frame
+	9,   // 106: winnow.v1.PatternTerm.kind:type_name -> winnow.v1.PatternTerm.Kind
+	60,  // 107: winnow.v1.PatternTerm.terms:type_name -> winnow.v1.PatternTerm
+	62,  // 108: winnow.v1.MatchValue.call:type_name -> winnow.v1.WindowCall
+	15,  // 109: winnow.v1.WindowCall.args:type_name -> winnow.v1.Expr
+	63,  // 110: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
+	15,  // 111: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
+	11,  // 112: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
+	85,  // 113: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
+	85,  // 114: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
+	12,  // 115: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
+	15,  // 116: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
+	15,  // 117: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
+	15,  // 118: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
+	86,  // 119: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
+	87,  // 120: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
+	55,  // 121: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
+	88,  // 122: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
+	14,  // 123: winnow.v1.Write.columns:type_name -> winnow.v1.Field
+	89,  // 124: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
+	72,  // 125: winnow.v1.Write.run:type_name -> winnow.v1.Run
+	77,  // 126: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
+	78,  // 127: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
+	90,  // 128: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
+	34,  // 129: winnow.v1.Stats.summaries:type_name -> winnow.v1.FileSummary
+	76,  // 130: winnow.v1.Stats.strays:type_name -> winnow.v1.Stray
+	91,  // 131: winnow.v1.Stats.files_ruled_out:type_name -> winnow.v1.Stats.FilesRuledOutEntry
+	75,  // 132: winnow.v1.Stats.coded_warnings:type_name -> winnow.v1.Warning
+	74,  // 133: winnow.v1.Stats.headers:type_name -> winnow.v1.Header
+	92,  // 134: winnow.v1.Stray.files:type_name -> winnow.v1.Stray.FilesEntry
+	84,  // 135: winnow.v1.RowPattern.Variable.whole:type_name -> winnow.v1.RowPattern.Condition
+	84,  // 136: winnow.v1.RowPattern.Variable.fixed:type_name -> winnow.v1.RowPattern.Condition
+	15,  // 137: winnow.v1.RowPattern.Condition.expr:type_name -> winnow.v1.Expr
+	61,  // 138: winnow.v1.RowPattern.Condition.operands:type_name -> winnow.v1.MatchValue
+	13,  // 139: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
+	15,  // 140: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
+	27,  // 141: winnow.v1.Stray.FilesEntry.value:type_name -> winnow.v1.TimeRange
+	142, // [142:142] is the sub-list for method output_type
+	142, // [142:142] is the sub-list for method input_type
+	142, // [142:142] is the sub-list for extension type_name
+	142, // [142:142] is the sub-list for extension extendee
+	0,   // [0:142] is the sub-list for field type_name
 }
 
 func init() { file_plan_proto_init() }
@@ -7349,7 +7451,7 @@ func file_plan_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_plan_proto_rawDesc), len(file_plan_proto_rawDesc)),
-			NumEnums:      13,
+			NumEnums:      14,
 			NumMessages:   79,
 			NumExtensions: 0,
 			NumServices:   0,

@@ -207,7 +207,7 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 		switch {
 		case z.excluded[i]:
 			skipped.add(f)
-			skipped.Headers = op.AppendHeader(skipped.Headers, z.headers[i], s.spec.Table, f.Path)
+			skipped.Headers = op.AppendHeader(skipped.Headers, z.headers[i], s.spec, f.Path)
 			for _, known := range z.flaws[i] {
 				skipped.Warnings.AddNew(known.warning(s.spec.Table, f.Path))
 			}

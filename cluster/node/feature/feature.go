@@ -20,6 +20,7 @@ import (
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/prune/scantimes"
+	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -50,6 +51,8 @@ var all = []Feature{
 	{"the corrected results of 0.2.0", 12, differsIn11},
 	RecordedTimes,
 	{"INSERT converts as CAST does", 13, calls(funcs.Assign)},
+	{"a warning of words in a sum", 13, sumsStrings},
+	{"strict mode refuses shifted fields", 13, isStrictAboutFields},
 	{"a warning of lost digits", 13, readsWrittenDoubles},
 	{"tables with a compatibility level", 13, readsProperty(settings.Compatibility.Key)},
 }
@@ -73,6 +76,22 @@ func Needed(plan *winnowpb.Plan) (protocol int) {
 
 func calls(functions ...string) func(proto.Message) bool {
 	return func(part proto.Message) bool { return slices.Contains(functions, functionOf(part)) }
+}
+
+func sumsStrings(part proto.Message) bool {
+	call, ok := part.(interface{ GetArgs() []*winnowpb.Expr })
+	if !ok || functionOf(part) != "sum" || len(call.GetArgs()) == 0 {
+		return false
+	}
+	t, err := datatype.Parse(call.GetArgs()[0].Type)
+	return err == nil && datatype.IsText(t)
+}
+
+// isStrictAboutFields reports whether shifted fields are an error. For the warning alone, older workers would have to
+// leave nearly all tables of text to others.
+func isStrictAboutFields(part proto.Message) bool {
+	scan, isScan := part.(*winnowpb.Scan)
+	return isStrict(part) && (!isScan || scan.Format == "delimited" || scan.Format == "csv")
 }
 
 func readsWrittenDoubles(part proto.Message) bool {

@@ -45,6 +45,7 @@ func TestNeededByScans(t *testing.T) {
 	}{
 		{&winnowpb.Scan{Format: "json"}, 0},
 		{&winnowpb.Scan{Format: "json", Strict: true}, 12},
+		{&winnowpb.Scan{Format: "csv", Strict: true}, 13},
 		{&winnowpb.Scan{Properties: map[string]string{property.RecordStart.Key: "a"}}, 12},
 		{&winnowpb.Scan{Time: &winnowpb.TimeColumn{}}, 13},
 		{&winnowpb.Scan{Properties: map[string]string{settings.Compatibility.Key: "0.1"}}, 13},

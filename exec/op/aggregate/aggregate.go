@@ -168,7 +168,7 @@ func bindCall(c *winnowpb.AggCall, merges bool) (*boundCall, error) {
 			return nil, err
 		}
 	}
-	in := expr.Args(args)
+	in := expr.NamedArgs(args)
 	if merges {
 		if len(args) != 1 {
 			return nil, diag.Errorf(diag.Internal, "plan: %s merges %d columns", c.Name, len(args))

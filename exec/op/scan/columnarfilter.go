@@ -2,6 +2,7 @@ package scan
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -13,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // rowFilter is a filter that a columnar scan applies before it decodes the columns that the filter does not read.
@@ -92,10 +94,20 @@ func (p *columnarScan) conditionFilter(columns []int, condition expr.Expr) *rowF
 		fields[i] = p.schema.Field(c)
 	}
 	schema := arrow.NewSchema(fields, nil)
+	var lost error // another condition may guard the value, so it is treated as a failure; see columnarScan.test
+	c := *p.env.Funcs
+	c.Warn = func(w warning.Warning) {
+		if w.Code == warning.BadValues {
+			lost = errors.New(w.Text)
+		} else {
+			p.env.Funcs.Warn(w)
+		}
+	}
 	f.test = func(cols []arrow.Array, _ []int32) ([]int32, error) {
 		rec := array.NewRecord(schema, cols, int64(cols[0].Len()))
 		defer rec.Release()
-		return expr.EvalBool(p.env.Funcs, condition, rec)
+		rows, err := expr.EvalBool(&c, condition, rec)
+		return rows, cmp.Or(err, lost)
 	}
 	return f
 }

@@ -2,6 +2,7 @@ package scan
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -127,6 +128,7 @@ func (s *scan) openStored(ctx context.Context, f *openFile) error {
 		return err
 	}
 	f.found.StartsFile, f.found.Odd, f.found.Undivided = true, f.input.Odd, f.input.Undivided
+	f.found.Header = s.table.FirstRows(rng.Path, f.input)
 	f.found.LoneValues = !bytes.ContainsAny(f.input.Head, ",;|\t \x01")
 	if f.input.Compression != "" || f.input.Undivided || end >= rng.Size {
 		end = math.MaxInt64
@@ -222,7 +224,7 @@ func (s *scan) closeStored(f *openFile) {
 	header := s.header.of(s.table, s.reader.HeaderLine())
 	f.found.Misplaced = []byte(header.misplaced)
 	if !serde.IsOwnFile(f.rng.Path) {
-		f.found.Header = header.skipped
+		f.found.Header = cmp.Or(header.skipped, f.found.Header)
 	}
 	if f.complete {
 		s.storeFindings(f)

@@ -40,10 +40,11 @@ func (s *scan) reportFile(f *openFile) {
 	s.warnOfFields(f, warn)
 	s.warnOfRecords(f, warn)
 	s.warnOfValues(f, warn)
-	if isKnown := len(all.WithCode(warning.RowAsHeader, warning.HeaderMismatch)) > 0; isKnown || s.spec.Guessed {
+	isKnown := len(all.WithCode(warning.RowAsHeader, warning.HeaderMismatch)) > 0
+	if hasNames := len(found.Header.GetNames()) > 0; hasNames && (isKnown || s.spec.Guessed) {
 		found.Header = nil
 	}
-	st.Headers = op.AppendHeader(nil, found.Header, s.spec.Table, path)
+	st.Headers = op.AppendHeader(nil, found.Header, s.spec, path)
 	st.Warn(all...)
 	s.addFlaws(f, all)
 	s.refused = cmp.Or(s.refused, s.bad.refusal(all))
@@ -63,8 +64,11 @@ func (s *scan) warnOfFields(f *openFile, warn warning.Func) {
 		const text = "%d of %d records of %s have fewer fields than the table has columns"
 		warn(warning.FewFields.Newf(text, few, examined, path).Counting(few))
 	}
-	declaresFirstFields := found.ExtraFields >= examined && !s.table.HasForms()
-	if found.ExtraFields > 0 && !declaresFirstFields {
+	switch allHaveMore := found.ExtraFields >= examined; { // op.HeaderWarning tells whether such a file is shifted
+	case found.ExtraFields == 0, allHaveMore && !s.table.HasForms(): // the table declares only the first fields
+	case allHaveMore && s.table.HasNumberedColumns():
+		warn(warning.UnknownColumns.Newf("records of %s end with fields that the table has no columns for", path))
+	default:
 		const text = "%d of %d records of %s have more fields than the table has columns: " +
 			"their values may be shifted, and their last fields are ignored"
 		warn(warning.ExtraFields.Newf(text, found.ExtraFields, examined, path).Counting(found.ExtraFields))

@@ -146,7 +146,7 @@ func bindWindow(env *op.Env, pb *winnowpb.WindowCall) (*boundCall, error) {
 		}
 		c.function, c.ignoreNulls, casts = &b, b.Part.NotNull, b.Casts
 	case funcs.FindAggregate(pb.Name) != nil:
-		b, err := funcs.FindAggregate(pb.Name).Bind(expr.Args(args))
+		b, err := funcs.FindAggregate(pb.Name).Bind(expr.NamedArgs(args))
 		if err != nil {
 			return nil, err
 		}
