@@ -52,6 +52,9 @@ func (t Table) Doctor(ctx context.Context) ([]Finding, error) {
 		if err := d.format(ctx, guess.Guess, files); err != nil {
 			return nil, err
 		}
+		if err := d.appearedInText(ctx, guess, files); err != nil {
+			return nil, err
+		}
 	}
 	if serde.HasRecords(t.Format.Reader()) { // its values have types, so none is misread
 		if err := d.faults(ctx); err != nil {
@@ -205,9 +208,10 @@ func (d *doctor) hasOwnFinding(e Fault) bool {
 	return e.Column != "" && e.Line > 0 && e.Line <= d.headerLines
 }
 
-// footers reports the columnar files that cannot be opened, and returns true if there are none.
+// footers reports the columnar files that cannot be opened, and returns true if there are none. It also reports
+// what the table lacks for the others.
 func (d *doctor) footers(ctx context.Context, files []File) (readable bool, err error) {
-	failed, first := 0, ""
+	failed, first, extended := 0, "", d.t.Clone()
 	for _, f := range files {
 		own := d.t
 		if own.Table, err = f.spec.Defined(d.t.Table); err != nil {
@@ -216,13 +220,18 @@ func (d *doctor) footers(ctx context.Context, files []File) (readable bool, err 
 		if f.Size == 0 || serde.HasRecords(own.Format.Reader()) {
 			continue
 		}
-		_, err := own.Footer(ctx, f.Object)
+		footer, err := own.Footer(ctx, f.Object)
 		if fault, ok := errors.AsType[*diag.Error](err); ok && (fault.Kind == diag.BadFile || fault.Kind == diag.Unsupported) {
 			failed++
 			first = cmp.Or(first, fault.Msg)
 		} else if err != nil {
 			return false, err
+		} else {
+			extendByFooter(extended, footer)
 		}
+	}
+	if d.t.Version == nil { // else its metadata defines the columns
+		d.appeared(extended)
 	}
 	if failed > 0 {
 		d.find("", "a file cannot be read, %d×, first %s", failed, first)

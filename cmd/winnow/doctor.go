@@ -16,8 +16,8 @@ func doctorCommand() *cobra.Command {
 		Use:   "doctor TABLE",
 		Short: "find problems in a table and its files, and suggest a statement to fix each",
 		Long: "doctor reads the table's files. It finds wrong delimiters, headers read as data, damaged files, wrong encodings,\n" +
-			"values that do not fit their column, folders that are not read, missing days, too many small files, and rows whose time is\n" +
-			"too far from the time of their partition.",
+			"values that do not fit their column, columns and fields that the table lacks, folders that are not read, missing days,\n" +
+			"too many small files, and rows whose time is too far from the time of their partition.",
 		Example: "  winnow doctor logs",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {

@@ -3,6 +3,7 @@ package funcs
 import (
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 )
 
@@ -18,6 +19,17 @@ var jsonText = []Scalar{
 	strict("json_parse", "json_parse(s): s as compact JSON, NULL if it is not JSON; json_parse('{\"a\" : 1 }') is '{\"a\":1}'", datatype.String, jsonParse, anyText),
 	{Name: "json_format", Aliases: []string{"to_json"}, Doc: "json_format(x): x as a JSON string; json_format(array(1, 2)) is '[1,2]'", Bind: bindJSONFormat},
 	{Name: "json_read", Doc: "json_read(json, 'type'): parses a JSON string as the given Hive type, or returns NULL if it does not match the type", Bind: bindJSONRead("json_read", jsonOrNull)},
+}
+
+// ParsesJSON reports whether the first argument of a scalar or table function is JSON text.
+func ParsesJSON(function string) bool {
+	switch dialect.PlainName(function) {
+	case "get_json_object", "json_tuple", "json_extract", "json_extract_scalar", "json_parse", "json_read", "json_size",
+		"json_array_length", "json_array_get", "json_array_contains", "is_json_scalar", "json_exists", "json_value",
+		"json_query", JSONByPath, JSONTable:
+		return true
+	}
+	return false
 }
 
 type jsonForm uint8

@@ -15,7 +15,24 @@ import (
 // ParseJSONAs is the name of a function that only plans use. Given a string and a type name, it computes Athena's CAST(json_parse(text) AS type).
 const ParseJSONAs = "json_parse as"
 
-var parseJSONAs = []Scalar{{Name: ParseJSONAs, Bind: bindJSONRead(ParseJSONAs, func(t arrow.DataType) Kernel { return readJSON(t, true, true) })}}
+// JSONAs is the name of a function that only plans use. It is like json_read for a container of strings, but keeps the
+// text of numbers, objects and arrays, and allows no text after the value.
+const JSONAs = "json as"
+
+var parseJSONAs = []Scalar{
+	{Name: ParseJSONAs, Bind: bindJSONRead(ParseJSONAs, func(t arrow.DataType) Kernel { return readJSON(t, afterJSONParse) })},
+	{Name: JSONAs, Bind: bindJSONRead(JSONAs, func(t arrow.DataType) Kernel { return readJSON(t, verbatimJSON) })},
+}
+
+// jsonRules says how JSON text is read as a type.
+type jsonRules uint8
+
+const (
+	lenientJSON    jsonRules = iota // what does not fit is NULL
+	verbatimJSON                    // see JSONAs
+	trinoJSON                       // text that is not JSON or does not fit the type is an error
+	afterJSONParse                  // likewise, and members are sorted, and no text may follow the value
+)
 
 // bindJSONRead binds a function that parses a JSON string as the type that is named by its second, constant argument.
 func bindJSONRead(name string, kernel func(arrow.DataType) Kernel) bindFunc {
@@ -37,23 +54,23 @@ func bindJSONRead(name string, kernel func(arrow.DataType) Kernel) bindFunc {
 }
 
 // jsonOrNull parses JSON text as type t. Invalid JSON and values that do not fit the type become NULL.
-func jsonOrNull(t arrow.DataType) Kernel { return readJSON(t, false, false) }
+func jsonOrNull(t arrow.DataType) Kernel { return readJSON(t, lenientJSON) }
 
 // FromJSON parses JSON text as type t, as Trino does. Text that is not JSON, or that does not fit, is an error.
-func FromJSON(t arrow.DataType) Kernel { return readJSON(t, true, false) }
+func FromJSON(t arrow.DataType) Kernel { return readJSON(t, trinoJSON) }
 
-// readJSON parses JSON text as type t. If trino is set, text that is not JSON or does not fit the type is an error. If parse is set, the text is read as
-// if it had gone through json_parse, which sorts members and allows no text after the value.
-func readJSON(t arrow.DataType, trino, parse bool) Kernel {
+// readJSON parses JSON text as type t.
+func readJSON(t arrow.DataType, rules jsonRules) Kernel {
+	trino, parse, verbatim := rules >= trinoJSON, rules == afterJSONParse, rules == verbatimJSON
 	if asWritten := withTextKeys(t); trino && !datatype.Equal(asWritten, t) {
-		return then(readJSON(asWritten, trino, parse), athenaCast(asWritten, t)) // "1" and "01" must not both become keys
+		return then(readJSON(asWritten, rules), athenaCast(asWritten, t)) // "1" and "01" must not both become keys
 	}
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		docs := bytesOf(args[0])
 		b := datatype.NewBuilder(c.Mem, t)
 		defer b.Release()
 		b.Reserve(n)
-		column, r := newJSONColumn(b, t), jsonReader{trino: trino, jsonWriter: jsonWriter{sorted: parse}}
+		column, r := newJSONColumn(b, t), jsonReader{trino: trino, verbatim: verbatim, jsonWriter: jsonWriter{sorted: parse}}
 		counted := 0 // of the capacity of the tree, as scratch
 		for i := range n {
 			c.everyFewRows(i)
@@ -70,7 +87,7 @@ func readJSON(t arrow.DataType, trino, parse bool) Kernel {
 				return nil, diag.Errorf(diag.BadValue, `"%s" is not JSON`, doc).WithHint("TRY(…) returns NULL instead")
 			case !ok && trino:
 				return nil, diag.Errorf(diag.BadValue, "%q is not valid JSON, so it cannot be cast to %s", doc, athenaName(t))
-			case !ok:
+			case !ok, verbatim && !r.tree.isAll():
 				b.AppendNull()
 				continue
 			}
@@ -127,6 +144,8 @@ type jsonReader struct {
 	found  []int32 // a stack: the node of each field of the structs that are being read, or 0
 	trino  bool    // values are read as Trino reads them: numbers are rounded, structs may be given as arrays
 	misfit bool    // a value has not fitted its type
+
+	verbatim bool // see JSONAs
 }
 
 // read appends node k to c.
@@ -183,7 +202,8 @@ func (r *jsonReader) fields(c *jsonColumn, k int32) {
 		for _, m := range r.members[first:] {
 			name := asString(r.name(m))
 			for f, field := range c.names {
-				if strings.EqualFold(field, name) {
+				yields := r.verbatim && r.found[base+f] != 0 && field != name // as in tables, p is not read from P too
+				if strings.EqualFold(field, name) && !yields {
 					r.found[base+f] = m.value
 				}
 			}
@@ -227,6 +247,8 @@ func (r *jsonReader) scalar(c *jsonColumn, k int32, kind byte) bool {
 	isNumber, isTruth := kind == '-' || kind-'0' <= 9, kind == 't' || kind == 'f'
 	if v := r.tree.text(k); kind == '"' && !(r.trino && c.json) {
 		r.text = appendUnescaped(r.text[:0], v[1:len(v)-1])
+	} else if r.verbatim {
+		r.text = append(r.text[:0], v...)
 	} else if r.trino && !c.json && (kind == '{' || kind == '[') {
 		return false
 	} else if isNumber && r.trino && !r.sorted && datatype.IsDecimal(c.t) { // only json_parse rounds to a double

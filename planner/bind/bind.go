@@ -86,8 +86,12 @@ type Env struct {
 	Pin func(r *privileges.Set, t *catalog.Table) (*catalog.Table, error)
 	// Form returns the definition with which the statement reads a table of the catalog. It may be nil.
 	Form func(*catalog.Table) (*catalog.Table, error)
-	// Outer is called, in a statement that reads paths, with each unqualified name in a subquery that resolves to an enclosing query. It may be nil.
-	Outer func(name string)
+	// Unseen is called, in a statement that reads paths, with a name that would bind otherwise if the samples had it: a
+	// key of JSON text, or an unqualified name in a subquery that resolves to an enclosing query. It may be nil.
+	Unseen func(name string)
+	// MayExist reports whether a search of the files for a name has ended early. Like Unseen and Incomparable, it is
+	// needed if File returns guessed tables.
+	MayExist func(name string) bool
 	// Expanded is called when * or a pattern is expanded to columns. It may be nil.
 	Expanded func()
 	// Incomparable is called with each string that is compared with a value of a type that cannot hold it. It may be nil.
@@ -106,9 +110,15 @@ func Query(env *Env, q *ast.Query) (logical.Node, error) {
 }
 
 // StoredQuery is like Query, but also returns the output fields with their meanings, for a table that stores the result.
-func StoredQuery(env *Env, q *ast.Query) (logical.Node, []logical.Field, error) {
-	b := newBinder(env)
-	defer b.memory.Close()
+func StoredQuery(env *Env, q *ast.Query) (plan logical.Node, fields []logical.Field, err error) {
+	plan, err = bindFitting(env, func(b *binder) (n logical.Node, err error) {
+		n, fields, err = b.topQuery(q)
+		return n, err
+	})
+	return plan, fields, err
+}
+
+func (b *binder) topQuery(q *ast.Query) (logical.Node, []logical.Field, error) {
 	b.noteTime(q)
 	n, err := b.query(q, queryCtx{top: true})
 	if err != nil {
@@ -185,6 +195,7 @@ type binder struct {
 
 	growth
 	levels
+	tracing
 }
 
 func newBinder(env *Env) *binder {
@@ -192,7 +203,7 @@ func newBinder(env *Env) *binder {
 		fractions: newFractions(), growth: newGrowth(env.Context), levels: newLevels(env),
 		conversions: conversions{inspected: map[expr.Expr]bool{}},
 		compared:    map[*ast.Literal]bool{}, warned: map[warning.Warning]bool{},
-		session: env.Session, decimalParams: map[*ast.Param]bool{}}
+		session: env.Session, decimalParams: map[*ast.Param]bool{}, tracing: tracing{asText: textPlaces{}}}
 }
 
 // id returns a new ID for a column, a scan or a shared subtree.
@@ -208,7 +219,7 @@ func (b *binder) field(qualifier, name string, t arrow.DataType) logical.Field {
 // fieldFor returns a new field for the values of x.
 func (b *binder) fieldFor(qualifier, name string, x expr.Expr) logical.Field {
 	f := b.field(qualifier, name, x.Type())
-	f.Tenths = b.inTenths(x)
+	f.Tenths, f.Places = b.inTenths(x), b.numbered(b.placesOf(x))
 	if c, ok := x.(*expr.Column); ok {
 		f.Origin = c.Origin
 	}

@@ -80,9 +80,16 @@ func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
 	if err := p.b.typeNulls(e.Name.Name(), args); err != nil {
 		return nil, err
 	}
-	if len(lambdas) > 0 {
-		return expr.NewLambdaCall(name, args, lambdas, e.Span())
-	}
+	return p.b.callOnSampled(name, args, func(args []expr.Expr) (expr.Expr, error) {
+		if len(lambdas) > 0 {
+			return expr.NewLambdaCall(name, args, p.b.traceParams(args, lambdas), e.Span())
+		}
+		return p.scalarCall(e, name, args)
+	})
+}
+
+// scalarCall binds e, a call without lambdas of the function that is registered as name.
+func (p *exprContext) scalarCall(e *ast.Call, name string, args []expr.Expr) (expr.Expr, error) {
 	if p.b.d.Functions != "" && name == "coalesce" && len(args) > 1 && slices.ContainsFunc(args[1:], isComputed) {
 		return p.b.firstPresent(args, e.Span())
 	}

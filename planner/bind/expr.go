@@ -44,7 +44,7 @@ func (p *exprContext) expr(e ast.Expr) (expr.Expr, error) {
 	if err := p.b.descend(); err != nil {
 		return nil, err
 	}
-	x, err := p.checkingConversions(e)
+	x, err := p.tracingOperands(e)
 	if err != nil {
 		return nil, err
 	}
@@ -112,7 +112,7 @@ func (p *exprContext) exprByKind(e ast.Expr) (expr.Expr, error) {
 		if err != nil {
 			return nil, err
 		}
-		return fieldsOf(x, []ast.Ident{e.Name})
+		return p.b.fieldsOf(x, []ast.Ident{e.Name})
 	case *ast.InQuery, *ast.Exists, *ast.Quantified, *ast.Subquery:
 		return p.subquery(e)
 	case *ast.Tuple:
@@ -151,7 +151,9 @@ func (p *exprContext) callOf(name string, at diag.Span, args ...ast.Expr) (expr.
 	if x := p.b.textOverload(m, p.b.own(name), bound); x != nil || m.Err != nil {
 		return x, m.Err
 	}
-	return p.b.newCall(p.b.own(name), bound, at)
+	return p.b.callOnSampled(name, bound, func(args []expr.Expr) (expr.Expr, error) {
+		return p.b.newCall(p.b.own(name), args, at)
+	})
 }
 
 // own returns winnow's internal name for the scalar function that has the given name in the current dialect.
@@ -219,7 +221,7 @@ func splitAnd(e ast.Expr, list []ast.Expr) []ast.Expr {
 func (p *exprContext) name(parts []ast.Ident) (expr.Expr, error) {
 	first := parts[0].Name
 	if x, ok := p.params[first]; ok {
-		return fieldsOf(x, parts[1:])
+		return p.b.fieldsOf(x, parts[1:])
 	}
 	if len(parts) == 1 && first == "grouping__id" && p.groups != nil && (p.groups.sets != nil || len(p.scope.match(parts)) == 0) {
 		return p.groups.groupingID(parts[0].Span())
@@ -227,13 +229,13 @@ func (p *exprContext) name(parts []ast.Ident) (expr.Expr, error) {
 	bare := p.aliases != nil && len(parts) == 1 || p.aliases != nil && len(p.scope.match(parts[:2])) == 0
 	if bare && p.aliasFirst != nil && p.aliasFirst(parts[0]) {
 		if x := p.aliases(first); x != nil {
-			return fieldsOf(x, parts[1:])
+			return p.b.fieldsOf(x, parts[1:])
 		}
 	}
 	col, fields, ok, err := p.scope.resolve(parts)
 	if err != nil {
 		if key, isKey := p.onlyKey(parts); isKey {
-			return fieldsOf(p.scope.read(key, spanOf(parts)), parts[1:])
+			return p.b.fieldsOf(p.scope.read(key, spanOf(parts)), parts[1:])
 		}
 		return nil, err
 	}
@@ -242,17 +244,17 @@ func (p *exprContext) name(parts []ast.Ident) (expr.Expr, error) {
 			return nil, diag.At(spanOf(name), diag.Unknown, "no column %q in the tables of the subquery", text(name)).
 				WithHint("to refer to a column of the enclosing query, qualify it with its table alias")
 		}
-		if p.b.paths > 0 && p.b.env.Outer != nil && len(parts) == len(fields)+1 && len(p.scope.match(parts[:1])) == 0 {
-			p.b.env.Outer(first)
+		if p.b.paths > 0 && p.b.env.Unseen != nil && len(parts) == len(fields)+1 && len(p.scope.match(parts[:1])) == 0 {
+			p.b.env.Unseen(first)
 		}
 		if err := p.b.checkRepeated(p.scope.column(col.ID), col.At); err != nil {
 			return nil, err
 		}
-		return fieldsOf(col, fields)
+		return p.b.fieldsOf(col, fields)
 	}
 	if bare {
 		if x := p.aliases(first); x != nil {
-			return fieldsOf(x, parts[1:])
+			return p.b.fieldsOf(x, parts[1:])
 		}
 	}
 	if len(parts) == 1 && slices.Contains(plainCalls, first) {
@@ -290,10 +292,10 @@ var plainCalls = []string{
 const onlyConstants = "a constant expression"
 
 // fieldsOf returns an expression that reads a nested struct field of x. names is the path to the field.
-func fieldsOf(x expr.Expr, names []ast.Ident) (expr.Expr, error) {
+func (b *binder) fieldsOf(x expr.Expr, names []ast.Ident) (expr.Expr, error) {
 	for _, n := range names {
 		var err error
-		if x, err = meaning.NewCall("getfield", []expr.Expr{x, expr.String(n.Name)}, x.Span().Join(n.Span())); err != nil {
+		if x, err = b.member(x, n); err != nil {
 			return nil, err
 		}
 	}

@@ -37,8 +37,10 @@ type Target struct {
 
 // Insert binds INSERT … SELECT and INSERT … VALUES.
 func Insert(env *Env, ins *ast.Insert) (*Target, error) {
-	b := newBinder(env)
-	defer b.memory.Close()
+	return bindFitting(env, func(b *binder) (*Target, error) { return b.topInsert(ins) })
+}
+
+func (b *binder) topInsert(ins *ast.Insert) (*Target, error) {
 	b.noteTime(ins)
 	with, err := b.declare(ins.With, nil)
 	if err != nil {
@@ -54,8 +56,10 @@ func Insert(env *Env, ins *ast.Insert) (*Target, error) {
 
 // MultiInsert binds FROM source INSERT … INSERT …. The plans share the source through a logical.Shared with the same ID.
 func MultiInsert(env *Env, ins *ast.MultiInsert) ([]*Target, error) {
-	b := newBinder(env)
-	defer b.memory.Close()
+	return bindFitting(env, func(b *binder) ([]*Target, error) { return b.topMultiInsert(ins) })
+}
+
+func (b *binder) topMultiInsert(ins *ast.MultiInsert) ([]*Target, error) {
 	b.noteTime(ins)
 	with, err := b.declare(ins.With, nil)
 	if err != nil {

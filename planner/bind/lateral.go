@@ -118,7 +118,18 @@ func (p *exprContext) tableFunction(input logical.Node, call *ast.Call, names []
 			return nil, err
 		}
 	}
-	args, err = meaning.Arguments(args, funcs.AsCast.Each, func(args []funcs.Arg) ([]arrow.DataType, error) {
+	if args, err = p.b.withDocument(f.Name, args); err != nil {
+		return nil, err
+	}
+	return withContainers(p.b, args, names, func(args []expr.Expr) (*logical.Generate, error) {
+		return p.tableCall(input, call, args, names)
+	})
+}
+
+// tableCall is tableFunction with the bound arguments.
+func (p *exprContext) tableCall(input logical.Node, call *ast.Call, args []expr.Expr, names []ast.Ident) (*logical.Generate, error) {
+	f := funcs.FindTable(call.Name.Name())
+	args, err := meaning.Arguments(args, funcs.AsCast.Each, func(args []funcs.Arg) ([]arrow.DataType, error) {
 		bound, err := f.Bind(args)
 		return bound.Casts, err
 	})
@@ -143,6 +154,7 @@ func (p *exprContext) tableFunction(input logical.Node, call *ast.Call, names []
 		}
 		g.Out = append(g.Out, p.b.field("", name, c.Type))
 	}
+	p.b.traceGenerated(g)
 	return g, nil
 }
 

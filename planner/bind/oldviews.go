@@ -73,8 +73,10 @@ func (b *binder) fittingColumns(t *catalog.Table, q *ast.Query, level compat.Lev
 
 // CurrentView returns the view t with the level, text and columns that a new view of the same meaning needs.
 func CurrentView(env *Env, t *catalog.Table) (*catalog.Table, error) {
-	b := newBinder(env)
-	defer b.memory.Close()
+	return bindFitting(env, func(b *binder) (*catalog.Table, error) { return b.currentView(t) })
+}
+
+func (b *binder) currentView(t *catalog.Table) (*catalog.Table, error) {
 	b.recreates = true
 	bound, err := b.viewQuery(t)
 	if err != nil {

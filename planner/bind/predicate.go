@@ -25,6 +25,9 @@ func (b *binder) comparedValues(m *exprBuilder, op ast.Op, args ...expr.Expr) []
 
 func (b *binder) comparedBy(m *exprBuilder, rule meaning.WordRule, op ast.Op, args ...expr.Expr) []expr.Expr {
 	args = b.comparedFractions(args...)
+	if op == ast.OpEq || op == ast.OpNe {
+		args = b.equatedWithWords(m, op, args)
+	}
 	if !slices.ContainsFunc(args, meaning.Has) {
 		return args
 	}

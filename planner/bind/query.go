@@ -316,17 +316,23 @@ func (b *binder) unify(in []logical.Node, e *ast.SetOp) ([]logical.Field, error)
 		fields[i] = n.Fields()
 	}
 	types := make([]arrow.DataType, len(first))
+	places := make([]int32, len(first))
 	for k := range first {
+		var sides []expr.Expr
+		for i := range in {
+			sides = append(sides, fields[i][k].Column(e.Span()))
+		}
 		t, err := commonType(len(in), func(i int) arrow.DataType { return fields[i][k].T })
 		if err != nil {
+			b.wantNestedAsText(sides)
 			return nil, diag.Place(err, e.Span())
 		}
-		types[k] = t
+		types[k], places[k] = t, b.numbered(b.placesAmong(t, sides))
 	}
 	out := make([]logical.Field, len(first))
 	for k, f := range first {
 		out[k] = b.field("", f.Name, types[k])
-		out[k].Title = f.Title
+		out[k].Title, out[k].Places = f.Title, places[k]
 		for i := range in {
 			out[k].Tenths = out[k].Tenths || fields[i][k].Tenths
 		}

@@ -42,6 +42,9 @@ func (b *binder) inTenths(x expr.Expr) bool {
 func (b *binder) resultField(name string, t arrow.DataType, sources ...expr.Expr) logical.Field {
 	f := b.field("", name, t)
 	f.Tenths = slices.ContainsFunc(sources, b.inTenths)
+	if !datatype.IsNumeric(t) { // a number may be a count or a sum
+		f.Places = b.numbered(b.placesAmong(t, sources))
+	}
 	return f
 }
 

@@ -41,7 +41,7 @@ func (b *binder) readable(t *catalog.Table, alias string, at diag.Span) (rel rel
 		return b.scan(whole, alias, at), true, nil
 	default: // the session's settings of how files are read could make errors of values that are hidden
 		leave := b.within(*b.env, b.d, b.db, r)
-		rel, isScan = b.scan(g.Table, alias, at), true
+		rel, isScan = b.scanAsDeclared(g.Table, alias, at), true
 		leave()
 	}
 	if err != nil || g.All {

@@ -100,6 +100,11 @@ func (p *exprContext) starOfRow(row ast.Expr, sql string) ([]starColumn, error) 
 		return nil, err
 	}
 	names, ok := structFields(x.Type())
+	if !ok && p.b.isJSON(x) {
+		names = fieldNames(p.b.shapeAt(p.b.placesOf(x)))
+		names = slices.DeleteFunc(names, func(name string) bool { return name == datatype.ItemStep })
+		ok = len(names) > 0
+	}
 	if !ok {
 		return nil, diag.At(row.Span(), diag.Type, "%s.* needs a table or a struct, not %s", sql, datatype.Name(x.Type()))
 	}
@@ -117,7 +122,7 @@ func (p *exprContext) starOfRow(row ast.Expr, sql string) ([]starColumn, error) 
 		field := ast.Ident{Pos: at, Name: name}
 		out[i] = starColumn{name: name, computed: !isName,
 			e: &ast.Field{Pos: at, X: row, Name: field}, sql: sql + "." + ast.QuoteName(name)}
-		if out[i].bound, err = fieldsOf(x, []ast.Ident{field}); err != nil {
+		if out[i].bound, err = p.b.fieldsOf(x, []ast.Ident{field}); err != nil {
 			return nil, err
 		}
 	}

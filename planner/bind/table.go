@@ -196,8 +196,8 @@ var hiddenColumns = [...]struct {
 	{"$raw", logical.Line, datatype.String},
 }
 
-// scan returns the rows of table t: its data columns, its partition columns and the hidden virtual columns.
-func (b *binder) scan(t *catalog.Table, alias string, at diag.Span) relation {
+// scanAsDeclared returns the rows of table t: its data columns, its partition columns and the hidden virtual columns.
+func (b *binder) scanAsDeclared(t *catalog.Table, alias string, at diag.Span) relation {
 	t = TableAtLevel(b.asSet(t), b.assumedLevel())
 	n := &logical.Scan{Table: t, Alias: alias, ID: b.id(), At: at, Recursive: b.recursive(t), Strict: b.strict(t)}
 	n.InView = len(b.views) > 0
@@ -345,7 +345,8 @@ func (b *binder) view(t *catalog.Table, alias string, at diag.Span) (relation, e
 	p := &logical.Project{Input: n.Node, Barrier: b.closed > closed}
 	for i, c := range t.AllColumns() {
 		c.Type = funcs.WithRoomFor(c.Type, fields[i].T)
-		if inferred || n.mended || gainedDigits(t.View.Dialect, c.Type, fields[i].T) || outranksStored(fields[i].T, c.Type) {
+		isRetyped := fields[i].Places > 0 && len(b.asText) > 0
+		if inferred || isRetyped || n.mended || gainedDigits(t.View.Dialect, c.Type, fields[i].T) || outranksStored(fields[i].T, c.Type) {
 			c.Type = fields[i].T
 		}
 		if becameText := datatype.IsText(fields[i].T) && datatype.IsNumeric(c.Type); becameText {
@@ -360,6 +361,9 @@ func (b *binder) view(t *catalog.Table, alias string, at diag.Span) (relation, e
 		p.Out = append(p.Out, b.field(alias, c.Name, e.Type()))
 		p.Out[i].Hidden = n.mended && fields[i].Hidden
 		p.Out[i].Origin = fields[i].Origin
+		if b.env.Rights != nil && !b.env.Rights.Owns(t) { // the text of a struct has keys that the view does not show
+			p.Out[i].Places = 0
+		}
 	}
 	cols := slices.DeleteFunc(columnsOf(p, alias), func(c column) bool { return c.Hidden && b.recreates })
 	return b.withTime(t, relation{node: p, cols: cols}, alias), nil

@@ -31,14 +31,17 @@ func (b *binder) unnest(u *ast.Unnest, c fromCtx) (relation, error) {
 	if err != nil {
 		return relation{}, err
 	}
-	gen := &unnesting{b: b, left: left, ref: u}
-	if err := gen.elements(args); err != nil {
+	gen, err := withContainers(b, args, u.Columns, func(args []expr.Expr) (*unnesting, error) {
+		gen := &unnesting{b: b, left: left, ref: u}
+		if err := gen.elements(args); err != nil {
+			return nil, err
+		}
+		return gen, b.rename(gen.out, u.Columns, u.Span())
+	})
+	if err != nil {
 		return relation{}, err
 	}
 	shown := gen.out
-	if err := b.rename(shown, u.Columns, u.Span()); err != nil {
-		return relation{}, err
-	}
 	for i := range shown {
 		shown[i].Qualifier = u.Alias.Name
 	}
@@ -153,7 +156,7 @@ func (g *unnesting) project(n *logical.Generate, elements []expr.Expr) error {
 		p.Exprs, p.Out = append(p.Exprs, f.Column(at)), append(p.Out, f)
 	}
 	add := func(name string, e expr.Expr) {
-		f := g.b.field("", name, e.Type())
+		f := g.b.fieldFor("", name, e)
 		p.Exprs, p.Out = append(p.Exprs, e), append(p.Out, f)
 		g.out = append(g.out, column{Field: f})
 	}
@@ -200,6 +203,7 @@ func (g *unnesting) function(input logical.Node, name string, args []expr.Expr) 
 	for _, c := range bound.Columns {
 		n.Out = append(n.Out, g.b.field("", c.Name, c.Type))
 	}
+	g.b.traceGenerated(n)
 	return n, nil
 }
 

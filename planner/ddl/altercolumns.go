@@ -126,7 +126,9 @@ func renameInProperties(t *catalog.Table, from, to string) {
 		return
 	}
 	t.Props, t.Format.Props = maps.Clone(t.Props), maps.Clone(t.Format.Props)
-	own := []settings.Setting[string]{property.ColumnFormats, property.Currency, property.Mostly, property.Notation}
+	own := []settings.Setting[string]{
+		property.ColumnFormats, property.Currency, property.Mostly, property.Notation, property.Shape,
+	}
 	detected := property.Detect.Get(t.Properties())
 	if slices.Contains(detected, property.DetectHeader) || slices.Contains(detected, property.DetectColumns) {
 		own = append(own, property.Mapping)

@@ -110,7 +110,11 @@ func fieldsOf(t *catalog.Table) (all []Field) {
 		all = append(all, Field{Column: c.Name, Type: c.Type})
 	}
 	for i := 0; i < len(all); i++ {
-		if s, ok := all[i].Type.(*arrow.StructType); ok && !datatype.HasUnion(s) {
+		typ := all[i].Type
+		if shape, ok := t.Props[property.Shape.For(all[i].Name()).Key]; ok && datatype.IsText(typ) {
+			typ, _ = datatype.Parse(shape) // the definition of the table has checked it
+		}
+		if s, ok := typ.(*arrow.StructType); ok && !datatype.HasUnion(s) {
 			for _, f := range s.Fields() {
 				all = append(all, all[i].child(strings.ToLower(f.Name), f.Type))
 			}

@@ -105,6 +105,10 @@ func (b *builder) value(s Source) expr.Expr {
 func (b *builder) field(f Field) expr.Expr {
 	x := b.row(f.Column)
 	for _, name := range f.Path {
+		if b.Err == nil && datatype.IsText(x.Type()) { // JSON text with a shape
+			member := datatype.Struct(arrow.Field{Name: name, Type: datatype.String})
+			x = b.Call(funcs.JSONAs, x, expr.String(datatype.Name(member)))
+		}
 		if b.Err == nil && x.Type().ID() == arrow.MAP {
 			x = b.Call("element_at", x, expr.String(name))
 		} else {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // Create returns the statement of DDL as a syntax tree. It is not parsed from that text, because files can have names
@@ -36,6 +37,22 @@ func columnDefs(columns []Column) (defs []ast.ColumnDef, _ error) {
 }
 
 func (g *Guess) tableProps() []ast.Property { return propertiesOf(g.Table, g.mostlyProps()) }
+
+// AddPropsOf adds the properties that another table needs to read the column c of g.
+func (g *Guess) AddPropsOf(c Column, ofSerDe, ofTable map[string]string) {
+	alone := Guess{Columns: []Column{c}}
+	for _, p := range g.Props {
+		if p.Key == property.Mapping.For(c.Name).Key || p == (Prop{property.JSONRest.Key, c.Name}) {
+			ofSerDe[p.Key] = p.Value
+		}
+	}
+	for _, p := range alone.columnProps() {
+		ofSerDe[p.Key] = p.Value
+	}
+	for _, p := range alone.mostlyProps() {
+		ofTable[p.Key] = p.Value
+	}
+}
 
 // storage returns the clauses ROW FORMAT, which can be nil, and STORED.
 func (g *Guess) storage() (*ast.RowFormat, *ast.Stored) {

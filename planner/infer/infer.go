@@ -71,13 +71,14 @@ type Column struct {
 	Sure       int      // percent of the values in the sample that are of the type
 	Note       string   // why it may have another type; "" if nothing suggests that
 	Misfits    []Misfit
-	Mostly     []Prop      // values of property.Mostly, by the path below the column, such as "" or ".field"
-	values     []cell      // of the sample, without words for missing ones
-	place      *jsonPlace  // takes the place of values for JSON
-	damaged    bool        // some values are not of the type, and no other type is wanted for them
-	unseen     []unseenKey // the places in it for which the sample of JSON has no value
-	mostly     *Column     // for a string column: the column inferred from most of its values
-	patterned  bool        // Formats begins with a pattern that the user has stated
+	Mostly     []Prop     // values of property.Mostly, by the path below the column, such as "" or ".field"
+	Shapes     []Prop     // values of property.Shape, likewise
+	values     []cell     // of the sample, without words for missing ones
+	place      *jsonPlace // takes the place of values for JSON
+	damaged    bool       // some values are not of the type, and no other type is wanted for them
+	unseen     []string   // the places in it for which the sample of JSON has no value
+	mostly     *Column    // for a string column: the column inferred from most of its values
+	patterned  bool       // Formats begins with a pattern that the user has stated
 }
 
 // Misfit is a value or line that does not fit the guess.

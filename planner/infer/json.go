@@ -85,27 +85,22 @@ type jsonTyper struct {
 	taken   map[string]bool   // the names of all keys at any depth, and those that were made up; nil until one is made up
 	renamed map[string]string // the made-up names by their keys
 	top     *jsonPlace
-	unseen  []unseenKey // of the current column
-	mostly  []Prop      // likewise
+	unseen  []string // of the current column: the paths below it that have only null, [] or {}
+	mostly  []Prop   // of that column
+	shapes  []Prop   // likewise
 }
 
-// unseenKey is a JSON path for which the sample has only null, [] or {}.
-type unseenKey struct {
-	path string // below its column, as in property.JSONStrings
-	key  string // the innermost one, in lower case
-}
-
-// Unseen returns the JSON paths that were given a default type because the sample has no value for them. It returns them in two forms: as paths for
-// property.JSONStrings, and as lower-case keys.
-func (g *Guess) Unseen() (paths, keys []string) {
+// Unseen returns the JSON paths that were given a default type because the sample has no value for them, as for
+// property.JSONStrings.
+func (g *Guess) Unseen() (paths []string) {
 	for _, c := range g.Columns {
-		for _, u := range c.unseen {
+		for _, path := range c.unseen {
 			if !c.Stated {
-				paths, keys = append(paths, property.PathName(c.Name)+u.path), append(keys, u.key)
+				paths = append(paths, property.PathName(c.Name)+path)
 			}
 		}
 	}
-	return paths, keys
+	return paths
 }
 
 // survey collects the keys and value types of all records in files, and returns the root of the resulting tree. It reads the starts of all files before
@@ -162,7 +157,7 @@ func (t *jsonTyper) columns(top *jsonPlace) {
 		rest.more = &jsonPlace{kinds: jsonText}
 	}
 	for _, f := range fields {
-		t.g.Columns = append(t.g.Columns, t.column(t.name(f, maxColumnName), f.name, &f.jsonPlace))
+		t.g.Columns = append(t.g.Columns, t.column(t.name(f, maxColumnName), &f.jsonPlace))
 	}
 	if rest.more != nil || len(fields) == 0 && top.objects > 0 {
 		rest.kinds |= jsonObject
@@ -174,7 +169,7 @@ func (t *jsonTyper) columns(top *jsonPlace) {
 	if len(fields) > 0 {
 		name = t.unused("other")
 	}
-	c := t.column(name, "", &rest)
+	c := t.column(name, &rest)
 	if len(fields) > 0 {
 		c.Note, c.Tell = "holds the keys without a column, and records that are not objects", true
 		c.Harmless = true
@@ -184,7 +179,7 @@ func (t *jsonTyper) columns(top *jsonPlace) {
 }
 
 // column returns the column for a JSON path. Quoted values are treated as strings, unless they are times.
-func (t *jsonTyper) column(name, key string, p *jsonPlace) Column {
+func (t *jsonTyper) column(name string, p *jsonPlace) Column {
 	c := Column{Name: name, Sure: 100, place: p}
 	if values := present(p.times); p.kinds == jsonText && !p.words && len(values) > 0 {
 		first := values[:min(len(values), notedValues)]
@@ -198,16 +193,16 @@ func (t *jsonTyper) column(name, key string, p *jsonPlace) Column {
 			c.values = values
 		}
 	}
-	t.unseen, t.mostly = nil, nil
-	typ, note := t.typeOf(p, unseenKey{key: key})
+	t.unseen, t.mostly, t.shapes = nil, nil, nil
+	typ, note := t.typeOf(p, "")
 	c.Type, c.Note = ast.TypeOf(typ).String(), note
-	c.unseen, c.Mostly = t.unseen, t.mostly
+	c.unseen, c.Mostly, c.Shapes = t.unseen, t.mostly, t.shapes
 	c.Tell = c.Type == "string" && p.kinds&(jsonNumber|jsonBoolean) != 0
 	return c
 }
 
 // typeOf returns the SQL type of the values at the JSON path p, and a note if the type is uncertain.
-func (t *jsonTyper) typeOf(p *jsonPlace, at unseenKey) (typ arrow.DataType, note string) {
+func (t *jsonTyper) typeOf(p *jsonPlace, at string) (typ arrow.DataType, note string) {
 	switch p.kinds {
 	case 0:
 		t.unseen = append(t.unseen, at)
@@ -225,7 +220,10 @@ func (t *jsonTyper) typeOf(p *jsonPlace, at unseenKey) (typ arrow.DataType, note
 		return t.object(p, at)
 	}
 	if typ := p.mostlyName(); typ != "" {
-		t.mostly = append(t.mostly, Prop{at.path, typ})
+		t.mostly = append(t.mostly, Prop{at, typ})
+	}
+	if shape := t.shapeOf(p); datatype.IsNested(shape) {
+		t.shapes = append(t.shapes, Prop{at, datatype.Name(shape)})
 	}
 	return datatype.String, "unsure: values of several types"
 }
@@ -264,31 +262,73 @@ func (n jsonNumbers) typeOf() (typ arrow.DataType, note string) {
 }
 
 // object returns the SQL type of the JSON objects at p. The type is a struct, or a map if the keys look more like data than like field names.
-func (t *jsonTyper) object(p *jsonPlace, at unseenKey) (typ arrow.DataType, note string) {
+func (t *jsonTyper) object(p *jsonPlace, at string) (typ arrow.DataType, note string) {
 	if len(p.fields) == 0 && p.more == nil {
 		t.unseen = append(t.unseen, at)
 		return datatype.Map(datatype.String, datatype.String), "unsure: the sample has empty objects only"
 	}
 	fields := distinct(p.fields)
-	if p.more != nil || len(fields) > maxJSONFields || t.grows(fields) || t.wasEmpty(p) || keysAreData(p, fields) {
-		values := &jsonPlace{}
-		for _, f := range fields {
-			values.merge(&f.jsonPlace)
-		}
-		values.merge(p.more)
+	if values := t.mapValues(p, fields); values != nil {
 		item, _ := t.typeOf(values, at)
+		if values.kinds == jsonText|jsonNumber && values.mostlyName() == "" { // some keys may have only numbers
+			t.shapes = append(t.shapes, Prop{at, datatype.Name(datatype.Void)})
+		}
 		return datatype.Map(datatype.String, item), "unsure: might be a struct"
 	}
 	parts := make([]arrow.Field, len(fields))
 	for i, f := range fields {
 		name := t.name(f, 0)
-		typ, own := t.typeOf(&f.jsonPlace, unseenKey{at.path + "." + property.PathName(name), f.name})
+		typ, own := t.typeOf(&f.jsonPlace, at+"."+property.PathName(name))
 		parts[i] = arrow.Field{Name: name, Type: typ}
 		if note == "" && own != "" && own != noValue {
 			note = name + ": " + own
 		}
 	}
 	return datatype.Struct(parts...), note
+}
+
+// mapValues returns the values of all keys if the objects at p are maps, and otherwise nil.
+func (t *jsonTyper) mapValues(p *jsonPlace, fields []*jsonField) *jsonPlace {
+	isMap := p.more != nil || len(fields) > maxJSONFields || t.grows(fields) || t.wasEmpty(p) || keysAreData(p, fields)
+	if !isMap {
+		return nil
+	}
+	values := &jsonPlace{}
+	for _, f := range fields {
+		values.merge(&f.jsonPlace)
+	}
+	values.merge(p.more)
+	return values
+}
+
+// shapeOf returns the shape of the values at p, for property.Shape. Scalars among objects and arrays do not count.
+func (t *jsonTyper) shapeOf(p *jsonPlace) arrow.DataType {
+	fields := distinct(p.fields)
+	switch {
+	case p.kinds == jsonText, p.kinds == jsonBoolean, p.kinds == jsonNumber:
+		typ, _ := t.typeOf(p, "")
+		return typ
+	case len(fields) == 0 && p.item != nil:
+		return datatype.Array(t.shapeOf(p.item))
+	case len(fields) == 0:
+		return datatype.Void
+	}
+	if values := t.mapValues(p, fields); values != nil {
+		return datatype.Map(datatype.String, t.shapeOf(values))
+	}
+	var parts []arrow.Field
+	for _, f := range fields {
+		if ast.Quotable(f.name) && !f.first.clash && f.name != datatype.ItemStep {
+			parts = append(parts, arrow.Field{Name: f.name, Type: t.shapeOf(&f.jsonPlace)})
+		}
+	}
+	if p.item != nil {
+		parts = append(parts, arrow.Field{Name: datatype.ItemStep, Type: t.shapeOf(p.item)})
+	}
+	if parts == nil {
+		return datatype.Void
+	}
+	return datatype.Struct(parts...)
 }
 
 // growingParts is the threshold for treating the keys of a JSON object as unbounded. It is reached once scans have stopped this many times because the

@@ -125,14 +125,21 @@ func fitsDouble(number string) bool { return len(number) <= textvalue.SafeDigits
 func isPlainNumber(mostly string) bool { return mostly == "bigint" || mostly == "double" }
 
 // AllowFractions is for a sample that is only a part of the data. A scan does not check the numbers in a string column,
-// so it cannot correct the guess that all of them are integers.
+// so it cannot correct the guess that all of them are integers. Where the sample has no value, any may appear.
 func (g *Guess) AllowFractions() *Guess {
-	for _, c := range g.Columns {
+	for k, c := range g.Columns {
+		empty := c.unseen
+		if c.Type == "string" && c.Note == noValue {
+			empty = []string{""}
+		}
 		areIDs := c.mostly != nil && !all(c.mostly.values, fitsDouble)
 		for i, m := range c.Mostly {
 			if m.Value == "bigint" && !areIDs {
 				c.Mostly[i].Value = "double"
 			}
+		}
+		for _, path := range empty {
+			g.Columns[k].Mostly = append(g.Columns[k].Mostly, Prop{path, property.AnyType})
 		}
 	}
 	return g
@@ -144,6 +151,11 @@ func (g *Guess) mostlyProps() (props []Prop) {
 		for _, m := range c.Mostly {
 			if !c.Stated && !isTime(c.Type) {
 				props = append(props, Prop{property.Mostly.For(c.Name + m.Key).Key, m.Value})
+			}
+		}
+		for _, s := range c.Shapes {
+			if !c.Stated {
+				props = append(props, Prop{property.Shape.For(c.Name + s.Key).Key, s.Value})
 			}
 		}
 	}

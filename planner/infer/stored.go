@@ -10,20 +10,16 @@ type storedGuess struct {
 }
 
 type storedColumn struct {
-	Damaged bool        `json:",omitempty"`
-	Unseen  [][2]string `json:",omitempty"`
-	Mostly  *Column     `json:",omitempty"`
+	Damaged bool     `json:",omitempty"`
+	Unseen  []string `json:",omitempty"`
+	Mostly  *Column  `json:",omitempty"`
 }
 
 // Encode returns what is needed to define and query the table, for a cache. Invalid UTF-8 is not preserved.
 func (g *Guess) Encode() ([]byte, error) {
 	s := storedGuess{Guess: *g, Nested: g.nested, Delimited: g.delimited}
 	for _, c := range g.Columns {
-		d := storedColumn{Damaged: c.damaged, Mostly: c.mostly}
-		for _, u := range c.unseen {
-			d.Unseen = append(d.Unseen, [2]string{u.path, u.key})
-		}
-		s.Details = append(s.Details, d)
+		s.Details = append(s.Details, storedColumn{Damaged: c.damaged, Unseen: c.unseen, Mostly: c.mostly})
 	}
 	return json.Marshal(s)
 }
@@ -37,10 +33,7 @@ func Decode(b []byte) (*Guess, error) {
 	s.nested, s.delimited = s.Nested, s.Delimited
 	for i, d := range s.Details {
 		c := &s.Columns[i]
-		c.damaged, c.mostly = d.Damaged, d.Mostly
-		for _, u := range d.Unseen {
-			c.unseen = append(c.unseen, unseenKey{u[0], u[1]})
-		}
+		c.damaged, c.unseen, c.mostly = d.Damaged, d.Unseen, d.Mostly
 	}
 	return &s.Guess, nil
 }

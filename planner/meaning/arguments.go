@@ -77,6 +77,10 @@ func (b *builder) amongThemselves(args []expr.Expr, use funcs.Use) []expr.Expr {
 	case funcs.Compared:
 		return b.compared(args, use, WarnOfWords)
 	case funcs.Minimized, funcs.Maximized:
+		if areUntyped(args) {
+			return args
+		}
+		args = b.likeOthers(args)
 		texts := b.compared(args, funcs.Compared, WarnOfWords)
 		if hasWord := !slices.ContainsFunc(texts, isTyped) && slices.ContainsFunc(args, HasMixed); hasWord {
 			return texts
@@ -91,7 +95,7 @@ func (b *builder) alone(x expr.Expr, use funcs.Use) expr.Expr {
 	switch {
 	case use == funcs.AsTime && x.Type() == datatype.LogTime:
 		return b.call(funcs.ParsableTime, x)
-	case m == nil:
+	case m == nil, m.Open:
 		return x
 	case use == funcs.AllDigits && orderType(m) == datatype.MixedDecimal:
 		return b.comparable(x, WarnOfWords)
@@ -122,6 +126,9 @@ func (b *builder) accepted(args []expr.Expr, casts Signature) []expr.Expr {
 	if err != nil && !accepts(values) { // a sample cannot tell that all numbers are integers
 		values = logical.MapList(args, b.integers)
 	}
+	if err != nil && !accepts(values) {
+		values = logical.MapList(args, func(x expr.Expr) expr.Expr { return b.values(b.like(x, datatype.Bool)) })
+	}
 	if slices.Equal(values, args) || !accepts(values) {
 		return args
 	}
@@ -149,11 +156,14 @@ func (b *builder) argument(x expr.Expr, t arrow.DataType, use funcs.Use) expr.Ex
 	if use == funcs.Equated {
 		return b.mapMixed(x, func(x expr.Expr, _ *datatype.Mixed) expr.Expr { return b.present(x) })
 	}
-	if !HasMixed(x) || !isNested(x) {
+	if needsKey := isUntyped(x) || (HasMixed(x) && isNested(x)); !needsKey {
 		return x
 	}
 	switch use {
 	case funcs.Compared:
+		if datatype.Contains(t, datatype.IsUntyped) {
+			return b.sortKey(x, false)
+		}
 		return b.comparable(x, WarnOfWords)
 	case funcs.Minimized, funcs.Maximized:
 		return b.keyed(x, use == funcs.Maximized)

@@ -24,6 +24,13 @@ func NewCast(x expr.Expr, t arrow.DataType, at diag.Span) (expr.Expr, error) {
 	return x, b.err
 }
 
+// Labelled returns x as t, which differs from its type only in meanings.
+func Labelled(x expr.Expr, t arrow.DataType) (expr.Expr, error) {
+	var b builder
+	x = b.labelled(x, t)
+	return x, b.err
+}
+
 // Declared is NewCast for a type that a definition states, which cannot name the meanings that x has.
 func Declared(x expr.Expr, t arrow.DataType, at diag.Span) (expr.Expr, error) {
 	if datatype.Equal(x.Type(), t) {
@@ -52,7 +59,7 @@ func NewCase(whens []expr.When, els expr.Expr, at diag.Span) (expr.Expr, error) 
 	})
 	whens = slices.Clone(whens)
 	for i, w := range whens {
-		whens[i] = expr.When{Cond: b.values(w.Cond), Then: branches[i]}
+		whens[i] = expr.When{Cond: b.values(b.like(w.Cond, datatype.Bool)), Then: branches[i]}
 	}
 	x, err := expr.NewCase(whens, branches[len(whens)], at)
 	return x, cmp.Or(b.err, err)

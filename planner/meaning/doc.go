@@ -8,6 +8,8 @@
 //	canonical  one text for each value equality, groups and partitions; a word equals only itself
 //	sort key   words after all values  ORDER BY, and functions that sort or choose within containers
 //
+// A string of datatype.Untyped keeps its text in all uses but sort keys, casts and comparisons with typed values.
+//
 // ColumnTypes gives the columns of a table their types, which then pass through operators and containers like any other.
 // The binder builds all expressions with NewCall, NewCast, NewCase and Arguments. These choose the form from the casts
 // that a function asks for and the funcs.Uses that it declares. Erase ends the meanings, so that the optimizer, workers

@@ -136,6 +136,10 @@ func (b *builder) operand(x expr.Expr, t arrow.DataType, rule WordRule) expr.Exp
 		}
 		return b.mapParts(x, func(part expr.Expr, i int) expr.Expr { return b.operand(part, parts[i], rule) })
 	}
+	if datatype.IsUntyped(t) {
+		return x
+	}
+	x = b.like(x, t)
 	m := asMixed(x.Type())
 	switch {
 	case asMixed(t) != nil:

@@ -67,6 +67,8 @@ func declared(props map[string]string, t arrow.DataType, path string) arrow.Data
 	switch {
 	case own == logNotation && datatype.Equal(t, datatype.String):
 		return datatype.LogTime
+	case property.Mostly.For(path).Get(props) == property.AnyType && datatype.Equal(t, datatype.String):
+		return datatype.Untyped(path)
 	case value == nil || !datatype.IsText(t):
 		return t
 	}
@@ -105,7 +107,10 @@ func Declare(t *catalog.Table, c catalog.Column, source arrow.DataType) {
 		if isKey && !m.Canonical {
 			return leaf
 		}
-		t.Props[property.Mostly.For(path).Key], _, _ = strings.Cut(datatype.Name(m.Value), "(")
+		t.Props[property.Mostly.For(path).Key] = mostlyName(m.Value)
+		if m.Open {
+			t.Props[property.Mostly.For(path).Key] = property.AnyType
+		}
 		if m.Notation != "" && (isKey || !m.Canonical) {
 			t.Props[property.Notation.For(path).Key] = m.Notation
 		}

@@ -9,58 +9,113 @@ import (
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/format/columnar"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
+	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// fileColumn is a column as one file has it.
-type fileColumn struct {
-	arrow.Field
-	untyped int
-	path    string
+// searchedFooters is the number of files, from the newest on, whose footers a correction reads.
+const searchedFooters = 10_000
+
+// footers holds what was read of the files of a columnar table.
+type footers struct {
+	format  *columnar.Format
+	schemas []footer // each differs from the others
+	read    map[string]bool
+	rows    int64
+	all     bool // every file was read
 }
 
-// guessColumnar infers a table from the footers of a sample of files. The table has the union of their columns, each with the widest type found.
-func guessColumnar(ctx context.Context, format *columnar.Format, store connectors.Store, files []connectors.Object) (*infer.Guess, error) {
-	g := infer.Columnar(format)
-	var named, nameless [][]fileColumn
-	for _, o := range spread(files) {
+// footer is the schema of a file.
+type footer struct {
+	path     string
+	columns  []arrow.Field // as from columnar.StoredColumns
+	nameless bool
+}
+
+// guessColumnar infers a table from the footers of a sample of files.
+func guessColumnar(
+	ctx context.Context, format *columnar.Format, store connectors.Store, files []connectors.Object,
+) (*infer.Guess, *footers, error) {
+	sampled := spread(files)
+	s := &footers{format: format, read: map[string]bool{}, all: len(sampled) == len(files)}
+	for _, o := range sampled {
 		f, err := format.OpenObject(ctx, store, o)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		g.Records += int(f.Rows())
-		var columns []fileColumn
-		for i, c := range f.Columns() {
-			columns = append(columns, fileColumn{c, f.Untyped(i), o.Path})
-		}
-		if f.Nameless() {
-			nameless = append(nameless, columns)
-		} else {
-			named = append(named, columns)
-		}
+		s.add(o.Path, f)
 	}
+	return s.guess(), s, nil
+}
+
+func (s *footers) add(path string, f columnar.File) {
+	s.read[path] = true
+	s.rows += f.Rows()
+	columns := columnar.StoredColumns(f)
+	isSame := func(old footer) bool { return slices.EqualFunc(old.columns, columns, arrow.Field.Equal) }
+	if !slices.ContainsFunc(s.schemas, isSame) {
+		s.schemas = append(s.schemas, footer{path, columns, f.Nameless()})
+	}
+}
+
+// guess returns a table with the union of all columns and fields, each with the widest type found.
+func (s *footers) guess() *infer.Guess {
+	g := infer.Columnar(s.format)
+	g.Records = int(s.rows)
+	named := slices.DeleteFunc(slices.Clone(s.schemas), func(f footer) bool { return f.nameless })
+	nameless := slices.DeleteFunc(slices.Clone(s.schemas), func(f footer) bool { return !f.nameless })
 	var types []arrow.DataType // of the columns of g
-	var untyped []int          // how many of their parts have had only NULL
-	for file, columns := range slices.Concat(named, nameless) {
-		for i, c := range columns {
-			if byPosition := file >= len(named); byPosition && i < len(g.Columns) {
+	for _, f := range slices.Concat(named, nameless) {
+		for i, c := range f.columns {
+			if f.nameless && i < len(g.Columns) {
 				c.Name = g.Columns[i].Name
 			}
-			typ := ast.TypeSQL(c.Type)
 			at := slices.IndexFunc(g.Columns, func(known infer.Column) bool { return known.Name == c.Name })
-			switch {
-			case at < 0:
-				g.Columns = append(g.Columns, infer.Column{Name: c.Name, Type: typ, Sure: 100})
-				types, untyped = append(types, c.Type), append(untyped, c.untyped)
-			case g.Columns[at].Type == typ || c.untyped > untyped[at]:
-				untyped[at] = min(untyped[at], c.untyped)
-			case c.untyped < untyped[at] || columnar.Holds(c.Type, types[at]):
-				g.Columns[at].Type, types[at], untyped[at] = typ, c.Type, c.untyped
-			case g.Columns[at].Note == "":
-				g.Columns[at].Note = fmt.Sprintf("is %s in %s", typ, c.path)
+			if at < 0 {
+				g.Columns, types = append(g.Columns, infer.Column{Name: c.Name, Sure: 100}), append(types, c.Type)
+				continue
+			}
+			wider := columnar.Widened(types[at], c.Type)
+			if differs := !arrow.TypeEqual(types[at], c.Type); differs && g.Columns[at].Note == "" && !columnar.Holds(wider, c.Type) {
+				g.Columns[at].Note = fmt.Sprintf("is %s in %s", ast.TypeSQL(columnar.Declared(c.Type)), f.path)
+			}
+			types[at] = wider
+		}
+	}
+	for i, t := range types {
+		g.Columns[i].Type = ast.TypeSQL(columnar.Declared(t))
+	}
+	return g
+}
+
+// readFooters infers t again from the newest footers, and from that of the file at the path needed, which may be "".
+func (t *Table) readFooters(ctx context.Context, needed string) (changed bool, err error) {
+	files, all, err := t.searchable(ctx)
+	if err != nil {
+		return false, err
+	}
+	var wanted []connectors.Object
+	for i, o := range slices.Backward(files) {
+		if isNear := i < searchedFooters && !o.IsArchived(); (isNear || o.Path == needed) && !t.footers.read[o.Path] {
+			wanted = append(wanted, o)
+		}
+	}
+	const atOnce = 64 // a footer can be large
+	for some := range slices.Chunk(wanted, atOnce) {
+		opened, errs := make([]columnar.File, len(some)), make([]error, len(some))
+		slots.Parallel(len(some), func(i int) { opened[i], errs[i] = t.footers.format.OpenObject(ctx, t.store, some[i]) })
+		for i, err := range errs {
+			if err == nil {
+				t.footers.add(some[i].Path, opened[i])
+			} else if kind := diag.KindOf(err); kind != diag.BadFile && kind != diag.Unsupported { // the scan reports these
+				return false, err
 			}
 		}
 	}
-	return g, nil
+	t.footers.all = all && len(files) <= searchedFooters
+	before := t.definition()
+	err = t.setGuess(t.footers.guess())
+	return t.definition() != before, err
 }

@@ -21,10 +21,11 @@
 // The table of a query by path is marked as guessed, and its scan fails at a record that does not fit. Guesses.Correct
 // adds that record to the samples and infers the table again, and the coordinator restarts the statement. If the
 // statement names an unknown column, the files are searched for the name, within nearSearch or farSearch. If it does
-// not bind at all, it is tried against the plain form of the table (see plain.go).
+// not bind at all, it is tried against the plain form of the table (see plain.go). A columnar table is
+// corrected from the footers of its other files.
 //
-// Corrections end: a table is final once a misfit changes nothing or the wider type would make the statement invalid,
-// and all tables are after maxRounds. Values that do not fit a final table are NULL, with a warning.
+// Corrections end: a table is final once a misfit changes nothing, and all tables are after maxRounds.
+// Values that do not fit a final table are NULL, with a warning.
 //
 // A statement can restart only until it has returned a row, so package execution holds back its first rows for a while.
 // A later misfit is an error. Corrections last for one statement, so two statements can give a column different types.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -23,8 +24,9 @@ type Guesses struct {
 
 	list     []*guessed
 	rounds   int
-	searched map[string]bool // names and strings that were searched for
+	searched map[string]bool // names and strings that were searched for, and whether in all files
 	starred  bool            // the statement has a * in the place of columns
+	settled  bool            // see Settle
 	doubts   []needle        // what would change the meaning of the statement if the files had it
 	unbound  error           // why the statement did not bind before all tables got their plain forms
 	wrapped  string          // a table of the statement that has an envelope and no plain form
@@ -40,7 +42,6 @@ type guessed struct {
 	plain    *Table         // the plain form; nil until it is needed
 	enriched *Table         // what the plain form has replaced, or nil
 	bound    *catalog.Table // as the statement reads it
-	narrower *infer.Guess   // before the last misfit; nil once the statement is bound again
 	final    bool           // correcting it does not help, so values that do not fit are NULL and get a warning
 }
 
@@ -57,8 +58,8 @@ func (g *Guesses) Table(ctx context.Context, set *connectors.Set, path string, o
 		if err != nil {
 			return nil, err
 		}
-		isText := t.samples != nil || t.cached
-		at, g.list = len(g.list), append(g.list, &guessed{set: set, path: path, options: o, Table: t, final: !isText})
+		mayChange := t.samples != nil || t.cached || (t.footers != nil && !t.footers.all)
+		at, g.list = len(g.list), append(g.list, &guessed{set: set, path: path, options: o, Table: t, final: !mayChange})
 	}
 	t := g.list[at]
 	guessed, table := !t.final && g.rounds < maxRounds, t.Table
@@ -69,6 +70,9 @@ func (g *Guesses) Table(ctx context.Context, set *connectors.Set, path string, o
 	if err != nil {
 		return nil, err
 	}
+	if g.settled {
+		maps.DeleteFunc(bound.Props, property.IsAnyType)
+	}
 	bound.ByPath, bound.Guessed, t.bound = true, guessed, bound
 	return bound, nil
 }
@@ -76,7 +80,7 @@ func (g *Guesses) Table(ctx context.Context, set *connectors.Set, path string, o
 // watchingUnseen returns a variant of t for detecting wrongly inferred types. In the variant, columns that had no value in the sample accept only
 // strings. Any other value in such a column then triggers a correction of its type.
 func (t *Table) watchingUnseen() *Table {
-	paths, _ := t.Unseen()
+	paths := t.Unseen()
 	if len(paths) == 0 {
 		return t
 	}
@@ -95,9 +99,24 @@ func (g *Guesses) Any() bool {
 // inferred type is wrong.
 func (g *Guesses) Compared(text string) { g.doubts = append(g.doubts, valueNeedle(text)) }
 
-// Passed records that a name in a subquery was resolved to a column of an enclosing query. If the subquery's own files turn out to have a column of that
-// name, the name should refer to that column instead.
+// Passed records that a name would be bound otherwise if the files turned out to have it; see bind.Env.Unseen.
 func (g *Guesses) Passed(name string) { g.doubts = append(g.doubts, nameNeedle(name)) }
+
+// MayExist reports whether a search for name has ended before the last file.
+func (g *Guesses) MayExist(name string) bool {
+	all, done := g.searched[name]
+	return done && !all
+}
+
+// Settle is for a query that must return rows while it still waits for the values of columns that were empty in the
+// sample. They would come too late for a restart, so these columns stay strings. The result is for Correct, or nil.
+func (g *Guesses) Settle() error {
+	if g.settled {
+		return nil
+	}
+	g.settled = true
+	return errCorrected
+}
 
 // Starred notes that the statement may select columns that it does not name.
 func (g *Guesses) Starred() { g.starred = true }
@@ -112,7 +131,7 @@ var errCorrected = errors.New("an inferred table has changed")
 func (g *Guesses) Check(ctx context.Context) error {
 	g.unbound = nil
 	for _, t := range g.list {
-		if t.narrower = nil; t.bound != nil {
+		if t.bound != nil {
 			t.bound.Named = !g.starred
 		}
 	}
@@ -141,10 +160,6 @@ func (g *Guesses) refine(ctx context.Context, failed error) error {
 		return failed
 	case d.Misfit != nil:
 		return g.widen(ctx, d)
-	case d.Kind == diag.Type && g.undo():
-		return nil
-	case d.Kind == diag.Type:
-		return g.findNested(ctx, failed)
 	case d.Missing == "":
 		return failed
 	}
@@ -152,42 +167,15 @@ func (g *Guesses) refine(ctx context.Context, failed error) error {
 	if d.Hint != "" { // probably a misspelling
 		limit = nearSearch
 	}
+	wasOpen := g.MayExist(d.Missing)
 	changed, all, err := g.search(ctx, nameNeedle(d.Missing), limit)
-	if err != nil || changed {
+	if mayBindNow := !all && !wasOpen; err != nil || changed || mayBindNow {
 		return err
 	}
 	if !all {
 		told := *d
 		told.Hint = joinHints(d.Hint, fmt.Sprintf("only the newest %d MiB of the files were searched for it; to add a key, use the option types of read_json or read_log", limit>>20))
 		return &told
-	}
-	return failed
-}
-
-// undo reverts the most recent widening of an inferred type. It is used if the statement no longer type-checks, for example because x.field now refers
-// to a string. The values that caused the widening are then read as NULL, with a warning. undo returns false if there was no widening.
-func (g *Guesses) undo() (undone bool) {
-	for _, t := range g.list {
-		if t.narrower != nil {
-			t.Guess, t.narrower, t.final, undone = t.narrower, nil, true, true
-		}
-	}
-	return undone
-}
-
-// findNested implements Correct for type errors, such as those from x.field or x[0]. It searches the files for objects and arrays under the JSON keys
-// that had no value in the sample.
-func (g *Guesses) findNested(ctx context.Context, failed error) error {
-	var keys []string
-	for _, t := range g.list {
-		_, unseen := t.Unseen()
-		keys = append(keys, unseen...)
-	}
-	if len(keys) == 0 {
-		return failed
-	}
-	if changed, _, err := g.search(ctx, nestedNeedle(keys), farSearch); err != nil || changed {
-		return err
 	}
 	return failed
 }
@@ -207,16 +195,7 @@ func (g *Guesses) widen(ctx context.Context, failed *diag.Error) error {
 		if t.bound == nil || !t.bound.Guessed || redact.Text(t.bound.Location) != m.Location {
 			continue
 		}
-		found := []evidence{{path: m.File, records: m.Records, misfit: true}}
-		if len(m.Records) == 0 { // other files may have further columns
-			more, _, err := t.search(ctx, t.bound, anyName, nearSearch)
-			if err != nil {
-				return err
-			}
-			found = append(found, more...)
-		}
-		t.narrower = t.Guess
-		wider, err := t.add(ctx, found)
+		wider, err := t.addMisfit(ctx, m)
 		if err != nil {
 			return err
 		}
@@ -226,7 +205,7 @@ func (g *Guesses) widen(ctx context.Context, failed *diag.Error) error {
 		return failed
 	}
 	for _, t := range met {
-		t.final = !changed
+		t.final = t.final || !changed
 	}
 	return nil
 }
@@ -234,26 +213,54 @@ func (g *Guesses) widen(ctx context.Context, failed *diag.Error) error {
 // search looks for n in the files of all inferred tables and adds the matches to their samples. Each needle is searched for only once. The second result
 // reports whether every file was searched.
 func (g *Guesses) search(ctx context.Context, n needle, limit int64) (changed, all bool, err error) {
-	if g.searched[n.text] {
-		return false, true, nil
+	if all, done := g.searched[n.text]; done {
+		return false, all, nil
 	}
 	if g.searched == nil {
 		g.searched = map[string]bool{}
 	}
-	g.searched[n.text], all = true, true
+	all = true
 	for _, t := range g.list {
 		if t.bound == nil || !t.bound.Guessed {
 			continue
 		}
-		found, whole, err := t.search(ctx, t.bound, n, limit)
-		if err != nil {
-			return false, false, err
-		}
-		wider, err := t.add(ctx, found)
+		wider, whole, err := t.addMatches(ctx, n, limit)
 		if err != nil {
 			return false, false, err
 		}
 		changed, all = changed || wider, all && whole
 	}
+	g.searched[n.text] = all
 	return changed, all, nil
+}
+
+// addMisfit infers t again with the data that a scan has stopped at.
+func (t *guessed) addMisfit(ctx context.Context, m *diag.Misfit) (changed bool, err error) {
+	if t.footers != nil {
+		changed, err = t.readFooters(ctx, m.File)
+		t.final = t.footers.all
+		return changed, err
+	}
+	found := []evidence{{path: m.File, records: m.Records, misfit: true}}
+	if len(m.Records) == 0 { // other files may have further columns
+		more, _, err := t.search(ctx, t.bound, anyName, nearSearch)
+		if err != nil {
+			return false, err
+		}
+		found = append(found, more...)
+	}
+	return t.add(ctx, found)
+}
+
+// addMatches is Guesses.search for one table.
+func (t *guessed) addMatches(ctx context.Context, n needle, limit int64) (changed, all bool, err error) {
+	if t.footers != nil {
+		changed, err = t.readFooters(ctx, "")
+		return changed, t.footers.all, err
+	}
+	found, all, err := t.search(ctx, t.bound, n, limit)
+	if err == nil {
+		changed, err = t.add(ctx, found)
+	}
+	return changed, all, err
 }

@@ -134,7 +134,7 @@ func (g *Guesses) usePlain(ctx context.Context, wanted func(*guessed) bool) (cha
 		}
 		if wanted(t) {
 			t.enriched = t.Table
-			t.Table, t.narrower, t.final = t.plain, nil, t.plain.samples == nil
+			t.Table, t.final = t.plain, t.plain.samples == nil
 			g.searched, changed = nil, true
 		}
 	}

@@ -53,6 +53,7 @@ type Table struct {
 	store   connectors.Store
 	options infer.Options
 	samples []infer.Sample    // nil: the files are not text
+	footers *footers          // nil: they are not columnar
 	below   []string          // paths of the listed files, relative to the folder
 	notes   []warning.Warning // about the files, whatever the samples show
 
@@ -276,7 +277,9 @@ func headOf(ctx context.Context, store connectors.Store, files []connectors.Obje
 // guess samples some of the files and infers a table definition from the samples.
 func (t *Table) guess(ctx context.Context, files []connectors.Object, head []byte, e effort) (*infer.Guess, error) {
 	if format := serde.Recognize(head); format != nil {
-		return guessColumnar(ctx, format, t.store, files)
+		g, footers, err := guessColumnar(ctx, format, t.store, files)
+		t.footers = footers
+		return g, err
 	}
 	var refused error
 	t.samples, refused = t.sampleFiles(ctx, spread(files), e)

@@ -76,30 +76,6 @@ func valueNeedle(text string) needle {
 	}
 }
 
-// nestedNeedle returns a needle that matches a non-empty JSON object or array under one of the keys. The keys must be in lower case.
-func nestedNeedle(keys []string) needle {
-	const blanks = " \t\r\n"
-	return needle{text: "{" + strings.Join(keys, ","), literal: []byte(":"), matches: func(rec []byte) bool {
-		for at := 0; ; {
-			n := bytes.IndexAny(rec[at:], "{[")
-			if n < 0 {
-				return false
-			}
-			at += n + 1
-			before, isValue := bytes.CutSuffix(bytes.TrimRight(rec[:at-1], blanks), []byte(":"))
-			inside := bytes.TrimLeft(rec[at:], blanks)
-			if !isValue || len(inside) == 0 || inside[0] == '}' || inside[0] == ']' {
-				continue
-			}
-			before = bytes.TrimSuffix(bytes.TrimRight(before, blanks), []byte(`"`))
-			key := before[bytes.LastIndexByte(before, '"')+1:]
-			if slices.ContainsFunc(keys, func(k string) bool { return len(k) == len(key) && strings.EqualFold(k, string(key)) }) {
-				return true
-			}
-		}
-	}}
-}
-
 // searcher searches files for a needle, reading them the same way as a table scan.
 type searcher struct {
 	needle
@@ -124,9 +100,6 @@ func (t *Table) search(ctx context.Context, bound *catalog.Table, n needle, limi
 	if err != nil {
 		return nil, false, err
 	}
-	slices.SortFunc(files, func(a, b connectors.Object) int {
-		return cmp.Or(b.ModTime.Compare(a.ModTime), cmp.Compare(b.Path, a.Path))
-	})
 	refused := false // an archived object was not restored, so the others are not tried
 	for _, o := range files {
 		if refused && o.IsArchived() {
@@ -139,14 +112,19 @@ func (t *Table) search(ctx context.Context, bound *catalog.Table, n needle, limi
 			return nil, false, context.Cause(ctx)
 		} else if o.IsArchived() && diag.KindOf(err) == diag.Denied {
 			refused = true
-		} else if damaged := new(*textfile.DamagedError); err != nil && diag.KindOf(err) != diag.BadFile && !errors.As(err, damaged) { // the scan reports these
+		} else if err != nil && !isDamage(err) {
 			return nil, false, err
 		}
 	}
 	return s.found, all && s.left > 0, nil
 }
 
-// searchable returns the files of t that may be readable, up to searchedFiles, and reports whether these are all.
+// isDamage reports whether err is about the bytes of a file. A scan reports such errors.
+func isDamage(err error) bool {
+	return diag.KindOf(err) == diag.BadFile || errors.As(err, new(*textfile.DamagedError))
+}
+
+// searchable returns the files of t that may be readable, up to searchedFiles and newest first, and reports whether these are all.
 func (t *Table) searchable(ctx context.Context) (files []connectors.Object, all bool, err error) {
 	err = filesource.Each(ctx, t.set, t.Selection, func(o connectors.Object) error {
 		if len(files) == searchedFiles {
@@ -156,6 +134,9 @@ func (t *Table) searchable(ctx context.Context) (files []connectors.Object, all 
 			files = append(files, o)
 		}
 		return nil
+	})
+	slices.SortFunc(files, func(a, b connectors.Object) int {
+		return cmp.Or(b.ModTime.Compare(a.ModTime), cmp.Compare(b.Path, a.Path))
 	})
 	if errors.Is(err, filesource.ErrStop) {
 		return files, false, nil

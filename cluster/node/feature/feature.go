@@ -55,6 +55,8 @@ var all = []Feature{
 	{"strict mode refuses shifted fields", 13, isStrictAboutFields},
 	{"a warning of lost digits", 13, readsWrittenDoubles},
 	{"tables with a compatibility level", 13, readsProperty(settings.Compatibility.Key)},
+	{"checks of inferred strings and footers", 13, checksGuesses},
+	{"scalars in the place of inferred structs", 13, readsInferredFields},
 }
 
 // Needed returns the first protocol that has all features of the tasks of a plan, or 0 if they use none.
@@ -112,6 +114,26 @@ func readsProperty(key string) func(proto.Message) bool {
 		}
 		return false
 	}
+}
+
+// checksGuesses reports whether a scan must find misfits that its decoder does not.
+func checksGuesses(part proto.Message) bool {
+	scan, ok := part.(*winnowpb.Scan)
+	if !ok || !scan.Guessed {
+		return false
+	}
+	for key, value := range scan.Properties {
+		if property.IsAnyType(key, value) || strings.HasPrefix(key, property.Shape.For("").Key) {
+			return true
+		}
+	}
+	return !serde.HasRecords(scan.Format)
+}
+
+func readsInferredFields(part proto.Message) bool {
+	scan, ok := part.(*winnowpb.Scan)
+	hasFields := func(c *winnowpb.ScanColumn) bool { return len(c.Path) > 0 }
+	return ok && property.Exact.Get(scan.Properties) && slices.ContainsFunc(scan.Columns, hasFields)
 }
 
 // functionOf returns the name of the function of any kind that part calls, or "".

@@ -160,7 +160,8 @@ func (s *Statement) BindEnv(ctx context.Context) (*bind.Env, error) {
 	env := &bind.Env{
 		Context: ctx, Snapshot: snap, Session: s.Session, Rights: r, Closed: s.HideStatistics, Warn: s.Warn,
 		Steps:        func(distinct bool) (bind.Steps, error) { return s.newSteps(ctx, distinct) },
-		Incomparable: s.Guesses.Compared, Expanded: s.Guesses.Starred, Outer: s.Guesses.Passed,
+		Incomparable: s.Guesses.Compared, Expanded: s.Guesses.Starred, Unseen: s.Guesses.Passed,
+		MayExist: s.Guesses.MayExist,
 	}
 	if s.MayOffload() {
 		env.Foreign = func(t *catalog.Table) (*catalog.Table, error) {

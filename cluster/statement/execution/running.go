@@ -206,12 +206,12 @@ func (r *runningRows) holdBack(ctx context.Context) error {
 				return cmp.Or(err, r.Close())
 			}
 		case <-late:
-			return nil
+			return r.settleTypes()
 		case <-ctx.Done():
 			return nil // Next reports it
 		}
 	}
-	return nil
+	return r.settleTypes()
 }
 
 // takeRestart returns the error of a finished plan if the statement can run again. Otherwise it returns nil, and wait reports any error later.

@@ -15,9 +15,9 @@ type File interface {
 	Columns() []arrow.Field
 	// Names returns the names of Columns, and is cheaper.
 	Names() []string
-	// Untyped returns the number of leaves within column i that have no type and contain only NULL. Columns reports
-	// them as strings.
-	Untyped(i int) int
+	// Stored returns the type of column i, with void for the leaves that have no type and contain only NULL. Columns
+	// reports them as strings.
+	Stored(i int) arrow.DataType
 	// Nameless reports whether the writer made up the names, so that columns can only be matched by position.
 	Nameless() bool
 	// Named returns a copy whose leading columns have the given names. The other columns are dropped.
@@ -51,3 +51,6 @@ type Column struct {
 	// FromMetadata says that the metadata of a table format gives the type, so the user cannot declare another.
 	FromMetadata bool
 }
+
+// RowNumbers is the column in which pandas stores the numbers of the rows.
+const RowNumbers = "__index_level_0__"

@@ -111,7 +111,7 @@ func Holds(is, was arrow.DataType) bool {
 		})
 	}
 	switch {
-	case datatype.Equal(is, was), datatype.Equal(is, datatype.String), datatype.IsText(is) && datatype.IsText(was):
+	case isVoid(was), datatype.Equal(is, was), datatype.Equal(is, datatype.String), datatype.IsText(is) && datatype.IsText(was):
 		return true
 	case datatype.IsNumeric(was) && is.ID() == arrow.FLOAT64, was.ID() == arrow.DATE32 && IsTimestamp(is):
 		return true

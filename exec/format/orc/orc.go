@@ -64,7 +64,7 @@ const (
 func (f *file) Rows() int64                    { return f.rows }
 func (f *file) GroupRows(g int) int64          { return f.stripes[g].rows }
 func (f *file) Memory() int64                  { return f.memory }
-func (f *file) Untyped(int) int                { return 0 }
+func (f *file) Stored(i int) arrow.DataType    { return fieldsOf(f.columns[i : i+1])[0].Type }
 func (f *file) Distinct(columnar.Column) int64 { return 0 }
 func (f *file) Columns() []arrow.Field         { return fieldsOf(f.columns) }
 

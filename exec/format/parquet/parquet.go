@@ -94,8 +94,8 @@ func (f *File) Columns() []arrow.Field {
 	return out
 }
 
-// Untyped implements columnar.File.
-func (f *File) Untyped(i int) int { return f.fields[i].untyped() }
+// Stored implements columnar.File.
+func (f *File) Stored(i int) arrow.DataType { return f.fields[i].stored() }
 
 // Nameless implements columnar.File.
 func (f *File) Nameless() bool { return false }

@@ -138,28 +138,23 @@ func (n *node) isVoid() bool {
 	return n.kind == leafNode && n.col.LogicalType().Equals(schema.NullLogicalType{})
 }
 
-// untyped returns the number of leaf columns below n that have the logical type UNKNOWN.
-func (n *node) untyped() (count int) {
-	if n.isVoid() {
-		return 1
-	}
-	for _, k := range n.kids {
-		count += k.untyped()
-	}
-	return count
-}
-
 // natural returns the type that holds all values of n.
-func (n *node) natural() arrow.DataType {
+func (n *node) natural() arrow.DataType { return columnar.Declared(n.stored()) }
+
+// stored is like natural, but has void for leaves without a type.
+func (n *node) stored() arrow.DataType {
+	if n.isVoid() {
+		return datatype.Void
+	}
 	switch n.kind {
 	case listNode:
-		return datatype.Array(n.kids[0].natural())
+		return datatype.Array(n.kids[0].stored())
 	case mapNode:
-		return datatype.Map(n.kids[0].natural(), n.kids[1].natural())
+		return datatype.Map(n.kids[0].stored(), n.kids[1].stored())
 	case structNode:
 		fields := make([]arrow.Field, len(n.kids))
 		for i, k := range n.kids {
-			fields[i] = arrow.Field{Name: k.name, Type: k.natural()}
+			fields[i] = arrow.Field{Name: k.name, Type: k.stored()}
 		}
 		return datatype.Struct(fields...)
 	}

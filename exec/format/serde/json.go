@@ -39,6 +39,12 @@ type json struct {
 	earlier jsonScanner // see respelled
 }
 
+// ReadsJSON reports whether columns of a table with the given format and properties may come from JSON.
+func ReadsJSON(format string, props map[string]string) bool {
+	f, err := Lookup(format)
+	return err == nil && (f.JSON || f.Name == "cloudtrail" || f.Name == EnvelopeName)
+}
+
 func checkJSON(s *spec) error {
 	for i, c := range s.Columns {
 		if datatype.HasUnion(s.types[i]) {
@@ -347,6 +353,9 @@ func (d *json) structValue(s *jsonShape, c *colbuf.Column) bool {
 		ok = d.object(s, c.Children, row)
 	case first == '[' && !d.exact:
 		ok = d.positions(s, c.Children, row)
+	case d.exact && s.partial && !bytes.HasPrefix(d.b[d.i:], []byte(`"{`)): // it has none of the fields, so nothing is lost
+		c.AppendNull()
+		return d.skip()
 	default:
 		return d.wrong(c)
 	}

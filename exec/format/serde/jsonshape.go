@@ -23,6 +23,7 @@ type jsonShape struct {
 	fold    bool // keys match whatever their case
 	dots    bool // a dot in a key matches an underscore in a name
 	closed  bool // all fields are wanted, and other keys are counted as unknown
+	partial bool // only some fields are wanted
 	quoted  bool // a value that is not a string is invalid: see property.JSONStrings
 
 	members map[string]*jsonShape // of a map or a string: the wanted members by their folded keys; empty: all
@@ -156,7 +157,7 @@ func (s *jsonShape) keyOf(p props, name string) string {
 // newShape returns the jsonShape for type t, omitting the fields that paths does not select. rules supplies the flags that apply to a struct that is
 // read in full.
 func newShape(p props, t arrow.DataType, paths []string, rules jsonShape) *jsonShape {
-	s := &jsonShape{fold: rules.fold, dots: rules.dots, closed: rules.closed && len(paths) == 0}
+	s := &jsonShape{fold: rules.fold, dots: rules.dots, closed: rules.closed && len(paths) == 0, partial: len(paths) > 0}
 	switch t := t.(type) {
 	case *arrow.MapType:
 		s.kids = []*jsonShape{newShape(p, t.KeyType(), nil, rules), newShape(p, t.ItemType(), nil, rules)}

@@ -24,6 +24,7 @@ type buffers struct {
 	unfiltered unfiltered
 	cols       *colbuf.Columns
 	reader     *textfile.Reader
+	textChecks []*textCheck
 }
 
 // buffersKey is the key in Env.Shared of a scan's pool of reusable buffers.
@@ -39,7 +40,7 @@ func (s *scan) acquireBuffers() bool {
 		return false
 	}
 	s.table, s.filtering, s.decoder, s.cols, s.reader = r.table, r.decoder, r.decoder, r.cols, r.reader
-	s.forms, s.learning, s.unfiltered = r.forms, r.learning, r.unfiltered
+	s.forms, s.learning, s.unfiltered, s.textChecks = r.forms, r.learning, r.unfiltered, r.textChecks
 	s.findChunks()
 	return true
 }
@@ -53,6 +54,8 @@ func (s *scan) releaseBuffers() {
 	if joined || s.file != nil || s.cols == nil || s.cols.Rows() > 0 {
 		return
 	}
-	s.idleBuffers().Put(&buffers{s.spec, s.schema, s.table, s.forms, s.filtering, s.learning, s.unfiltered, s.cols, s.reader})
+	s.idleBuffers().Put(&buffers{
+		s.spec, s.schema, s.table, s.forms, s.filtering, s.learning, s.unfiltered, s.cols, s.reader, s.textChecks,
+	})
 	s.cols = nil
 }

@@ -373,6 +373,9 @@ func (p *columnarScan) openRange(ctx context.Context, rng *winnowpb.FileRange) e
 	ctx, stop := context.WithCancel(ctx)
 	src := slowSource{columnar.Object(ctx, store, object(rng)), p.env.Slot}
 	f, err := p.openColumns(ctx, src, rng)
+	if err == nil {
+		err = p.checkFooter(f, rng)
+	}
 	if err != nil {
 		stop()
 		return err
@@ -405,6 +408,9 @@ func (p *columnarScan) openRange(ctx context.Context, rng *winnowpb.FileRange) e
 	if err != nil {
 		stop()
 		p.env.Counters.Add(stats)
+		if p.spec.Guessed && diag.KindOf(err) == diag.Unsupported {
+			return p.footerMisfit(rng, "has types that the sample lacked")
+		}
 		return err
 	}
 	p.open = &columnarRange{rng: rng, file: f, groups: groups, deleted: deleted, rows: rows, stats: stats, stop: stop}
@@ -438,7 +444,7 @@ func (p *columnarScan) warnOfNames(names []string, path string) {
 	if lacked < 0 {
 		return
 	}
-	declared := map[string]bool{"__index_level_0__": true} // the row numbers of pandas
+	declared := map[string]bool{columnar.RowNumbers: true}
 	for _, c := range slices.Concat(p.spec.DataColumns, p.spec.PartitionColumns) {
 		declared[strings.ToLower(c.Name)] = true
 	}
@@ -472,6 +478,9 @@ func (s slowSource) OpenRange(off, n int64) (io.ReadCloser, error) {
 
 // unfit reports a value in a file that the column's type cannot represent. It returns an error in strict mode, and adds a warning otherwise.
 func (p *columnarScan) unfit(w warning.Warning) error {
+	if p.spec.Guessed && p.open != nil {
+		return p.footerMisfit(p.open.rng, "has a value of "+w.Column+" that does not fit the type which the sample suggested")
+	}
 	if p.bad.strict {
 		return diag.Errorf(diag.BadValue, "%s", w.Text).WithReason(diag.Reason(w.Code)).
 			WithHint("without %s such values are NULL", p.bad.cause())

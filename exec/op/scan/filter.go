@@ -24,7 +24,7 @@ func (s *scan) pushFilters() error {
 		if err != nil {
 			return err
 		}
-		if ok && s.table.Pushes(p) && !s.prunesBy(p.Column) {
+		if ok && s.table.Pushes(p) && !s.prunesBy(p.Column) && !s.awaitsValues(p.Column) {
 			s.columns.need.Where = append(s.columns.need.Where, p)
 			if !f.(*expr.Call).IsIEEE() { // else the decoder also passes NaN, as the largest number
 				continue

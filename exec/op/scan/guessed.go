@@ -43,6 +43,9 @@ func hasWholeStruct(t arrow.DataType, fields []string) bool {
 // mayWiden reports whether a value of the needed column i may give it another type.
 func (s *scan) mayWiden(i int) bool {
 	column := s.columns.need.Columns[i]
+	if s.awaitsValues(column) {
+		return true
+	}
 	return s.spec.Guessed && !s.table.IsStated(column) && isTyped(s.table.Types[column], s.columns.need.Fields[i])
 }
 

@@ -61,10 +61,14 @@ func (s *scan) checkHeader(f *openFile, unknown []string) error {
 }
 
 // checkFit returns an error if the most recently decoded records do not fit the table's inferred schema. before holds the decoder's counts from before
-// these records, and rows is the number of records.
-func (s *scan) checkFit(records []byte, before colbuf.Counts, rows int64) error {
+// these records, and first is the first of their rows.
+func (s *scan) checkFit(records []byte, before colbuf.Counts, first int) error {
 	f, now := s.file, &s.cols.Counts
+	rows := int64(s.cols.Rows()-first) + now.LeftOut - before.LeftOut
 	for i, name := range s.columns.names {
+		if !s.textChecks[i].passes(s.cols.Cols[i], first) {
+			return s.misfit(f, records, "has a value of "+name+" whose type the sample did not show", beginsAgain)
+		}
 		if s.cols.BadValues(i) == 0 || s.table.IsStated(s.columns.need.Columns[i]) {
 			continue
 		}

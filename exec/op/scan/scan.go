@@ -45,6 +45,8 @@ type scan struct {
 	done    bool
 	memory  *budget.Buffers // from the first call of Next to the last
 
+	textChecks []*textCheck // by needed column
+
 	format    *serde.Format
 	table     *serde.Table
 	forms     int // Forms of the table when the reader and the decoders were made
@@ -151,6 +153,7 @@ func (s *scan) openTable() error {
 		return err
 	}
 	s.table.DecompressOn(s.env.Slots)
+	s.addTextChecks()
 	if err := s.columns.checkTypes(s.table, s.spec, s.schema); err != nil {
 		return err
 	}
@@ -375,7 +378,7 @@ func (s *scan) addChunk(chunk textfile.Chunk) error {
 	}
 	c := &s.cols.Counts
 	if s.spec.Guessed {
-		if err := s.checkFit(chunk.Data, counts, int64(s.cols.Rows()-before)+c.LeftOut-counts.LeftOut); err != nil {
+		if err := s.checkFit(chunk.Data, counts, before); err != nil {
 			if s.takeBack(before, counts) { // rows that only the caches need must not change a type
 				return s.addChunk(chunk)
 			}

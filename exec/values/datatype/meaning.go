@@ -23,6 +23,20 @@ type Mixed struct {
 	// Canonical is set if equal values are equal strings, in the notation of SQL. Notation then applies only to the
 	// plain strings that they are compared with.
 	Canonical bool
+	// Open is set if the type of the values is not known; see Untyped.
+	Open bool
+}
+
+// Untyped returns the type of strings that may hold values of any type. They act as plain strings, except that numbers
+// are ordered by value, and that they are converted where a string would be refused or misread.
+func Untyped(column string) *Mixed {
+	return &Mixed{Value: Double, Column: column, Canonical: true, Open: true}
+}
+
+// IsUntyped reports whether t is a result of Untyped.
+func IsUntyped(t arrow.DataType) bool {
+	m, ok := t.(*Mixed)
+	return ok && m.Open
 }
 
 // WrittenIn returns the notation that the strings have.
@@ -101,6 +115,14 @@ func WithMeanings(common, a, b arrow.DataType) arrow.DataType {
 // joined returns the type of a string column with the values of m and values of the type t.
 func (m *Mixed) joined(t arrow.DataType) arrow.DataType {
 	other, isMixed := t.(*Mixed)
+	switch {
+	case m.Open && isMixed && !other.Open:
+		return other.joined(String)
+	case m.Open:
+		return m
+	case IsUntyped(t):
+		return m.joined(String)
+	}
 	isPlain := !isMixed && IsText(t) // its n/a is an ordinary word
 	if isPlain {
 		other = &Mixed{Value: m.Value, Notation: m.Notation}

@@ -22,7 +22,7 @@ var (
 	// OfLayout lists the properties that determine which files belong to a table. They cannot be SerDe properties.
 	OfLayout = settings.ListOf(Recursive, Partitions, PartitionFilter,
 		Projection, Template, ProjectionType, ProjectionValues, ProjectionRange, ProjectionFormat, ProjectionInterval, ProjectionUnit, ProjectionDigits,
-		Exclude, Layout, Mostly, Notation,
+		Exclude, Layout, Mostly, Notation, Shape,
 		EventTime, TimeColumn, TimePattern, TimeZone, TimeSlack, TimeExample, DefaultedFormat, DroppedColumns, RenamedColumns)
 	// OfFiles lists the properties that apply to files of all formats. They and the following groups may be SerDe properties too.
 	OfFiles = settings.ListOf(Cache, OnBadFile, ReadRestored, Compression, WriteCompression, Export)
@@ -81,6 +81,14 @@ const (
 	DetectEvents    = "events"
 	DetectColumns   = "columns" // like DetectHeader, but no line is skipped
 )
+
+// AnyType is the value of Mostly for a column in which no value has been seen.
+const AnyType = "any"
+
+// IsAnyType reports whether a property sets Mostly to AnyType.
+func IsAnyType(key, value string) bool {
+	return value == AnyType && strings.HasPrefix(key, Mostly.For("").Key)
+}
 
 // The values of JSONRecords.
 const (
@@ -149,8 +157,10 @@ var (
 	DecimalSeparator = settings.Checked(settings.Text("decimal.separator", ".", ",", "the decimal separator of numbers in the files"), "a point or a comma", "x")
 	TimestampFormats = settings.Text("timestamp.formats", "", "dd.MM.yyyy", "additional patterns for parsing timestamps, separated by commas")
 	ColumnFormats    = settings.Text("timestamp.formats.*", "", "dd.MM.yyyy", "the timestamp patterns of the column *; overrides timestamp.formats")
-	Mostly           = settings.Enum("winnow.mostly.*", "", []string{"bigint", "double", "decimal", "date", "timestamp", "boolean"},
+	Mostly           = settings.Enum("winnow.mostly.*", "", []string{"bigint", "double", "decimal", "date", "timestamp", "boolean", AnyType},
 		"the type by which the string column * is computed with and sorted")
+	Shape = settings.Text("winnow.shape.*", "", "struct<a:bigint>",
+		"with winnow.exact: the type of the JSON objects or arrays in the string column *, which gives a.b and a[0] their types")
 	Notation = settings.Text("winnow.notation.*", "", ",",
 		"with winnow.mostly.*: the decimal separator or the time patterns of the column *, if they are not the table's; "+
 			"or log, if it holds the times of a log")

@@ -1,0 +1,143 @@
+package sample
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/format/columnar"
+	"github.com/winnowdb/winnow/exec/format/csvform"
+	"github.com/winnowdb/winnow/exec/format/serde"
+	"github.com/winnowdb/winnow/exec/format/textfile"
+	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/proto/budget"
+	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
+)
+
+// Extend returns a copy of stored, a table of text, with the columns and fields that it lacks for its files. They get
+// their types from t, which was inferred from the same location, and which is corrected as for a query.
+func (t *Table) Extend(ctx context.Context, stored *catalog.Table, files []connectors.Object) (*catalog.Table, error) {
+	extended := stored
+	for rounds := 0; len(files) > 0 && rounds < maxRounds && t.samples != nil; {
+		found, err := t.unknownIn(ctx, extended, files[0])
+		if err != nil && !isDamage(err) {
+			return nil, err
+		}
+		before := extended
+		if found != nil {
+			rounds++
+			if _, err := t.add(ctx, []evidence{*found}); err != nil {
+				return nil, err
+			}
+			if extended, err = t.extended(stored); err != nil {
+				return nil, err
+			}
+		}
+		isSame := func(a, b catalog.Column) bool { return datatype.Equal(a.Type, b.Type) }
+		if slices.EqualFunc(before.Columns, extended.Columns, isSame) { // else the file may have more
+			files = files[1:]
+		}
+	}
+	return extended, nil
+}
+
+// unknownIn returns the header or the first records of o that have a name which def lacks, or nil.
+func (t *Table) unknownIn(ctx context.Context, def *catalog.Table, o connectors.Object) (*evidence, error) {
+	def = def.Clone()
+	def.Format.Props = def.Properties()
+	def.Format.Props[property.Exact.Key] = "true" // only such tables count unknown keys
+	table, err := openTable(def)
+	if err != nil {
+		return nil, err
+	}
+	raw := &objectReader{ctx: ctx, store: t.store, object: o, step: 2 * csvform.HeadBytes}
+	defer raw.Close()
+	memory := budget.NewBuffers(ctx, budget.Reading)
+	defer memory.Release()
+	table.ChargeTo(memory)
+	in, err := table.OpenInput(o.Path, raw, warning.Discard)
+	if err != nil {
+		return nil, err
+	}
+	defer in.Close()
+	if len(in.Unknown) > 0 && table.MatchesByName() {
+		return &evidence{path: o.Path}, nil
+	}
+	if !table.HasKeys() {
+		return nil, nil
+	}
+	r := table.NewReader()
+	r.Reset(in, textfile.Range{End: math.MaxInt64, Header: table.Header})
+	records, err := withUnknownKeys(table, r)
+	if records == nil {
+		return nil, err
+	}
+	return &evidence{path: o.Path, records: records}, nil
+}
+
+// withUnknownKeys returns the first chunk of r that has a key without a column or field, or nil.
+func withUnknownKeys(table *serde.Table, r *textfile.Reader) ([]byte, error) {
+	var need serde.Need
+	for i := range table.Types {
+		need.Columns = append(need.Columns, i)
+	}
+	decoder, err := table.NewDecoder(need)
+	if err != nil {
+		return nil, err
+	}
+	for cols := table.NewColumns(need); ; cols.Truncate(0) {
+		c, err := r.Next()
+		if errors.Is(err, io.EOF) {
+			return nil, nil
+		}
+		for rest := c.Data; len(rest) > 0 && !c.Long && err == nil; {
+			rec, n := rest, len(rest)
+			if !c.Single {
+				rec, n = table.Framing.Next(rest, true)
+			}
+			rest, err = rest[n:], decoder.Decode(rec, cols)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if cols.Counts.UnknownKeys > 0 {
+			return bytes.Clone(c.Data), nil
+		}
+	}
+}
+
+// extended returns a copy of stored with the further columns and fields of t, and the properties of those columns.
+func (t *Table) extended(stored *catalog.Table) (*catalog.Table, error) {
+	out, props := stored.Clone(), stored.Properties()
+	out.Props, out.Format.Props = map[string]string{}, map[string]string{}
+	for _, c := range t.Columns {
+		typ, err := datatype.Parse(c.Type)
+		if err != nil {
+			return nil, err
+		}
+		at := slices.IndexFunc(stored.Columns, func(old catalog.Column) bool { return old.Name == c.Name })
+		if at < 0 {
+			at = slices.IndexFunc(stored.Columns, func(old catalog.Column) bool {
+				key := property.Mapping.For(old.Name).Get(props)
+				return strings.EqualFold(key, c.Name) || key != "" && csvform.Name(key) == c.Name
+			})
+		}
+		if at >= 0 {
+			out.Columns[at].Type = columnar.Extended(out.Columns[at].Type, typ)
+		} else if !stored.Has(c.Name) && !stored.Has(c.Header) {
+			out.Columns = append(out.Columns, catalog.Column{Name: c.Name, Type: typ})
+			t.AddPropsOf(c, out.Format.Props, out.Props)
+		}
+	}
+	maps.Copy(out.Props, stored.Props)
+	maps.Copy(out.Format.Props, stored.Format.Props)
+	return out, nil
+}

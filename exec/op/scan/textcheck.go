@@ -1,0 +1,140 @@
+package scan
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/format/serde"
+	"github.com/winnowdb/winnow/exec/text/textsearch"
+	"github.com/winnowdb/winnow/exec/text/textvalue"
+	"github.com/winnowdb/winnow/exec/values/colbuf"
+	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// textCheck tests what the sample has suggested about the strings in a column, which a decoder accepts whatever they
+// hold: that there are no values, or that JSON text has a shape.
+type textCheck struct {
+	shape  arrow.DataType // of a string; nil: it has no values
+	parts  []*textCheck   // of a container, by child column; nil for those without a check
+	walker serde.JSONWalker
+	key    []byte
+}
+
+// addTextChecks sets s.textChecks.
+func (s *scan) addTextChecks() {
+	s.textChecks = make([]*textCheck, len(s.columns.names))
+	for i, column := range s.columns.need.Columns {
+		if s.spec.Guessed {
+			s.textChecks[i] = newTextCheck(s.spec.Properties, s.table.Types[column], s.columns.names[i])
+		}
+	}
+}
+
+// awaitsValues reports whether a needed column of the table gets its type from the first values that appear.
+func (s *scan) awaitsValues(column int) bool {
+	return s.spec.Guessed && property.Mostly.For(s.spec.DataColumns[column].Name).Get(s.spec.Properties) == property.AnyType
+}
+
+// newTextCheck returns the check for the column or field at path, or nil if it needs none.
+func newTextCheck(props map[string]string, t arrow.DataType, path string) *textCheck {
+	var parts []*textCheck
+	switch t := t.(type) {
+	case *arrow.StringType:
+		if name := property.Shape.For(path).Get(props); name != "" {
+			shape, _ := datatype.Parse(name) // inference has written it
+			return &textCheck{shape: shape}
+		}
+		if property.Mostly.For(path).Get(props) == property.AnyType {
+			return &textCheck{}
+		}
+	case *arrow.MapType:
+		parts = append(parts, nil, newTextCheck(props, t.ItemType(), path))
+	case *arrow.ListType:
+		parts = append(parts, newTextCheck(props, t.Elem(), path))
+	case *arrow.StructType:
+		for _, f := range t.Fields() {
+			parts = append(parts, newTextCheck(props, f.Type, path+"."+strings.ToLower(f.Name)))
+		}
+	}
+	if !slices.ContainsFunc(parts, func(part *textCheck) bool { return part != nil }) {
+		return nil
+	}
+	return &textCheck{parts: parts}
+}
+
+// passes checks the values of c from the given row on.
+func (k *textCheck) passes(c *colbuf.Column, from int) bool {
+	if k == nil || from >= c.N {
+		return true
+	}
+	switch c.Kind {
+	case colbuf.KindString:
+		for row := from; row < c.N; row++ {
+			if text := c.Data[c.Offsets[row]:c.Offsets[row+1]]; len(text) > 0 && !k.allows(text) {
+				return false
+			}
+		}
+	case colbuf.KindList, colbuf.KindMap:
+		from = int(c.Offsets[from])
+	}
+	for i, child := range c.Children {
+		if areEntries := c.Kind == colbuf.KindStruct && c.Keys != nil; areEntries {
+			i = 1
+		}
+		if !k.parts[i].passes(child, from) {
+			return false
+		}
+	}
+	return true
+}
+
+func (k *textCheck) allows(text []byte) bool {
+	if k.shape == nil {
+		return textvalue.IsMissing(datatype.TrimBlanks(text))
+	}
+	if k.walker.Reset(text); k.hasShape(k.shape) {
+		return true
+	}
+	k.walker.Reset(text)
+	return !k.walker.Skip() // it is no JSON
+}
+
+// hasShape reads a value. Any value can stand in the place of an object or array, since it only lacks their parts.
+func (k *textCheck) hasShape(shape arrow.DataType) bool {
+	w := &k.walker
+	switch first := w.Peek(); {
+	case first == 'n':
+	case shape.ID() == arrow.BOOL:
+		return (first == 't' || first == 'f') && w.Skip()
+	case datatype.IsNumeric(shape):
+		number, _, ok := w.Number()
+		return ok && isExactly(number, shape)
+	case first == '[' && datatype.IsNested(shape):
+		return w.Items(func() bool { return k.hasShape(datatype.Below(shape, datatype.ItemStep)) })
+	case first == '{' && datatype.IsNested(shape):
+		return w.Members(func(key []byte) bool {
+			k.key = append(k.key[:0], key...)
+			textsearch.Lower(k.key)
+			return k.hasShape(datatype.Below(shape, colbuf.String(k.key)))
+		})
+	}
+	return w.Skip()
+}
+
+// isExactly reports whether the type t holds a number without loss.
+func isExactly(number []byte, t arrow.DataType) (ok bool) {
+	switch t := t.(type) {
+	case *arrow.Decimal128Type:
+		digits, ok := textvalue.ScanNumber(number)
+		return ok && digits.After <= int(t.Scale) && digits.Before <= int(t.Precision-t.Scale)
+	case *arrow.Float64Type:
+		_, ok = textvalue.ExactDouble(number)
+		return ok || bytes.ContainsAny(number, "NI") // NaN and the infinities
+	}
+	_, ok = textvalue.ExactInt(number)
+	return ok
+}

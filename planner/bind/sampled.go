@@ -1,0 +1,342 @@
+package bind
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/meaning"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
+)
+
+// This file binds the uses of a value of an inferred table that its sampled type does not allow; see places.go.
+
+// isJSON reports whether x has values of inferred JSON.
+func (b *binder) isJSON(x expr.Expr) bool {
+	return slices.ContainsFunc(b.placesOf(x), func(p place) bool { return p.table.hasJSON })
+}
+
+// textAt returns the text of x. If its type cannot give that, it asks for another binding and fails.
+func (b *binder) textAt(x expr.Expr) (expr.Expr, error) {
+	if datatype.IsText(x.Type()) {
+		return x, nil
+	}
+	places := b.placesOf(x)
+	if !datatype.IsNested(x.Type()) && areCorrected(places) {
+		return meaning.NewCast(x, datatype.String, x.Span())
+	}
+	b.wantText(places)
+	return nil, diag.At(x.Span(), diag.Type, "%s cannot be read as JSON text here", datatype.Name(x.Type()))
+}
+
+// shapeAt returns the shape that all places have.
+func (b *binder) shapeAt(places []place) arrow.DataType {
+	shape := meaning.ShapeAt(places[0].table.Table, places[0].steps)
+	differs := func(p place) bool { return !datatype.Equal(shape, meaning.ShapeAt(p.table.Table, p.steps)) }
+	isMisused := !datatype.IsNested(shape) && slices.ContainsFunc(places, b.wantsText)
+	if isMisused || slices.ContainsFunc(places[1:], differs) {
+		return datatype.Void
+	}
+	return shape
+}
+
+// textType returns the type for the text of the values at places.
+func (b *binder) textType(places []place) arrow.DataType {
+	return meaning.TextOf(b.shapeAt(places), strings.Join(places[0].steps, "."))
+}
+
+// textStruct returns the type for the named members of the objects at places.
+func (b *binder) textStruct(places []place, names ...string) arrow.DataType {
+	var fields []arrow.Field
+	for _, name := range names {
+		fields = append(fields, arrow.Field{Name: name, Type: b.textType(below(places, name))})
+	}
+	return datatype.Struct(fields...)
+}
+
+func fieldNames(shape arrow.DataType) (names []string) {
+	if s, ok := shape.(*arrow.StructType); ok {
+		for _, f := range s.Fields() {
+			names = append(names, f.Name)
+		}
+	}
+	return names
+}
+
+// parsedAs returns the JSON value x as t, which is a container of strings. It is NULL where x is of another kind.
+func (b *binder) parsedAs(x expr.Expr, t arrow.DataType) (expr.Expr, error) {
+	text, err := b.textAt(x)
+	if err != nil {
+		return nil, err
+	}
+	b.meanings = true
+	parsed, err := meaning.NewCall(funcs.JSONAs, []expr.Expr{text, expr.String(datatype.Name(t))}, x.Span())
+	if err != nil {
+		return nil, err
+	}
+	return meaning.Labelled(parsed, t)
+}
+
+// member returns x.name.
+func (b *binder) member(x expr.Expr, name ast.Ident) (expr.Expr, error) {
+	of := func(x expr.Expr) (expr.Expr, error) {
+		return meaning.NewCall("getfield", []expr.Expr{x, expr.String(name.Name)}, x.Span().Join(name.Span()))
+	}
+	field, err := of(x)
+	refusal, isRefused := errors.AsType[*diag.Error](err)
+	if !isRefused || !b.isJSON(x) {
+		return field, err
+	}
+	places := b.placesOf(x)
+	shape := b.shapeAt(places)
+	items := datatype.Below(shape, datatype.ItemStep)
+	ofItems := shape.ID() == arrow.LIST && (items.ID() == arrow.STRUCT || items.ID() == arrow.NULL)
+	if ofItems {
+		places, shape = below(places, datatype.ItemStep), items
+	}
+	if refusal.Missing != "" && areCorrected(places) && !b.env.MayExist(name.Name) {
+		return nil, err // the files are searched for it
+	}
+	b.noteKey(places, shape, name.Name)
+	if refusal.Missing != "" {
+		b.wantText(below(places, name.Name))
+		return nil, err
+	}
+	if key, isRenamed := property.Mapping.For(name.Name).Text(places[0].table.Properties()); isRenamed && !ofItems {
+		return b.callOnSampled("index", []expr.Expr{x, expr.String(key)}, func(args []expr.Expr) (expr.Expr, error) {
+			return meaning.NewCall("index", args, name.Span())
+		})
+	}
+	t := b.textStruct(places, name.Name)
+	if ofItems {
+		t = datatype.Array(t)
+	}
+	if x, err = b.parsedAs(x, t); err != nil {
+		return nil, err
+	}
+	if field, err = of(x); err != nil {
+		return nil, err
+	}
+	return b.withSampledType(field)
+}
+
+// noteKey deals with a key that the objects of a shape may lack: the files may show its type, or it may be misspelt.
+func (b *binder) noteKey(places []place, shape arrow.DataType, key string) {
+	known := fieldNames(shape)
+	if slices.Contains(known, key) || shape.ID() == arrow.MAP {
+		return
+	}
+	if areCorrected(places) {
+		b.env.Unseen(key)
+	}
+	if hint := diag.DidYouMean(key, known); hint != "" && b.ownText() {
+		b.warn(warning.SuspiciousSQL.Newf("the sample of %s has no field %q: %s",
+			strings.Join(places[0].steps, "."), key, hint))
+	}
+}
+
+// withSampledType returns x, a part of JSON text, with the type that it would have as a field of a struct. If
+// values of other types would be lost then, it stays a string with that meaning.
+func (b *binder) withSampledType(x expr.Expr) (expr.Expr, error) {
+	places := b.placesOf(x)
+	if places == nil || !datatype.IsText(x.Type()) {
+		return x, nil
+	}
+	t := b.textType(places)
+	b.meanings = true
+	x, err := meaning.Labelled(x, t)
+	if err != nil || datatype.IsUntyped(t) || !areCorrected(places) {
+		return x, err
+	}
+	return meaning.Values(x)
+}
+
+// containersFor returns the types as which a function may take the JSON value x, the likeliest first. aliases name the
+// columns of a table function.
+func (b *binder) containersFor(x expr.Expr, isAlone bool, aliases []ast.Ident) []arrow.DataType {
+	places := b.placesOf(x)
+	shape, items := b.shapeAt(places), below(places, datatype.ItemStep)
+	list := datatype.Array(b.textType(items))
+	object := datatype.Map(datatype.String, b.textType(below(places, anyKey)))
+	if names := fieldNames(b.shapeAt(items)); names != nil {
+		return []arrow.DataType{list, datatype.Array(b.textStruct(items, names...)), object}
+	}
+	names := []string{"col"}
+	for i, alias := range aliases {
+		names = append(names[:i], alias.Name)
+	}
+	rows := datatype.Array(b.textStruct(items, names...))
+	onlyObjects := shape.ID() == arrow.STRUCT && !slices.Contains(fieldNames(shape), datatype.ItemStep)
+	if shape.ID() == arrow.MAP || (onlyObjects && isAlone) {
+		return []arrow.DataType{object, list, rows}
+	}
+	return []arrow.DataType{list, object, rows}
+}
+
+// withContainers calls bind with args. If that refuses their types, it tries JSON values as arrays and maps: each one
+// alone, and then all.
+func withContainers[T any](b *binder, args []expr.Expr, aliases []ast.Ident, bind func([]expr.Expr) (T, error)) (T, error) {
+	bound, refusal := bind(args)
+	if refusal == nil || diag.KindOf(refusal) != diag.Type || b.bindAgain {
+		return bound, refusal
+	}
+	var choices [][]int
+	types := map[int][]arrow.DataType{}
+	for i, x := range args {
+		if b.isJSON(x) {
+			choices, types[i] = append(choices, []int{i}), b.containersFor(x, len(args) == 1, aliases)
+		}
+	}
+	if len(choices) > 1 {
+		choices = append(choices, slices.Concat(choices...))
+	}
+	for _, chosen := range choices {
+		for k := range types[chosen[0]] {
+			tried := slices.Clone(args)
+			for _, i := range chosen { // a trial must not change how a table is read
+				origin := expr.Origin{Places: b.numbered(b.placesOf(args[i]))}
+				tried[i] = &expr.Column{ID: b.id(), T: types[i][k], Origin: origin}
+			}
+			_, err := bind(slices.Clone(tried))
+			if err != nil && diag.KindOf(err) == diag.Type {
+				continue
+			}
+			for _, i := range chosen {
+				if tried[i], err = b.parsedAs(args[i], types[i][k]); err != nil {
+					return bound, refusal
+				}
+			}
+			return bind(tried)
+		}
+	}
+	return bound, refusal
+}
+
+// withDocument returns args with the text of the files in the place of a parsed value, if the function parses JSON.
+func (b *binder) withDocument(function string, args []expr.Expr) (_ []expr.Expr, err error) {
+	if len(args) > 0 && funcs.ParsesJSON(function) && b.isJSON(args[0]) {
+		args[0], err = b.textAt(args[0])
+	}
+	return args, err
+}
+
+// callOnSampled calls bind, which binds the scalar function called name, with args in the forms that it takes.
+func (b *binder) callOnSampled(name string, args []expr.Expr, bind func([]expr.Expr) (expr.Expr, error)) (expr.Expr, error) {
+	if !slices.ContainsFunc(args, b.isJSON) {
+		return bind(args)
+	}
+	args, err := b.withDocument(name, args)
+	if err != nil {
+		return nil, err
+	}
+	x, err := withContainers(b, args, nil, bind)
+	if err != nil || !b.isJSON(args[0]) {
+		return x, err
+	}
+	isParsed := !datatype.IsNested(args[0].Type())
+	switch dialect.PlainName(name) {
+	case "index", "element_at":
+		if ofMap := args[0].Type().ID() == arrow.MAP; isParsed || (ofMap && !meaning.Has(x)) {
+			return b.withSampledType(x)
+		}
+	case "size", "cardinality":
+		if isParsed {
+			return b.sizeOfText(name, args[0])
+		}
+	}
+	return x, nil
+}
+
+// sizeOfText calls the function that counts items or members, whichever each value of x has.
+func (b *binder) sizeOfText(function string, x expr.Expr) (expr.Expr, error) {
+	list, err := b.parsedAs(x, datatype.Array(datatype.String))
+	if err != nil {
+		return nil, err
+	}
+	object, err := b.parsedAs(x, datatype.Map(datatype.String, datatype.String))
+	if err != nil {
+		return nil, err
+	}
+	m := build(x.Span())
+	size := m.When(m.Call("isnull", list), m.Call(function, object), m.Call(function, list))
+	return size, m.Err
+}
+
+// tracingOperands binds e. If e refuses the types of its operands, their objects and arrays are tried as text, as other
+// records may have strings or numbers there.
+func (p *exprContext) tracingOperands(e ast.Expr) (expr.Expr, error) {
+	b, first := p.b, len(p.b.operands)
+	x, err := p.checkingConversions(e)
+	if err != nil {
+		x = nil
+		if operands := b.operands[first:]; diag.KindOf(err) == diag.Type && !slices.Contains(operands, nil) {
+			b.wantNestedAsText(operands)
+		}
+	}
+	b.operands = append(b.operands[:first], x)
+	return x, err
+}
+
+func (b *binder) wantNestedAsText(values []expr.Expr) {
+	if b.bindAgain { // that may be enough
+		return
+	}
+	for _, x := range values {
+		if datatype.IsNested(x.Type()) && b.isJSON(x) {
+			b.wantText(b.placesOf(x))
+		}
+	}
+}
+
+// equatedWithWords returns the operands of = or <>. If they are values of an inferred table and a word, the values are
+// compared as they would be if the sample had shown the word among them.
+func (b *binder) equatedWithWords(m *exprBuilder, op ast.Op, args []expr.Expr) []expr.Expr {
+	at := slices.IndexFunc(args, func(x expr.Expr) bool { return b.placesOf(x) != nil })
+	if at < 0 || m.Err != nil {
+		return args
+	}
+	t, places := args[at].Type(), b.placesOf(args[at])
+	word := slices.IndexFunc(args, func(x expr.Expr) bool { return b.isWordAmong(x, t) })
+	if word < 0 {
+		return args
+	}
+	text, _ := expr.LiteralText(args[word])
+	switch {
+	case areCorrected(places):
+		b.env.Incomparable(text) // a scan would find the word too, but perhaps too late for a restart
+		if op == ast.OpEq && b.ownText() {
+			b.warnUnreadable(args[word].(*expr.Literal), t, "no value equals it")
+		}
+	case !datatype.IsMoment(t): // times must keep their type, to prune
+		b.wantText(places)
+	}
+	b.meanings = true
+	mixed := m.Cast(args[at], &datatype.Mixed{Value: t, Column: strings.Join(places[0].steps, ".")})
+	if m.Err != nil {
+		return args
+	}
+	return slices.Replace(slices.Clone(args), at, at+1, mixed)
+}
+
+// isWordAmong reports whether x is a constant string that is no value of the type t, nor a misspelt one.
+func (b *binder) isWordAmong(x expr.Expr, t arrow.DataType) bool {
+	text, isText := expr.LiteralText(x)
+	switch {
+	case !isText:
+		return false
+	case datatype.IsMoment(t):
+		return !strings.ContainsAny(text, "0123456789")
+	case t.ID() == arrow.BOOL && (strings.EqualFold(text, "true") || strings.EqualFold(text, "false")):
+		return false
+	}
+	return (datatype.IsNumeric(t) || t.ID() == arrow.BOOL) && b.castFails(x.(*expr.Literal), datatype.Double)
+}
