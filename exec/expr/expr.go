@@ -33,9 +33,11 @@ type Column struct {
 
 // Origin says where the values of a column come from. Only the binder reads it.
 type Origin struct {
-	PartitionKey bool  // NULL denotes the default partition
-	Tenths       bool  // the scale comes from a literal such as 1.0
-	Places       int32 // identifies their places in inferred tables; 0: none
+	PartitionKey bool   // NULL denotes the default partition
+	Tenths       bool   // the scale comes from a literal such as 1.0
+	Places       int32  // identifies their places in inferred tables; 0: none
+	Source       uint32 // the ID of the column of a scan, if its table has synonyms; else 0
+	BySynonym    bool   // the query has named it by one
 }
 
 // Literal is a constant, stored as an Arrow array with one value.

@@ -83,8 +83,9 @@ func (b *binder) asofPairs(left, right relation, j *ast.Join, c fromCtx) ([]asof
 		conds = splitAnd(j.On, nil)
 	}
 	var pairs, nearest []asofPair
-	for i, id := range j.Using {
-		l, r := (&scope{cols: left.cols}).match(j.Using[i:i+1]), (&scope{cols: right.cols}).match(j.Using[i:i+1])
+	for _, id := range j.Using {
+		l := (&scope{cols: left.cols}).match(b.ownName(left.cols, id))
+		r := (&scope{cols: right.cols}).match(b.ownName(right.cols, id))
 		if len(l) != 1 || len(r) != 1 {
 			return nil, diag.At(id.Span(), diag.Unknown, "a column in USING must occur exactly once in each table, but %q does not", id.Name)
 		}

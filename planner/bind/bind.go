@@ -92,6 +92,8 @@ type Env struct {
 	// MayExist reports whether a search of the files for a name has ended early. Like Unseen and Incomparable, it is
 	// needed if File returns guessed tables.
 	MayExist func(name string) bool
+	// Searched is like MayExist, but also reports a search that was complete.
+	Searched func(name string) bool
 	// Expanded is called when * or a pattern is expanded to columns. It may be nil.
 	Expanded func()
 	// Incomparable is called with each string that is compared with a value of a type that cannot hold it. It may be nil.
@@ -192,6 +194,7 @@ type binder struct {
 	decimalParams map[*ast.Param]bool      // see inferDecimals
 	warned        map[warning.Warning]bool // the warnings so far
 	withheld      []withheldColumn         // of the tables of the queries that are being bound
+	sources       map[uint32]source        // by expr.Origin.Source
 
 	growth
 	levels
@@ -203,7 +206,8 @@ func newBinder(env *Env) *binder {
 		fractions: newFractions(), growth: newGrowth(env.Context), levels: newLevels(env),
 		conversions: conversions{inspected: map[expr.Expr]bool{}},
 		compared:    map[*ast.Literal]bool{}, warned: map[warning.Warning]bool{},
-		session: env.Session, decimalParams: map[*ast.Param]bool{}, tracing: tracing{asText: textPlaces{}}}
+		session: env.Session, decimalParams: map[*ast.Param]bool{}, tracing: tracing{asText: textPlaces{}},
+		sources: map[uint32]source{}}
 }
 
 // id returns a new ID for a column, a scan or a shared subtree.

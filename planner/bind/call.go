@@ -70,6 +70,9 @@ func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
 		e = &guarded
 	}
 	name = scalar.Name
+	if x, err := p.fromParsedEpoch(name, e); x != nil || err != nil {
+		return x, err
+	}
 	args, lambdas, err := p.lambdas(e)
 	if err != nil {
 		return nil, err
@@ -103,7 +106,15 @@ func (p *exprContext) scalarCall(e *ast.Call, name string, args []expr.Expr) (ex
 	if x := p.b.textOverload(m, name, args); x != nil || m.Err != nil {
 		return x, m.Err
 	}
+	if x := p.reparsed(m, name, args); x != nil || m.Err != nil {
+		return x, m.Err
+	}
 	call, err := p.b.callOnInstants(name, args, e.Span())
+	if texts := p.b.asVendorsText(m, args); err != nil && texts != nil && !funcs.IsOfTimes(name) {
+		if ofText, refused := p.scalarCall(e, name, texts); refused == nil {
+			return ofText, nil
+		}
+	}
 	if err == nil && name == "in_file" && p.b.env.Place != nil {
 		path := args[1].(*expr.Literal) // the function accepts only a literal
 		err = diag.Place(p.b.env.Place(p.b.env.Rights, datatype.Text(path.Value, 0)), e.Span())

@@ -86,18 +86,18 @@ func hasNoNames(e ast.Expr) bool {
 	return !found
 }
 
-// checkingConversions is exprByKind with the checks of this file.
+// checkingConversions is respelling with the checks of this file.
 func (p *exprContext) checkingConversions(e ast.Expr) (expr.Expr, error) {
 	b, c := p.b, &p.b.conversions
 	if !b.ownText() {
-		return p.exprByKind(e)
+		return p.respelling(e)
 	}
 	outer, first := c.precaution, len(c.operands)
 	c.precaution = max(outer, precautionOf(e))
 	if b.exprDepth == 1 && hasNoNames(e) { // it hides no values of a column
 		c.precaution = max(c.precaution, hasFallback)
 	}
-	x, err := p.exprByKind(e)
+	x, err := p.respelling(e)
 	for _, lit := range c.operands[first:] {
 		lit.OnCast = nil
 	}

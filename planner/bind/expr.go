@@ -250,9 +250,10 @@ func (p *exprContext) name(parts []ast.Ident) (expr.Expr, error) {
 		if err := p.b.checkRepeated(p.scope.column(col.ID), col.At); err != nil {
 			return nil, err
 		}
+		p.warnPassedSynonym(parts[:len(parts)-len(fields)], col)
 		return p.b.fieldsOf(col, fields)
 	}
-	if bare {
+	if bare && !p.b.redefines(p.scope, first) {
 		if x := p.aliases(first); x != nil {
 			return p.b.fieldsOf(x, parts[1:])
 		}
@@ -263,7 +264,7 @@ func (p *exprContext) name(parts []ast.Ident) (expr.Expr, error) {
 	if p.clause == onlyConstants {
 		return nil, diag.At(spanOf(parts), diag.Syntax, "column %q is not allowed in %s", text(parts), p.clause)
 	}
-	return nil, p.scope.missing(parts)
+	return p.synonym(parts)
 }
 
 // onlyKey returns the column that an ambiguous name means after GROUP BY, if only one of its candidates is a key.

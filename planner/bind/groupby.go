@@ -75,13 +75,13 @@ func (g *grouping) addKey(x expr.Expr) int {
 	if i, isNew := g.known.Add(x); !isNew {
 		return i
 	}
-	name := "key"
+	out := g.s.resultField("key", x.Type(), x)
 	if c, ok := x.(*expr.Column); ok {
-		name = c.Name
+		out.Name, out.Source, out.BySynonym = c.Name, c.Source, c.BySynonym
 	} else if t := expr.Print(x); len(t) <= 60 {
-		name = t
+		out.Name = t
 	}
-	g.keys = append(g.keys, groupKey{raw: x, out: g.s.resultField(name, x.Type(), x)})
+	g.keys = append(g.keys, groupKey{raw: x, out: out})
 	return len(g.keys) - 1
 }
 

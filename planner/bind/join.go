@@ -118,14 +118,14 @@ func (b *binder) join(left relation, j *ast.Join, c fromCtx) (relation, error) {
 				plain = append(plain, cond)
 			case n.Kind == logical.Inner:
 				above = append(above, cond)
-			case n.Kind == logical.Left && !readsColumnOf(cond, left.cols, right.cols):
+			case n.Kind == logical.Left && !b.readsColumnOf(cond, left.cols, right.cols):
 				if right, err = b.filtered(right, []ast.Expr{cond}, c); err != nil {
 					return relation{}, err
 				}
 				n.Right = right.node
-			case !readsColumnOf(cond, right.cols, left.cols), !readsColumnOf(cond, left.cols, right.cols):
+			case !b.readsColumnOf(cond, right.cols, left.cols), !b.readsColumnOf(cond, left.cols, right.cols):
 				side, cols := &n.Left, left.cols // the condition is computed on the side whose columns it reads
-				if readsColumnOf(cond, right.cols, left.cols) {
+				if b.readsColumnOf(cond, right.cols, left.cols) {
 					side, cols = &n.Right, right.cols
 				}
 				p := &exprContext{b: b, clause: "ON", scope: &scope{cols: cols, outer: c.outer}, with: c.with}
@@ -218,12 +218,12 @@ func hasSubquery(e ast.Expr) bool {
 
 // readsColumnOf reports whether e may read a column of cols, either directly or in a subquery. It ignores names that also match a column in the second
 // list, others.
-func readsColumnOf(e ast.Expr, cols, others []column) bool {
+func (b *binder) readsColumnOf(e ast.Expr, cols, others []column) bool {
 	mine, theirs := &scope{cols: cols}, &scope{cols: others}
 	found := false
 	ast.Walk(e, func(n ast.Node) bool {
-		if name, ok := n.(*ast.Name); ok && len(mine.match(name.Parts)) > 0 && len(theirs.match(name.Parts)) == 0 {
-			found = true
+		if name, ok := n.(*ast.Name); ok && len(theirs.match(name.Parts)) == 0 {
+			found = found || len(mine.match(name.Parts)) > 0 || b.matchSynonym(mine, name.Parts) != nil
 		}
 		return !found
 	})
@@ -256,11 +256,11 @@ func (b *binder) using(n *logical.Join, left, right relation, j *ast.Join, c fro
 	var merged []column
 	project := &logical.Project{Input: n}
 	for _, name := range j.Using {
-		l, err := sideOf(lcols, name, "left")
+		l, err := sideOf(lcols, b.ownName(lcols, name)[0], "left")
 		if err != nil {
 			return relation{}, err
 		}
-		r, err := sideOf(rcols, name, "right")
+		r, err := sideOf(rcols, b.ownName(rcols, name)[0], "right")
 		if err != nil {
 			return relation{}, err
 		}
@@ -283,7 +283,8 @@ func (b *binder) using(n *logical.Join, left, right relation, j *ast.Join, c fro
 			if err != nil {
 				return relation{}, err
 			}
-			m.Field = b.fieldFor("", name.Name, e)
+			m.Field = b.fieldFor("", l.Name, e)
+			m.Source = l.Source
 			project.Exprs, project.Out = append(project.Exprs, e), append(project.Out, m.Field)
 		}
 		m.Qualifier, m.db, m.side = "", "", false

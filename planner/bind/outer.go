@@ -91,15 +91,15 @@ func (p *exprContext) groupsOf(e *ast.Call) *grouping {
 		return p.groups
 	}
 	for s := p.scope; s != nil; s = s.outer {
-		if s.isReadBy(e) {
+		if p.reads(s, e) {
 			return cmp.Or(s.groups, p.groups)
 		}
 	}
 	return p.groups
 }
 
-// isReadBy reports whether e names a column of s itself, as opposed to the scopes around it.
-func (s *scope) isReadBy(e ast.Expr) (found bool) {
+// reads reports whether e names a column of s itself, as opposed to the scopes around it.
+func (p *exprContext) reads(s *scope, e ast.Expr) (found bool) {
 	own := &scope{cols: s.cols, index: s.indexed()}
 	ast.Walk(e, func(n ast.Node) bool {
 		switch n := n.(type) {
@@ -107,7 +107,9 @@ func (s *scope) isReadBy(e ast.Expr) (found bool) {
 			found = true
 		case *ast.Name:
 			_, _, known, err := own.resolve(n.Parts)
-			found = found || known || err != nil
+			inputs := p.b.synonymInputs(p.scope, n.Parts)
+			isSynonym := inputs != nil && s.position(inputs[0].ID) >= 0
+			found = found || known || err != nil || isSynonym
 		}
 		return !found
 	})

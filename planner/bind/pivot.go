@@ -30,7 +30,7 @@ func (b *binder) pivot(t *ast.Pivot, c fromCtx) (relation, error) {
 	sel := &ast.Select{Pos: t.Pos}
 	keys := t.GroupBy
 	if keys == nil {
-		keys = unnamedIn(t, rel.cols)
+		keys = b.unnamedIn(t, rel.cols)
 	}
 	for _, k := range keys {
 		sel.Items = append(sel.Items, ast.SelectItem{Pos: ast.Pos(k.Span()), Expr: k})
@@ -62,12 +62,15 @@ func (b *binder) pivot(t *ast.Pivot, c fromCtx) (relation, error) {
 }
 
 // unnamedIn returns the columns in cols that the PIVOT clause t does not mention. They are its implicit grouping keys.
-func unnamedIn(t *ast.Pivot, cols []column) []ast.Expr {
+func (b *binder) unnamedIn(t *ast.Pivot, cols []column) []ast.Expr {
 	s, named := &scope{cols: cols}, map[uint32]bool{}
 	note := func(n ast.Node) bool {
 		if name, ok := n.(*ast.Name); ok {
 			if col, _, found, err := s.resolve(name.Parts); found && err == nil {
 				named[col.ID] = true
+			}
+			for _, c := range b.synonymInputs(s, name.Parts) {
+				named[c.ID] = true
 			}
 		}
 		return true

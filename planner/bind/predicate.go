@@ -24,7 +24,7 @@ func (b *binder) comparedValues(m *exprBuilder, op ast.Op, args ...expr.Expr) []
 }
 
 func (b *binder) comparedBy(m *exprBuilder, rule meaning.WordRule, op ast.Op, args ...expr.Expr) []expr.Expr {
-	args = b.comparedFractions(args...)
+	args = b.comparedAsWritten(m, b.comparedFractions(args...))
 	if op == ast.OpEq || op == ast.OpNe {
 		args = b.equatedWithWords(m, op, args)
 	}
@@ -75,7 +75,7 @@ func (p *exprContext) inRange(e *ast.Between) (expr.Expr, error) {
 	}
 	m := build(e.Span())
 	args = p.b.comparedValues(m, ast.OpLe, args...)
-	in := p.b.inBounds(m, args)
+	in := p.b.withWrittenTimes(m, p.b.inBounds(m, args))
 	return in, m.Err
 }
 

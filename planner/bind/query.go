@@ -333,6 +333,7 @@ func (b *binder) unify(in []logical.Node, e *ast.SetOp) ([]logical.Field, error)
 	for k, f := range first {
 		out[k] = b.field("", f.Name, types[k])
 		out[k].Title, out[k].Places = f.Title, places[k]
+		out[k].Source, out[k].BySynonym = f.Source, f.BySynonym
 		for i := range in {
 			out[k].Tenths = out[k].Tenths || fields[i][k].Tenths
 		}

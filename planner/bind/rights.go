@@ -172,7 +172,9 @@ func (b *binder) behindLimits(g *privileges.Reading, rel relation, alias string,
 				}
 			}
 			out.Exprs = append(out.Exprs, x)
-			out.Out = append(out.Out, b.fieldFor(alias, c.Name, x))
+			f := b.fieldFor(alias, c.Name, x)
+			f.Source, f.BySynonym = c.Source, c.BySynonym
+			out.Out = append(out.Out, f)
 		}
 		out.Input = s.node
 		s.node, cols = out, columnsOf(out, alias)

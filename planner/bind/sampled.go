@@ -103,7 +103,8 @@ func (b *binder) member(x expr.Expr, name ast.Ident) (expr.Expr, error) {
 	if ofItems {
 		places, shape = below(places, datatype.ItemStep), items
 	}
-	if refusal.Missing != "" && areCorrected(places) && !b.env.MayExist(name.Name) {
+	isUnknown := refusal.Missing != "" && areCorrected(places) && !b.env.MayExist(name.Name)
+	if isUnknown && !b.lacksOptional(places[0], name.Name) {
 		return nil, err // the files are searched for it
 	}
 	b.noteKey(places, shape, name.Name)

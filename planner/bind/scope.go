@@ -17,7 +17,8 @@ type scope struct {
 	outer *scope
 	// groups is set for the scope around a subquery in a clause that allows aggregates.
 	groups *grouping
-	index  *columnIndex // nil until it is needed
+	index  *columnIndex     // nil until it is needed
+	list   []ast.SelectItem // of the SELECT whose source rows these are
 }
 
 // column is one column of a table in FROM.

@@ -122,7 +122,7 @@ func (s *block) source() error {
 		rel = *s.ctx.source
 	}
 	s.node = s.hinted(rel.node)
-	s.scope = &scope{cols: rel.cols, outer: s.ctx.outer}
+	s.scope = &scope{cols: rel.cols, outer: s.ctx.outer, list: s.sel.Items}
 	return s.where()
 }
 
@@ -187,6 +187,9 @@ func (s *block) filterClause(e ast.Expr, clause string, w *windows) ([]expr.Expr
 	inKeys := s.groups.namesInKeys(e)
 	p.aliasFirst = func(name ast.Ident) bool {
 		cols := s.scope.match([]ast.Ident{name})
+		if s.redefines(s.scope, name.Name) {
+			cols = s.synonymInputs(s.scope, []ast.Ident{name})
+		}
 		isGrouped := len(cols) == 1 && (inKeys[name.Span()] || s.groups.known.Has(cols[0].Column(diag.Span{})))
 		return !isGrouped
 	}

@@ -34,7 +34,7 @@ func (p *exprContext) expandStar(e *ast.Star) ([]starColumn, error) {
 	if err != nil {
 		return nil, err
 	}
-	if all, err = modified(e, all); err != nil || !e.Each {
+	if all, err = p.modified(e, all); err != nil || !e.Each {
 		return all, err
 	}
 	var cols []starColumn
@@ -139,10 +139,13 @@ func quotedName(name []ast.Ident) string {
 }
 
 // modified applies the EXCLUDE, REPLACE and RENAME of e to cols.
-func modified(e *ast.Star, cols []starColumn) ([]starColumn, error) {
+func (p *exprContext) modified(e *ast.Star, cols []starColumn) ([]starColumn, error) {
 	out, changed := slices.Clone(cols), make([]bool, len(cols))
 	change := func(name []ast.Ident, apply func(*starColumn)) error {
 		last := len(name) - 1
+		if !slices.ContainsFunc(cols, func(c starColumn) bool { return c.name == name[last].Name }) {
+			name = p.b.ownName(p.scope.visible(e.Table), name...)
+		}
 		var others []string
 		for i, c := range cols {
 			switch otherTable := last > 0 && c.table != "" && c.table != name[last-1].Name; {

@@ -226,6 +226,7 @@ func (b *binder) scanAsDeclared(t *catalog.Table, alias string, at diag.Span) re
 			}
 		}
 	}
+	b.noteSources(n)
 	b.addTime(n)
 	return relation{node: n, cols: columnsOf(n, alias)}
 }

@@ -36,7 +36,9 @@ func columnDefs(columns []Column) (defs []ast.ColumnDef, _ error) {
 	return defs, nil
 }
 
-func (g *Guess) tableProps() []ast.Property { return propertiesOf(g.Table, g.mostlyProps()) }
+func (g *Guess) tableProps() []ast.Property {
+	return propertiesOf(g.Table, g.mostlyProps(), g.sheetProps())
+}
 
 // AddPropsOf adds the properties that another table needs to read the column c of g.
 func (g *Guess) AddPropsOf(c Column, ofSerDe, ofTable map[string]string) {

@@ -64,6 +64,7 @@ type Column struct {
 	Name, Type string
 	Formats    []string // patterns of its times, for timestamp.formats
 	Currency   string   // of its numbers
+	Point      byte     // the decimal mark of a workbook's text cells; 0 if they are not parsed
 	Header     string   // the column's name in the files, if it differs from Name
 	Stated     bool     // the user has chosen the type
 	Tell       bool     // a query by path shows Note too

@@ -83,13 +83,13 @@ func allOptions() []option {
 		plain("skip", tables, (*Options).setSkip),
 		plain("comment", csv, func(o *Options, text string) error { return setText(&o.Comment, text) }),
 		plain("encoding", texts, (*Options).setEncoding),
-		plain("decimal_separator", csv, (*Options).setPoint),
+		plain("decimal_separator", tables, (*Options).setPoint),
 		plain("null nullstr", csv, func(o *Options, text string) error { o.Null = &text; return nil }),
 		{names: []string{"names", "column_names"}, formats: tables, nested: true, set: (*Options).setNames},
 		{names: []string{"types", "columns", "dtypes", "column_types"}, formats: typed, nested: true, set: (*Options).setTypes},
 		plain("all_varchar", typed, func(o *Options, text string) error { return setBool(&o.AllText, text) }),
-		plain("date_format dateformat", texts, func(o *Options, text string) error { return setPattern(&o.DateFormat, text) }),
-		plain("timestamp_format timestampformat", texts, func(o *Options, text string) error { return setPattern(&o.TimestampFormat, text) }),
+		plain("date_format dateformat", typed, func(o *Options, text string) error { return setPattern(&o.DateFormat, text) }),
+		plain("timestamp_format timestampformat", typed, func(o *Options, text string) error { return setPattern(&o.TimestampFormat, text) }),
 	}
 }
 

@@ -39,6 +39,7 @@ func (r SheetRow) texts() []string {
 // SheetCell is a cell of a worksheet.
 type SheetCell struct {
 	Text     string // of its value: numbers as Go writes them, and times in ISO's form
+	Numeric  bool   // it is stored as a number, and not as text
 	Failed   bool   // it shows an error instead of a value
 	Computed bool   // by a formula
 }
@@ -115,8 +116,15 @@ func (s *Sheet) Guess(o Options) (*Guess, SheetPlace) {
 	header := make([]string, end)
 	copy(header, l.Header)
 	s.columns = append(s.columns, make([]sheetColumn, max(0, end-len(s.columns)))...)
-	for i, name := range csvform.Names(header[place.Column:]) {
-		g.Columns = append(g.Columns, s.columns[place.Column+i].column(name))
+	point := s.decimalMark(g, o)
+	header = header[place.Column:]
+	names := csvform.Names(header)
+	for i, name := range names {
+		c := s.columns[place.Column+i].column(name, point)
+		if heading := strings.TrimSpace(header[i]); needsMapping(heading, name, names) {
+			c.Header = heading
+		}
+		g.Columns = append(g.Columns, c)
 	}
 	if g.Records = s.rows; l.Header != nil {
 		g.What = ", with a header"
@@ -135,6 +143,12 @@ func (s *Sheet) Guess(o Options) (*Guess, SheetPlace) {
 		g.Notes = append(g.Notes, warning.SkippedLines.Newf("the rows above row %d are treated as titles and skipped", top[l.Titles].Number))
 	}
 	return g, place
+}
+
+// needsMapping reports whether a query could not tell from name alone that heading means this column among names.
+func needsMapping(heading, name string, names []string) bool {
+	hasTwin := slices.Contains(names, name+"_2")
+	return heading != "" && !slices.Contains(names, strings.ToLower(heading)) && (csvform.Key(heading) != name || hasTwin)
 }
 
 // countBefore is like count, but first checks whether r is a row of totals. It checks only where the table may end: before an empty row, or if the
@@ -156,21 +170,26 @@ func (s *Sheet) count(r SheetRow) {
 		for len(s.columns) <= i {
 			s.columns = append(s.columns, sheetColumn{})
 		}
-		s.columns[i].add(c.Text, r.Number)
+		s.columns[i].add(c, r.Number)
 	}
 }
 
 // hasTotals reports whether r is a row of totals for the rows counted so far. Such a row is labelled as a total, and contains either the sum of a column
 // or a formula below a plain value.
 func (s *Sheet) hasTotals(r SheetRow) bool {
+	return s.rows > 1 && (s.hasSums(r, 0) || s.hasSums(r, 1))
+}
+
+// hasSums is hasTotals if text cells have the decimal mark decimalMarks[mark].
+func (s *Sheet) hasSums(r SheetRow, mark int) bool {
 	sums, last := make([]string, len(s.columns)), r.texts()
 	for i, c := range s.columns {
-		sums[i] = strconv.FormatFloat(c.sum, 'f', -1, 64)
-		if i < min(len(last), len(s.above.Cells)) && r.Cells[i].Computed && !s.above.Cells[i].Computed && c.kinds&numberCells != 0 {
+		sums[i] = strconv.FormatFloat(c.sums[mark], 'f', -1, 64)
+		if i < min(len(last), len(s.above.Cells)) && r.Cells[i].Computed && !s.above.Cells[i].Computed {
 			last[i] = sums[i] // the file need not have its result
 		}
 	}
-	return s.rows > 1 && csvform.EndsWithTotals([]csvform.Row{{Fields: sums}, {}, {Fields: last}})
+	return csvform.EndsWithTotals([]csvform.Row{{Fields: sums}, {}, {Fields: last}})
 }
 
 // cellKinds is a set of the value types that worksheet cells can have.
@@ -185,8 +204,6 @@ const (
 	timeCells
 	boolCells
 	textCells
-
-	numberCells = wholeCells | longCells | hugeCells | realCells
 )
 
 // kindOfCell returns the kind of a value. A string is a number only if it is that number's canonical form, so that codes and versions do not lose zeros.
@@ -232,16 +249,26 @@ type sheetColumn struct {
 	values, texts int
 	odd           Misfit // the first string
 	some          []cell // the first strings
-	sum           float64
+	sums          [len(decimalMarks)]float64
+	sheetTexts
 }
 
-func (c *sheetColumn) add(text string, row int) {
-	c.filled, text = true, strings.TrimSpace(text)
+func (c *sheetColumn) add(v SheetCell, row int) {
+	c.filled = true
+	text := strings.TrimSpace(v.Text)
 	if textvalue.IsMissing([]byte(text)) {
 		return
 	}
 	kind, number := kindOfCell(text)
-	c.kinds, c.values, c.sum = c.kinds|kind, c.values+1, c.sum+number
+	isWritten := !v.Numeric && kind&(textCells|realCells) != 0
+	c.keep(cell{text, row}, isWritten, c.kinds&kind == 0)
+	for i := range c.sums {
+		if isWritten {
+			number = c.number(text, decimalMarks[i])
+		}
+		c.sums[i] += number
+	}
+	c.kinds, c.values = c.kinds|kind, c.values+1
 	c.counts = c.counts || text != "0" && text != "1"
 	if kind == textCells {
 		if len(c.some) < notedValues {
@@ -253,8 +280,8 @@ func (c *sheetColumn) add(text string, row int) {
 	}
 }
 
-// column returns a column whose type holds all the values.
-func (c *sheetColumn) column(name string) Column {
+// storedColumn returns a column whose type holds all the values as the workbook stores them.
+func (c *sheetColumn) storedColumn(name string) Column {
 	out := Column{Name: name, Type: "string", Sure: 100}
 	switch only := func(kinds cellKinds) bool { return c.kinds&^kinds == 0 }; {
 	case c.kinds == 0:
@@ -280,16 +307,8 @@ func (c *sheetColumn) column(name string) Column {
 		if only(wholeCells|realCells|textCells) && areQuantities([]part{{cells: c.some}}, c.values) {
 			out.Mostly = []Prop{{Value: "double"}}
 		}
-	case resembleValues(c.some):
-		out.Note, out.Tell = fmt.Sprintf("is a string, since its cells are text, such as %q", shorten(c.odd.Text)), true
 	}
 	return out
-}
-
-// resembleValues reports whether type inference for a delimited file would treat texts as numbers or times, or would at least note that possibility.
-func resembleValues(texts []cell) bool {
-	c := typed("", texts)
-	return c.Type != "string" || c.Note != "" && !all(texts, isYesNo)
 }
 
 // sheetLayout finds titles, header and units in the first rows of a worksheet.

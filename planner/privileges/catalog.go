@@ -70,9 +70,9 @@ func (r *Set) Shown(t *catalog.Table) *catalog.Table {
 	if a.owner && !a.rule.limits() || t.Damaged != nil {
 		return t
 	}
-	out := t.Clone()
+	out, rule := t.Clone(), a.rule.on(t)
 	hidden := func(c catalog.Column) bool {
-		return !writes && !a.has[Select].has(c.Name) || a.rule != nil && a.rule.closes(c.Name)
+		return !writes && !a.has[Select].has(c.Name) || rule != nil && rule.closes(c.Name)
 	}
 	out.Columns, out.Partition = slices.DeleteFunc(out.Columns, hidden), slices.DeleteFunc(out.Partition, hidden)
 	if !a.owner {

@@ -92,7 +92,7 @@ func (r *Set) Read(t *catalog.Table) (*Reading, error) {
 			g.Filters = append(g.Filters, rule.filter)
 		}
 		if i == 0 || len(rule.columns) > 0 {
-			g.masks = append(g.masks, rule)
+			g.masks = append(g.masks, rule.on(t))
 		}
 	}
 	return g, nil

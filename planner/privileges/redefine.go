@@ -61,7 +61,7 @@ func RedefinePartition(r *Set, t, old, next *catalog.Table) error {
 		if sameValues(old, old.Columns[i].Name, next, next.Columns[i].Name) {
 			continue
 		}
-		if r != nil && slices.ContainsFunc(r.policy.Rules.of(t), func(rule *tableRule) bool { return rule.hides(c.Name) || slices.Contains(rule.reads, c.Name) }) {
+		if r != nil && slices.ContainsFunc(r.policy.Rules.of(t), func(rule *tableRule) bool { return rule.on(t).dependsOn(c.Name) }) {
 			return errRuled(t, c.Name)
 		}
 		if slices.ContainsFunc(t.Grants, func(g catalog.Grant) bool { return slices.Contains(g.Columns, c.Name) }) {
@@ -69,6 +69,10 @@ func RedefinePartition(r *Set, t, old, next *catalog.Table) error {
 		}
 	}
 	return nil
+}
+
+func (rule *tableRule) dependsOn(column string) bool {
+	return rule.hides(column) || slices.Contains(rule.reads, column)
 }
 
 func errGranted(t *catalog.Table, column string) error {
@@ -84,12 +88,14 @@ func errRuled(t *catalog.Table, column string) error {
 // If sameFiles is false, next has its own files, in which a column may have any position.
 func (rules *Rules) redefine(old, next *catalog.Table, sameFiles bool) error {
 	for _, rule := range rules.of(old) {
+		before, after := rule.on(old), rule.on(next)
 		for _, c := range old.AllColumns() {
-			read := slices.Contains(rule.reads, c.Name)
-			if !read && !rule.hides(c.Name) {
+			if !before.dependsOn(c.Name) {
 				continue
 			}
-			kept := next.Has(c.Name) && (!sameFiles || sameValues(old, c.Name, next, c.Name))
+			read := slices.Contains(before.reads, c.Name)
+			keepsSynonyms := before.hides(c.Name) == after.hides(c.Name) && read == slices.Contains(after.reads, c.Name)
+			kept := keepsSynonyms && next.Has(c.Name) && (!sameFiles || sameValues(old, c.Name, next, c.Name))
 			if !kept || read && !datatype.Equal(c.Type, next.AllColumns()[position(next, c.Name)].Type) {
 				return errRuled(old, c.Name)
 			}
@@ -113,7 +119,7 @@ func (rules *Rules) follow(from, to *catalog.Table) error {
 		}
 	}
 	for _, rule := range after {
-		if rule.single && !slices.Contains(before, rule) && slices.ContainsFunc(rule.columns, func(c columnRule) bool { return rule.hides(c.name) && !to.Has(c.name) }) {
+		if rule.single && !slices.Contains(before, rule) && slices.ContainsFunc(rule.columns, func(c columnRule) bool { return rule.hides(c.name) && !answersTo(to, c.name) }) {
 			return diag.Errorf(diag.Denied, "cannot move rows to %s: a rule for it hides a column that %s does not have; change the rules first", to.FullName(), from.FullName())
 		}
 	}

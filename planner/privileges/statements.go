@@ -156,7 +156,7 @@ func (c check) removes(name ast.QName) error {
 		return denied(name, "%s may not remove rows of %s: an access rule hides some of its rows", c.r.User(), t.FullName())
 	}
 	for _, column := range t.AllColumns() {
-		if read := a.has[Select]; a.rule.hides(column.Name) || read.any() && !read.has(column.Name) {
+		if read := a.has[Select]; a.rule.on(t).hides(column.Name) || read.any() && !read.has(column.Name) {
 			return denied(name, "%s may not remove rows of %s: some of its values are hidden from this user", c.r.User(), t.FullName()).
 				WithHint("a user who sees all columns can; INSERT INTO adds rows, unless the session is set to overwrite partitions")
 		}

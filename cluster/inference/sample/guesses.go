@@ -102,6 +102,12 @@ func (g *Guesses) Compared(text string) { g.doubts = append(g.doubts, valueNeedl
 // Passed records that a name would be bound otherwise if the files turned out to have it; see bind.Env.Unseen.
 func (g *Guesses) Passed(name string) { g.doubts = append(g.doubts, nameNeedle(name)) }
 
+// Searched reports whether the files have been searched for name.
+func (g *Guesses) Searched(name string) bool {
+	_, done := g.searched[name]
+	return done
+}
+
 // MayExist reports whether a search for name has ended before the last file.
 func (g *Guesses) MayExist(name string) bool {
 	all, done := g.searched[name]
@@ -167,9 +173,9 @@ func (g *Guesses) refine(ctx context.Context, failed error) error {
 	if d.Hint != "" { // probably a misspelling
 		limit = nearSearch
 	}
-	wasOpen := g.MayExist(d.Missing)
+	mayBindNow := !g.Searched(d.Missing)
 	changed, all, err := g.search(ctx, nameNeedle(d.Missing), limit)
-	if mayBindNow := !all && !wasOpen; err != nil || changed || mayBindNow {
+	if err != nil || changed || mayBindNow {
 		return err
 	}
 	if !all {

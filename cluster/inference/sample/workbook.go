@@ -182,7 +182,7 @@ func guessSheet(ctx context.Context, book *xlsx.Workbook, name string, o infer.O
 		}
 		row := infer.SheetRow{Number: r.Number, Cells: make([]infer.SheetCell, len(r.Cells))}
 		for i, c := range r.Cells {
-			row.Cells[i] = infer.SheetCell{Text: c.Text, Failed: c.Error != "", Computed: c.Computed}
+			row.Cells[i] = infer.SheetCell{Text: c.Text, Numeric: c.Numeric, Failed: c.Error != "", Computed: c.Computed}
 			failed.add(c.Error != "", i, r.Number)
 			unsaved.add(c.Unsaved, i, r.Number)
 			computed.add(c.Computed, i, r.Number)

@@ -50,6 +50,7 @@ var all = []Feature{
 	Warnings,
 	{"the corrected results of 0.2.0", 12, differsIn11},
 	RecordedTimes,
+	{"numbers and times in the text cells of workbooks", 13, parsesCells},
 	{"INSERT converts as CAST does", 13, calls(funcs.Assign)},
 	{"a warning of words in a sum", 13, sumsStrings},
 	{"strict mode refuses shifted fields", 13, isStrictAboutFields},
@@ -94,6 +95,16 @@ func sumsStrings(part proto.Message) bool {
 func isStrictAboutFields(part proto.Message) bool {
 	scan, isScan := part.(*winnowpb.Scan)
 	return isStrict(part) && (!isScan || scan.Format == "delimited" || scan.Format == "csv")
+}
+
+func parsesCells(part proto.Message) bool {
+	scan, _ := part.(*winnowpb.HandlerScan)
+	for key := range scan.GetProperties() {
+		if strings.HasPrefix(key, strings.TrimSuffix(property.Notation.Key, "*")) {
+			return true
+		}
+	}
+	return false
 }
 
 func readsWrittenDoubles(part proto.Message) bool {

@@ -59,6 +59,7 @@ type Row struct {
 // Cell is a cell of a Row.
 type Cell struct {
 	Text     string // of its value; "" if it has none
+	Numeric  bool   // the value is a number, and not text
 	Error    string // such as #DIV/0!; the cell then has no value
 	Computed bool   // by a formula
 	Unsaved  bool   // the file does not have the result of the formula
@@ -95,6 +96,7 @@ func (w *Workbook) Rows(ctx context.Context, name string) iter.Seq2[Row, error] 
 					cells = append(cells, Cell{})
 				}
 				cells[c.column] = Cell{Text: c.value.String(), Error: c.failure, Computed: c.computed}
+				cells[c.column].Numeric = c.value.Kind == sheet.Number
 				cells[c.column].Unsaved = c.computed && c.failure == "" && c.value.Kind == sheet.Empty
 			}
 			if !yield(Row{Number: s.row, Cells: cells, Totals: totals[s.row]}, nil) {

@@ -398,6 +398,9 @@ func (r *reader) append(cells []cell, batch *sheet.Batch) {
 		if r.days[i] && c.Kind == sheet.Number {
 			c.Number = r.scan.day(c.Number)
 		}
+		if r.start != nil && r.start.commas[i] && c.Kind == sheet.Number {
+			c = sheet.Cell{Kind: sheet.Text, Text: strings.Replace(c.String(), ".", ",", 1)}
+		}
 		batch.Add(c)
 		if !sheet.Append(r.build.Field(i), c) {
 			r.bad[i].Add(c)

@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"github.com/winnowdb/winnow/connectors/sheet"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -14,7 +16,8 @@ import (
 // worksheet's columns from that cell onwards. Each row with a value in one of these columns is a row of the table.
 type start struct {
 	column, row int
-	totals      bool // the last row is left out
+	totals      bool   // the last row is left out
+	commas      []bool // by column: its text cells have a decimal comma
 }
 
 // startOf returns the first data cell that the table property xlsx.start specifies, or nil if the property is not set.
@@ -42,6 +45,17 @@ func startOf(props map[string]string) (*start, error) {
 		}
 	}
 	return &start{column: column, row: row, totals: totals}, nil
+}
+
+// leaveUnparsed makes strings of the columns that have a notation, which the scan parses like the fields of a text file.
+func (s *start) leaveUnparsed(columns []sheet.Column, props map[string]string) {
+	for i, c := range columns {
+		notation := property.Notation.For(c.Name).Get(props)
+		if notation != "" {
+			columns[i].Type = arrow.BinaryTypes.String
+		}
+		s.commas = append(s.commas, notation == ",")
+	}
 }
 
 // head returns a header that maps the columns to their positions in the worksheet.

@@ -110,6 +110,7 @@ func (h *Handler) target(props map[string]string) (*target, error) {
 			return nil, diag.Errorf(diag.Config, "a table with %q needs a column list, because it has no header row", property.XLSXStart.Key)
 		}
 		t.sheet = props[property.XLSXSheet.Key] // it exists, even if its name is not a valid one
+		first.leaveUnparsed(columns, props)
 	}
 	if !period.Always() {
 		t.sheet = cutName(t.sheet, maxSheetName-len("2011-12-06 01.02.03 (10)"))

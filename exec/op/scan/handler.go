@@ -1,6 +1,7 @@
 package scan
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -16,17 +17,19 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // handlerScan reads the rows of a STORED BY table. It calls the handler at the first Next.
 type handlerScan struct {
-	env    *op.Env
-	spec   *winnowpb.HandlerScan
-	schema *arrow.Schema
-	rows   array.RecordReader
-	casts  []funcs.Kernel // per output column; nil: only the type's name differs
-	ended  bool
+	env      *op.Env
+	spec     *winnowpb.HandlerScan
+	schema   *arrow.Schema
+	rows     array.RecordReader
+	casts    []funcs.Kernel      // per output column; nil: only the type's name differs
+	unparsed []connectors.Misfit // per output column; what cellParser could not read
+	ended    bool
 
 	counted bool // countMisfits has run
 }
@@ -38,6 +41,7 @@ func NewHandler(env *op.Env, n *winnowpb.Node) (op.Operator, error) {
 		return nil, err
 	}
 	h := &handlerScan{env: env, spec: n.GetHandlerScan(), schema: schema}
+	h.unparsed = make([]connectors.Misfit, len(h.spec.Columns))
 	if len(h.spec.Columns) != len(schema.Fields()) {
 		return nil, diag.Errorf(diag.Internal, "plan: handler scan of %d columns has %d fields", len(h.spec.Columns), len(schema.Fields()))
 	}
@@ -67,7 +71,7 @@ func (h *handlerScan) countMisfits() {
 	h.counted = true
 	where, bad := m.Misfits()
 	for i, c := range h.spec.Columns {
-		m, f := bad[c], h.schema.Field(i)
+		m, f := cmp.Or(bad[c], h.unparsed[i]), h.schema.Field(i)
 		if m.Count == 0 {
 			continue
 		}
@@ -107,7 +111,13 @@ func (h *handlerScan) open(ctx context.Context) error {
 		if arrow.TypeEqual(datatype.Plain(from), datatype.Plain(to)) {
 			continue
 		}
-		if h.casts[i], err = handlerCast(from, to); err != nil {
+		name := have.Field(int(c)).Name
+		if notation := property.Notation.For(name).Get(h.spec.Properties); notation != "" && datatype.IsText(from) {
+			h.casts[i], err = cellParser(to, notation, property.Currency.For(name).Get(h.spec.Properties), &h.unparsed[i])
+		} else {
+			h.casts[i], err = handlerCast(from, to)
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -398,3 +398,8 @@ func (f *Format) HasShortYear() bool {
 		return it.kind == reduced || (f.simple && it.field == yearOfEra && it.least == 2)
 	})
 }
+
+// HasZone reports whether the pattern reads an offset or a time zone.
+func (f *Format) HasZone() bool {
+	return slices.ContainsFunc(f.items, func(it item) bool { return offset <= it.kind && it.kind <= anyZone })
+}

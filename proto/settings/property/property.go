@@ -47,7 +47,8 @@ var (
 func OfHandler(name string) settings.List {
 	switch name {
 	case "xlsx":
-		return settings.ListOf(Headers, Formats, Period, XLSXSheet, XLSXHeaders, XLSXStart, XLSXTotals, Chart, Mostly, Notation)
+		return settings.ListOf(Headers, Formats, Period, XLSXSheet, XLSXHeaders, XLSXStart, XLSXTotals, Chart, Mostly, Notation,
+			Currency, Mapping)
 	case "csv":
 		return settings.ListOf(Headers, CSVDelimiter, CSVMark)
 	case "html":
@@ -162,7 +163,7 @@ var (
 	Shape = settings.Text("winnow.shape.*", "", "struct<a:bigint>",
 		"with winnow.exact: the type of the JSON objects or arrays in the string column *, which gives a.b and a[0] their types")
 	Notation = settings.Text("winnow.notation.*", "", ",",
-		"with winnow.mostly.*: the decimal separator or the time patterns of the column *, if they are not the table's; "+
+		"with winnow.mostly.* or xlsx.start: the decimal separator or the time patterns of the column *, if they are not the table's; "+
 			"or log, if it holds the times of a log")
 	Currency = settings.Text("winnow.currency.*", "", "$", "with winnow.exact: the currency symbol that numbers in the column * may have")
 	Exact    = settings.Bool("winnow.exact", "false", "parse a field as a number or time only if no information is lost, read n/a as NULL, and follow RFC 4180 for quotes")
