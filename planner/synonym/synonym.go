@@ -45,6 +45,8 @@ func Of(t *catalog.Table) *Table {
 		t.Format.Props[property.LogFields.Key] != ""
 	if i := slices.IndexFunc(vendors, func(v vendor) bool { return s.hasAll(v.knownBy) }); i >= 0 {
 		s.vendor = vendors[i]
+	} else if isCSVLog(t.Columns) {
+		s.vendor = csvlog()
 	} else if !s.isInferred {
 		return nil
 	}
