@@ -40,7 +40,7 @@ func (d *doctor) appearedInText(ctx context.Context, guess *sample.Table, files 
 func storeOf(location string) string { return location[:strings.IndexByte(location, '/')+1] }
 
 // extendByFooter adds the columns and fields of f to t, if t matches them by name.
-func extendByFooter(t *catalog.Table, f columnar.File) {
+func (d *doctor) extendByFooter(t *catalog.Table, f columnar.File) {
 	format := serde.Columnar(t.Format.Reader())
 	if format == nil || f.Nameless() || format.ByPosition(t.Properties()) {
 		return
@@ -48,6 +48,9 @@ func extendByFooter(t *catalog.Table, f columnar.File) {
 	for _, c := range columnar.StoredColumns(f) {
 		if at := slices.IndexFunc(t.Columns, func(old catalog.Column) bool { return old.Name == c.Name }); at >= 0 {
 			t.Columns[at].Type = columnar.Widened(t.Columns[at].Type, c.Type)
+			if at < len(d.t.Columns) { // declared types stay
+				t.Columns[at].Type = columnar.Extended(d.t.Columns[at].Type, t.Columns[at].Type)
+			}
 		} else if !t.Has(c.Name) && c.Name != columnar.RowNumbers {
 			t.Columns = append(t.Columns, catalog.Column{Name: c.Name, Type: c.Type})
 		}
@@ -61,10 +64,10 @@ func (d *doctor) appeared(extended *catalog.Table) {
 		cascade = " cascade"
 	}
 	for i, c := range d.t.Columns {
-		t := columnar.Declared(columnar.Extended(c.Type, extended.Columns[i].Type))
+		t := columnar.Declared(extended.Columns[i].Type)
 		if name := ast.QuoteName(c.Name); !datatype.Equal(t, c.Type) {
 			d.find(alter+" change column "+name+" "+name+" "+ast.TypeSQL(t)+cascade,
-				"the files have fields that the column %q lacks", c.Name)
+				"the files have fields or values that the type of column %q does not describe", c.Name)
 		}
 	}
 	dropped := strings.Split(property.DroppedColumns.Get(d.t.Props), ",")
@@ -74,10 +77,9 @@ func (d *doctor) appeared(extended *catalog.Table) {
 			added = append(added, ast.QuoteName(c.Name)+" "+ast.TypeSQL(columnar.Declared(c.Type)))
 		}
 	}
-	if added == nil {
-		return
+	if added != nil {
+		d.find(alter+" add columns ("+strings.Join(added, ", ")+")"+cascade, "the files have columns that the table lacks")
 	}
-	d.find(alter+" add columns ("+strings.Join(added, ", ")+")"+cascade, "the files have columns that the table lacks")
 	d.newProperties("serdeproperties", d.t.Format.Props, extended.Format.Props)
 	d.newProperties("tblproperties", d.t.Props, extended.Props)
 }
@@ -85,7 +87,7 @@ func (d *doctor) appeared(extended *catalog.Table) {
 func (d *doctor) newProperties(kind string, have, want map[string]string) {
 	for _, key := range slices.Sorted(maps.Keys(want)) {
 		if want[key] != have[key] {
-			d.find(d.set(kind, key, want[key]), "a new column needs a property")
+			d.find(d.set(kind, key, want[key]), "the new values need a property")
 		}
 	}
 }

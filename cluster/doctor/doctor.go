@@ -227,7 +227,7 @@ func (d *doctor) footers(ctx context.Context, files []File) (readable bool, err 
 		} else if err != nil {
 			return false, err
 		} else {
-			extendByFooter(extended, footer)
+			d.extendByFooter(extended, footer)
 		}
 	}
 	if d.t.Version == nil { // else its metadata defines the columns

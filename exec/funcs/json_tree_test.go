@@ -111,7 +111,7 @@ func TestParseJSONAsEqualsTwoSteps(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		one, two, values := readJSON(typ, true, true), then(orFail(sortedJSON, "not JSON"), FromJSON(typ)), 0
+		one, two, values := readJSON(typ, afterJSONParse), then(orFail(sortedJSON, "not JSON"), FromJSON(typ)), 0
 		for range 2500 {
 			text := randomJSONText(r)
 			args := oneString(t, []byte(text))

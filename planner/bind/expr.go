@@ -373,6 +373,10 @@ func (b *binder) operator(op ast.Op, x, y expr.Expr, at diag.Span) (expr.Expr, e
 		x, y = both[0], both[1]
 		b.warnRoundedParam(x, y)
 	}
+	if op == ast.OpDistinct || op == ast.OpSame || op == ast.OpNullEq {
+		both := b.equatedWithWords(m, op, []expr.Expr{x, y})
+		x, y = both[0], both[1]
+	}
 	var e expr.Expr
 	switch op {
 	case ast.OpConcat:

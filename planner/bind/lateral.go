@@ -127,7 +127,9 @@ func (p *exprContext) tableFunction(input logical.Node, call *ast.Call, names []
 }
 
 // tableCall is tableFunction with the bound arguments.
-func (p *exprContext) tableCall(input logical.Node, call *ast.Call, args []expr.Expr, names []ast.Ident) (*logical.Generate, error) {
+func (p *exprContext) tableCall(
+	input logical.Node, call *ast.Call, args []expr.Expr, names []ast.Ident,
+) (*logical.Generate, error) {
 	f := funcs.FindTable(call.Name.Name())
 	args, err := meaning.Arguments(args, funcs.AsCast.Each, func(args []funcs.Arg) ([]arrow.DataType, error) {
 		bound, err := f.Bind(args)

@@ -298,8 +298,8 @@ func (b *binder) wantNestedAsText(values []expr.Expr) {
 	}
 }
 
-// equatedWithWords returns the operands of = or <>. If they are values of an inferred table and a word, the values are
-// compared as they would be if the sample had shown the word among them.
+// equatedWithWords returns the operands of a test for equality. If they are values of an inferred table and a word,
+// they are compared as they would be if the sample had shown the word among them.
 func (b *binder) equatedWithWords(m *exprBuilder, op ast.Op, args []expr.Expr) []expr.Expr {
 	at := slices.IndexFunc(args, func(x expr.Expr) bool { return b.placesOf(x) != nil })
 	if at < 0 || m.Err != nil {

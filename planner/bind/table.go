@@ -346,8 +346,8 @@ func (b *binder) view(t *catalog.Table, alias string, at diag.Span) (relation, e
 	p := &logical.Project{Input: n.Node, Barrier: b.closed > closed}
 	for i, c := range t.AllColumns() {
 		c.Type = funcs.WithRoomFor(c.Type, fields[i].T)
-		isRetyped := fields[i].Places > 0 && len(b.asText) > 0
-		if inferred || isRetyped || n.mended || gainedDigits(t.View.Dialect, c.Type, fields[i].T) || outranksStored(fields[i].T, c.Type) {
+		followsFiles := inferred || (fields[i].Places > 0 && len(b.asText) > 0)
+		if followsFiles || n.mended || gainedDigits(t.View.Dialect, c.Type, fields[i].T) || outranksStored(fields[i].T, c.Type) {
 			c.Type = fields[i].T
 		}
 		if becameText := datatype.IsText(fields[i].T) && datatype.IsNumeric(c.Type); becameText {

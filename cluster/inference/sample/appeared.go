@@ -16,6 +16,8 @@ import (
 	"github.com/winnowdb/winnow/exec/format/csvform"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/format/textfile"
+	"github.com/winnowdb/winnow/exec/text/textvalue"
+	"github.com/winnowdb/winnow/exec/values/colbuf"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -42,14 +44,15 @@ func (t *Table) Extend(ctx context.Context, stored *catalog.Table, files []conne
 			}
 		}
 		isSame := func(a, b catalog.Column) bool { return datatype.Equal(a.Type, b.Type) }
-		if slices.EqualFunc(before.Columns, extended.Columns, isSame) { // else the file may have more
+		isStuck := slices.EqualFunc(before.Columns, extended.Columns, isSame) && maps.Equal(before.Props, extended.Props)
+		if isStuck { // else the file may have more
 			files = files[1:]
 		}
 	}
 	return extended, nil
 }
 
-// unknownIn returns the header or the first records of o that have a name which def lacks, or nil.
+// unknownIn returns the header or the first records of o that show something which def lacks, or nil.
 func (t *Table) unknownIn(ctx context.Context, def *catalog.Table, o connectors.Object) (*evidence, error) {
 	def = def.Clone()
 	def.Format.Props = def.Properties()
@@ -71,20 +74,41 @@ func (t *Table) unknownIn(ctx context.Context, def *catalog.Table, o connectors.
 	if len(in.Unknown) > 0 && table.MatchesByName() {
 		return &evidence{path: o.Path}, nil
 	}
-	if !table.HasKeys() {
+	var untyped []int
+	for i, c := range def.Columns {
+		if awaitsType(def, c) {
+			untyped = append(untyped, i)
+		}
+	}
+	if !table.HasKeys() && untyped == nil {
 		return nil, nil
 	}
 	r := table.NewReader()
 	r.Reset(in, textfile.Range{End: math.MaxInt64, Header: table.Header})
-	records, err := withUnknownKeys(table, r)
+	records, err := firstUnknown(table, r, untyped)
 	if records == nil {
 		return nil, err
 	}
 	return &evidence{path: o.Path, records: records}, nil
 }
 
-// withUnknownKeys returns the first chunk of r that has a key without a column or field, or nil.
-func withUnknownKeys(table *serde.Table, r *textfile.Reader) ([]byte, error) {
+// awaitsType reports whether c is a string only because the sample of t had no value for it.
+func awaitsType(t *catalog.Table, c catalog.Column) bool {
+	return datatype.Equal(c.Type, datatype.String) && property.Mostly.For(c.Name).Get(t.Props) == property.AnyType
+}
+
+func hasValue(c *colbuf.Column) bool {
+	for row := range c.N {
+		if !textvalue.IsMissing(datatype.TrimBlanks(c.Data[c.Offsets[row]:c.Offsets[row+1]])) {
+			return true
+		}
+	}
+	return false
+}
+
+// firstUnknown returns the first chunk of r that has a key without a column or field, or a value in one of the untyped
+// columns. It returns nil if there is none.
+func firstUnknown(table *serde.Table, r *textfile.Reader, untyped []int) ([]byte, error) {
 	var need serde.Need
 	for i := range table.Types {
 		need.Columns = append(need.Columns, i)
@@ -108,7 +132,7 @@ func withUnknownKeys(table *serde.Table, r *textfile.Reader) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		if cols.Counts.UnknownKeys > 0 {
+		if cols.Counts.UnknownKeys > 0 || slices.ContainsFunc(untyped, func(i int) bool { return hasValue(cols.Cols[i]) }) {
 			return bytes.Clone(c.Data), nil
 		}
 	}
@@ -118,6 +142,8 @@ func withUnknownKeys(table *serde.Table, r *textfile.Reader) ([]byte, error) {
 func (t *Table) extended(stored *catalog.Table) (*catalog.Table, error) {
 	out, props := stored.Clone(), stored.Properties()
 	out.Props, out.Format.Props = map[string]string{}, map[string]string{}
+	maps.Copy(out.Props, stored.Props)
+	maps.Copy(out.Format.Props, stored.Format.Props)
 	for _, c := range t.Columns {
 		typ, err := datatype.Parse(c.Type)
 		if err != nil {
@@ -130,14 +156,17 @@ func (t *Table) extended(stored *catalog.Table) (*catalog.Table, error) {
 				return strings.EqualFold(key, c.Name) || key != "" && csvform.Name(key) == c.Name
 			})
 		}
-		if at >= 0 {
+		switch {
+		case at >= 0 && awaitsType(stored, stored.Columns[at]):
+			c.Name, out.Columns[at].Type = stored.Columns[at].Name, typ
+			delete(out.Props, property.Mostly.For(c.Name).Key)
+			t.AddPropsOf(c, out.Format.Props, out.Props)
+		case at >= 0:
 			out.Columns[at].Type = columnar.Extended(out.Columns[at].Type, typ)
-		} else if !stored.Has(c.Name) && !stored.Has(c.Header) {
+		case !stored.Has(c.Name) && !stored.Has(c.Header):
 			out.Columns = append(out.Columns, catalog.Column{Name: c.Name, Type: typ})
 			t.AddPropsOf(c, out.Format.Props, out.Props)
 		}
 	}
-	maps.Copy(out.Props, stored.Props)
-	maps.Copy(out.Format.Props, stored.Format.Props)
 	return out, nil
 }

@@ -78,7 +78,7 @@ func (s *footers) guess() *infer.Guess {
 				continue
 			}
 			wider := columnar.Widened(types[at], c.Type)
-			if differs := !arrow.TypeEqual(types[at], c.Type); differs && g.Columns[at].Note == "" && !columnar.Holds(wider, c.Type) {
+			if g.Columns[at].Note == "" && !columnar.Holds(wider, c.Type) {
 				g.Columns[at].Note = fmt.Sprintf("is %s in %s", ast.TypeSQL(columnar.Declared(c.Type)), f.path)
 			}
 			types[at] = wider

@@ -124,7 +124,8 @@ func isDamage(err error) bool {
 	return diag.KindOf(err) == diag.BadFile || errors.As(err, new(*textfile.DamagedError))
 }
 
-// searchable returns the files of t that may be readable, up to searchedFiles and newest first, and reports whether these are all.
+// searchable returns the files of t that may be readable, up to searchedFiles and newest first, and reports whether
+// these are all.
 func (t *Table) searchable(ctx context.Context) (files []connectors.Object, all bool, err error) {
 	err = filesource.Each(ctx, t.set, t.Selection, func(o connectors.Object) error {
 		if len(files) == searchedFiles {

@@ -130,6 +130,8 @@ func TestColumnEmptyInSample(t *testing.T) {
 		c.expect("select count(refund), sum(refund) from "+c.path, "2 | 709")
 		c.expect("select refund from "+c.path+" where refund > '80'", "700")
 		c.expectBoth("select max(refund) from $T", "700")
+		c.mend()
+		c.expect("select count(refund), sum(refund) from t", "2 | 709")
 	}
 }
 
@@ -157,6 +159,7 @@ func TestWordOutsideSample(t *testing.T) {
 	c.expectBoth("select count(*) from $T where ms <> 'timeout' and id > 1", "10")
 	c.expectBoth("select count(*) from $T where ms not in ('nowhere', '5')", "11")
 	c.expectBoth("select count(*), sum(id) from $T where id <> 'nowhere'", "20 | 34")
+	c.expectBoth("select count(*) from $T where ms is distinct from 'timeout'", "19")
 	c.expectBoth("select id from $T where ms = 'timeout'", "3")
 }
 
@@ -179,6 +182,7 @@ func TestFootersOutsideSample(t *testing.T) {
 	c.expect("select * from "+c.path+" where id = 2", "2 | 5000000000 | "+req+" | z")
 	c.expect("select req from "+c.path+" where id = 2", req)
 	c.expect("select sum(req.b) from "+c.path, "4")
+	c.expect("select id from "+c.path+" where n > 4000000000", "2")
 	c.expect("select max(late) from "+c.path, "z")
 	c.expect("select max(n) from "+c.path, "5000000000")
 	c.mend()

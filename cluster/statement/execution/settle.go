@@ -36,7 +36,8 @@ func awaitsValues(n logical.Node) bool {
 	case *logical.Scan:
 		for key, value := range n.Table.Props {
 			isAbout := func(c logical.ScanColumn) bool {
-				return c.Source == logical.Data && strings.HasPrefix(key+".", property.Mostly.For(n.Table.Columns[c.Index].Name).Key+".")
+				return c.Source == logical.Data &&
+					strings.HasPrefix(key+".", property.Mostly.For(n.Table.Columns[c.Index].Name).Key+".")
 			}
 			if n.Table.Guessed && property.IsAnyType(key, value) && slices.ContainsFunc(n.Columns, isAbout) {
 				return true
