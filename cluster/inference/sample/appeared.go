@@ -27,8 +27,11 @@ import (
 // Extend returns a copy of stored, a table of text, with the columns and fields that it lacks for its files. They get
 // their types from t, which was inferred from the same location, and which is corrected as for a query.
 func (t *Table) Extend(ctx context.Context, stored *catalog.Table, files []connectors.Object) (*catalog.Table, error) {
+	if !t.hasRowsOf(stored) {
+		return stored, nil
+	}
 	extended := stored
-	for rounds := 0; len(files) > 0 && rounds < maxRounds && t.samples != nil; {
+	for rounds := 0; len(files) > 0 && rounds < maxRounds; {
 		found, err := t.unknownIn(ctx, extended, files[0])
 		if err != nil && !isDamage(err) {
 			return nil, err
@@ -50,6 +53,18 @@ func (t *Table) Extend(ctx context.Context, stored *catalog.Table, files []conne
 		}
 	}
 	return extended, nil
+}
+
+// hasRowsOf reports whether t reads the same records as stored, and not, for example, the events within them.
+func (t *Table) hasRowsOf(stored *catalog.Table) bool {
+	envelope := ""
+	for _, p := range t.Props {
+		if p.Key == property.Envelope.Key {
+			envelope = p.Value
+		}
+	}
+	sharesColumn := slices.ContainsFunc(stored.Columns, func(c catalog.Column) bool { return t.hasColumn(c.Name) })
+	return t.samples != nil && sharesColumn && envelope == property.Envelope.Get(stored.Properties())
 }
 
 // unknownIn returns the header or the first records of o that show something which def lacks, or nil.
@@ -94,7 +109,8 @@ func (t *Table) unknownIn(ctx context.Context, def *catalog.Table, o connectors.
 
 // awaitsType reports whether c is a string only because the sample of t had no value for it.
 func awaitsType(t *catalog.Table, c catalog.Column) bool {
-	return datatype.Equal(c.Type, datatype.String) && property.Mostly.For(c.Name).Get(t.Props) == property.AnyType
+	isInferredText := property.Exact.Get(t.Props) && datatype.Equal(c.Type, datatype.String)
+	return isInferredText && property.Mostly.For(c.Name).Get(t.Props) == property.AnyType
 }
 
 func hasValue(c *colbuf.Column) bool {
