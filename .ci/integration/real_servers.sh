@@ -27,6 +27,9 @@ go test -count=1 ./connectors/stores/s3/... ./connectors/stores/hdfs/...
 echo "-- the same result from a folder, S3 and HDFS"
 python3 .ci/integration/stores.py "$winnow" "$work"
 
+echo "-- a file that Hadoop's client holds open"
+python3 .ci/integration/hdfs_open_file.py "$winnow"
+
 echo "-- ADBC over Flight SQL"
 "$winnow" serve --warehouse "$work/flight-warehouse" --flight 127.0.0.1:0 --http 127.0.0.1:0 --gossip 127.0.0.1:0 --rpc 127.0.0.1:0 \
   --ready-file "$work/flight.json" 2>"$work/flight.log" &

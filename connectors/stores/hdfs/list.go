@@ -25,6 +25,9 @@ func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Ob
 			return
 		}
 		info, err := c.stat(ctx, name)
+		if err == nil && mayBeLog(path.Dir(name), info) {
+			info, err = c.visible(ctx, name, info)
+		}
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 		case err != nil:
@@ -40,7 +43,7 @@ func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Ob
 // walk yields the files below the folder dir. location is the full URL of dir, and is the prefix of the yielded paths. It returns false if the caller
 // stops the iteration.
 func (c *cluster) walk(ctx context.Context, dir, location string, yield func(connectors.Object, error) bool) bool {
-	for info, err := range c.readDir(ctx, dir) {
+	for info, err := range c.readDirVisible(ctx, dir) {
 		if errors.Is(err, fs.ErrNotExist) {
 			return true
 		}
@@ -76,7 +79,7 @@ func (s *Store) ListDir(ctx context.Context, dir string) iter.Seq2[connectors.Ob
 			return
 		}
 		location := connectors.WithSlash(dir)
-		for info, err := range c.readDir(ctx, name) {
+		for info, err := range c.readDirVisible(ctx, name) {
 			if err != nil {
 				if !errors.Is(err, fs.ErrNotExist) {
 					yield(connectors.Object{}, c.explain(err, dir))
@@ -157,7 +160,11 @@ func object(location string, info os.FileInfo) connectors.Object {
 
 // etag identifies the version of a file by its size, modification time and file ID.
 func etag(info os.FileInfo) string {
-	return fmt.Sprintf("%x-%x-%x", info.Size(), info.ModTime().UnixNano()/int64(time.Millisecond), fileID(info))
+	mark := ""
+	if _, isOpen := info.(openInfo); isOpen {
+		mark = openMark
+	}
+	return fmt.Sprintf("%s%x-%x-%x", mark, info.Size(), info.ModTime().UnixNano()/int64(time.Millisecond), fileID(info))
 }
 
 // sameFile reports whether tag, which was returned by etag, identifies the same file as info, even if the file's size and modification time have changed

@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"strings"
 	"sync"
 
 	"github.com/colinmarc/hdfs/v2"
@@ -187,7 +188,10 @@ func (f *fetch) check() error {
 		return err
 	}
 	same := info.Size() >= f.o.Size
-	if f.o.ETag != "" {
+	if strings.HasPrefix(f.o.ETag, openMark) {
+		isStillOpen := info.ModTime().Equal(f.o.ModTime)
+		same = sameFile(f.o.ETag, info) && (same || isStillOpen)
+	} else if f.o.ETag != "" {
 		same = etag(info) == f.o.ETag || info.Size() > f.o.Size && sameFile(f.o.ETag, info)
 	}
 	if !same {
@@ -289,7 +293,9 @@ func (f *fetch) open() error {
 	file, err := u.client.Open(f.name)
 	if err == nil {
 		f.file, f.session, f.pinned = file, u, false
-		_, err = file.Seek(f.pos, io.SeekStart)
+		if err = locateBlocks(file); err == nil {
+			_, err = file.Seek(f.pos, io.SeekStart)
+		}
 	} else {
 		if !isResponse(err) {
 			u.discard()

@@ -38,6 +38,8 @@ type cluster struct {
 	retryFor  time.Duration
 	limit     *prefetch.Limit // for prefetching
 
+	open sync.Map // the IDs of the files that were open when they were last listed
+
 	connecting sync.Mutex            // held while a session is made
 	failed     atomic.Pointer[error] // why the last session could not be made
 	mu         sync.Mutex
