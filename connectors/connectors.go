@@ -57,6 +57,8 @@ type Object struct {
 	ETag    string // names the version; "" if the store has none
 	ModTime time.Time
 	Archive Archive
+	// Unfinished is set by a survey for a partial copy of another file, which would mislead a sample.
+	Unfinished bool `json:"-"`
 	// Edition stands in for the ETag in caches, for an object that is known from a table's metadata and never changes.
 	// It tells the object from an earlier one with the same path. 0: there is none.
 	Edition uint32

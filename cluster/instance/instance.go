@@ -18,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/catalog/metastore"
 	"github.com/winnowdb/winnow/catalog/store"
 	"github.com/winnowdb/winnow/cluster/doctor"
+	"github.com/winnowdb/winnow/cluster/files/rotation"
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/node/dispatch"
 	"github.com/winnowdb/winnow/cluster/node/member"
@@ -56,6 +57,7 @@ import (
 func connectorSet(m *sys.Machine, copies *diskcache.Cache, guard *egress.Guard, roots []string, login *kerberos.Login) *connectors.Set {
 	files := local.New(m)
 	files.Roots = roots
+	files.Rotations = rotation.Rules{}
 	objects := s3.New(s3.Config{Cache: copies}, m)
 	sheets := gsheets.New(gsheets.Config{}, m)
 	set := &connectors.Set{Stores: map[string]connectors.Store{

@@ -91,8 +91,8 @@ func TestOlderWorkerChangesNoAnswer(t *testing.T) {
 		}{
 			{"select sum(x) from t where x > 1", "1.5\n", 11},
 			{"select count(*) from t where sin(x) > 0", "1\n", 12},
-			{"select count(*) from '$DIR/container'", "1\n", 12},
-			{"select max(ms) from '$DIR/a.csv'", "1200\n", 12},
+			{"select count(*) from '$DIR/container'", "1\n", 13},
+			{"select max(ms) from '$DIR/a.csv'", "1200\n", 13},
 			{"insert into u select x from t", "", 13},
 		} {
 			if got, _ := answer(t, conn, strings.ReplaceAll(c.sql, "$DIR", dir)); got != c.want {

@@ -66,6 +66,13 @@ func (f FileFilter) Select(location string, paths []string) ([]string, error) {
 	return paths, nil
 }
 
+// SelectsName reports whether f selects a file, if it selects its folder.
+func (f FileFilter) SelectsName(path string) (bool, error) {
+	f.ExcludeFolders = nil
+	selected, err := f.Select("", []string{path})
+	return len(selected) > 0, err
+}
+
 // conditions returns the SQL that selects the files of t.
 func (f FileFilter) conditions(t *Table) (all []string, err error) {
 	for _, test := range f.tests(t.Location()) {

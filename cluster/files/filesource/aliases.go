@@ -23,7 +23,7 @@ type aliases struct {
 // isAlias reports whether the file o is read under another name.
 func (w *walk) isAlias(o connectors.Object) bool {
 	store, ok := w.names.store.(connectors.Holder)
-	if !ok || w.Following {
+	if !ok || w.Following || w.everyName || o.Size == 0 {
 		return false
 	}
 	a := cmp.Or(w.shared, &w.aliases)

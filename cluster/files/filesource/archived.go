@@ -51,10 +51,11 @@ func withoutArchived(files []connectors.Object) []connectors.Object {
 	return slices.DeleteFunc(slices.Clone(files), connectors.Object.IsArchived)
 }
 
-// ToSample returns the files from which a sample should be drawn: those that are not archived. If all are, it returns
-// them all, so that opening one reports the cause.
+// ToSample returns the files from which a sample should be drawn: those that are neither archived nor unfinished. If
+// there are none, it returns all, so that opening one reports the cause.
 func ToSample(files []connectors.Object) []connectors.Object {
-	if readable := withoutArchived(files); len(readable) > 0 {
+	isUnfinished := func(o connectors.Object) bool { return o.Unfinished }
+	if readable := slices.DeleteFunc(withoutArchived(files), isUnfinished); len(readable) > 0 {
 		return readable
 	}
 	return files

@@ -1,5 +1,5 @@
 // Package filesource finds the files of a table. A table and a filter go in, and files come out as they are needed,
-// with their partitions and the times that their rows can have. It reads no rows.
+// with their partitions and the times that their rows can have. It reads files only to compare twins.
 //
 // Read Source first, then origin and Source.ByTime.
 //
@@ -20,6 +20,7 @@
 //     miss those, so walk.markers lists them separately and passes them down.
 //   - List returns files in the order of their paths, although it lists folders concurrently. Of several names of one
 //     file, the same one is therefore read each time (see aliases).
+//   - A file waits until the listing has passed the names that its twins can have (see walk.decided).
 //
 // There are two more ways to go through a tree. Source.ByTime keeps folders and files in one heap, and lists a folder
 // only when it comes to the top, so a query for the newest rows stops early. Survey is for inference: beyond wholeTree
@@ -28,7 +29,8 @@
 //
 // # Accepted risks
 //
-// A listing is no snapshot. The catalog isolates winnow's own writes, but a file that another program adds meanwhile
+// Only the listing of a local folder of logs is a snapshot (see rotation.Scope).
+// The catalog isolates winnow's own writes, but a file that another program adds meanwhile
 // may or may not come out. If a listed file is replaced, reading it fails with connectors.ErrChanged, and the
 // coordinator starts the statement again if it still can.
 //

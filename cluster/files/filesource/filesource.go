@@ -26,6 +26,8 @@ type Request struct {
 	Filter    logical.FileFilter
 	// Following is set for TAIL, which holds empty files open and tracks all names of a file.
 	Following bool
+
+	everyName bool // empty files and further names of a file count too
 }
 
 // RequestOf returns the request for the files of a scan.
@@ -84,7 +86,7 @@ type Selection struct {
 	// All includes the files that are not data: hidden and empty ones, and further names of a file.
 	All bool
 
-	everyName bool // as Request.Following
+	everyName bool // as in Request
 }
 
 // SelectionOf returns the files below the location of t, whether or not they are in its partitions.
@@ -102,7 +104,7 @@ func Each(ctx context.Context, set *connectors.Set, sel Selection, each func(con
 		visible = nil
 	}
 	// The warnings are about rows that are not read, and a query that reads the files gets them itself.
-	s := New(set, visible, Request{Recursive: true, Following: sel.everyName}, warning.Discard)
+	s := New(set, visible, Request{Recursive: true, everyName: sel.everyName}, warning.Discard)
 	selector := connectors.NewSelector(sel.Location, sel.Exclude...)
 	if !sel.All {
 		s.guard = guardAt(set, selector.Folder)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
 )
@@ -90,7 +91,7 @@ func TestPathPrefixesChangeNoResult(t *testing.T) {
 			name := "k=" + pick(r, "1", "10", "é") + pick(r, "/", "/", "/a/", "/a_b/", "/a/b/") +
 				pick(r, "a", "a_b", "aéb", "a%b", "a!b") + pick(r, ".json", ".2024-03-01.json", ".2024-04-01.json")
 			names = append(names, name)
-			tr.put(name, event(start))
+			tr.put(name, event(start.Add(time.Duration(len(names))*time.Second))) // equal files would be twins
 		}
 		if tr.bucket == nil {
 			tr.root = pick(r, "", "file:", "file://") + tr.root

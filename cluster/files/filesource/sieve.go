@@ -32,12 +32,20 @@ func (w *walk) sieve(ctx context.Context, files []connectors.Object) ([]connecto
 	if err != nil {
 		return nil, err
 	}
+	if !w.Links {
+		files = slices.DeleteFunc(files, w.isAlias)
+	}
+	if w.seeksTwins() {
+		if files, err = w.WithoutTwins(ctx, w.names.store, files); err != nil {
+			return nil, err
+		}
+	}
 	files = slices.DeleteFunc(files, func(o connectors.Object) bool { return !w.hasData(o) })
 	if w.Links { // as in Hive, a file counts as often as the manifests name it
 		files, err = linked(ctx, w.set, files)
 		return slices.DeleteFunc(files, w.left.archived.leavesOut), err
 	}
-	return slices.DeleteFunc(files, w.isAlias), nil
+	return files, nil
 }
 
 // named reports whether the locations of the partition and its table include o.
@@ -55,8 +63,8 @@ func (w *walk) named(o connectors.Object) bool {
 }
 
 func (w *walk) hasData(o connectors.Object) bool {
-	mayGrow := w.Following && !strings.HasSuffix(o.Path, "/")
-	if o.Size > 0 || mayGrow {
+	wantsEmpty := (w.Following || w.everyName) && !strings.HasSuffix(o.Path, "/")
+	if o.Size > 0 || wantsEmpty {
 		return !w.left.archived.leavesOut(o)
 	}
 	if textfile.HasCompressedName(o.Path) {

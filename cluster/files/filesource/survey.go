@@ -34,8 +34,12 @@ const (
 // not grow with the age of an archive. Archived objects are among them (see ToSample); if it meets nothing else, it
 // lists the tree until it finds files that can be read.
 func Survey(ctx context.Context, set *connectors.Set, sel Selection) (files []connectors.Object, complete bool, err error) {
-	sel.everyName = true // a link must not hide the folder that its file is in
+	sel.everyName = true          // a link must not hide the folder that its file is in
+	var empty []connectors.Object // they too are compressed by rotation
 	err = Each(ctx, set, sel, func(o connectors.Object) error {
+		if o.Size == 0 && len(empty) < wholeTree {
+			empty = append(empty, o)
+		}
 		if !isData(o) {
 			return nil
 		}
@@ -52,7 +56,11 @@ func Survey(ctx context.Context, set *connectors.Set, sel Selection) (files []co
 			files, err = appendReadable(ctx, set, sel, files)
 		}
 	}
-	return sortedOnce(files, func(o connectors.Object) string { return o.Path }), complete, err
+	files = sortedOnce(files, func(o connectors.Object) string { return o.Path })
+	if err == nil {
+		err = markUnfinished(ctx, set, sel.Location, files, empty)
+	}
+	return files, complete, err
 }
 
 func isData(o connectors.Object) bool {

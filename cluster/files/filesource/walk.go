@@ -65,6 +65,7 @@ type walk struct {
 	top     string // the folder or file of the partition, without a slash at its end
 	found   bool   // top is known to be a folder
 	aliases aliases
+	waiting []connectors.Object // listed files that may have a twin among the next ones
 	left    leftOut
 	watch   *tableformat.Watch
 }
@@ -96,7 +97,7 @@ func (w *walk) all(ctx context.Context, each batch) error {
 	}
 	branches, err := w.wanted(ctx, []branch{w.root()})
 	if err == nil {
-		err = w.inOrder(ctx, level{branches: branches}, each)
+		err = w.inOrder(ctx, level{branches: branches}, "", each)
 	}
 	if err == nil {
 		w.tell()
@@ -105,8 +106,8 @@ func (w *walk) all(ctx context.Context, each batch) error {
 	return err
 }
 
-// inOrder passes on the files of l and those in its branches.
-func (w *walk) inOrder(ctx context.Context, l level, each batch) error {
+// inOrder passes on the files of l and those in its branches. prefix is that of the branch of l.
+func (w *walk) inOrder(ctx context.Context, l level, prefix string, each batch) error {
 	for some := range slices.Chunk(l.branches, listings) {
 		below, err := w.listAhead(ctx, some)
 		if err != nil {
@@ -114,24 +115,41 @@ func (w *walk) inOrder(ctx context.Context, l level, each batch) error {
 		}
 		for i, b := range some {
 			n := sort.Search(len(l.files), func(i int) bool { return l.files[i].Path > b.prefix })
-			if err := w.pass(ctx, l.files[:n:n], each); err != nil {
+			if err := w.pass(ctx, l.files[:n:n], b.prefix, each); err != nil {
 				return err
 			}
 			l.files = l.files[n:]
 			if below[i] != nil {
-				err = w.inOrder(ctx, *below[i], each)
+				err = w.inOrder(ctx, *below[i], b.prefix, each)
 			} else {
-				err = w.everything(ctx, b, func(files []connectors.Object) error { return w.pass(ctx, files, each) })
+				err = w.passEverything(ctx, b, each)
 			}
 			if err != nil {
 				return err
 			}
 		}
 	}
-	return w.pass(ctx, l.files, each)
+	return w.pass(ctx, l.files, prefix, each)
 }
 
-func (w *walk) pass(ctx context.Context, files []connectors.Object, each batch) error {
+func (w *walk) passEverything(ctx context.Context, b branch, each batch) error {
+	err := w.everything(ctx, b, func(files []connectors.Object) error {
+		if len(files) == 0 {
+			return nil
+		}
+		return w.pass(ctx, files, files[len(files)-1].Path, each)
+	})
+	if err != nil {
+		return err
+	}
+	return w.pass(ctx, nil, b.prefix, each)
+}
+
+// pass passes on the wanted files. The paths of later calls sort after next, which is "" in the last call.
+func (w *walk) pass(ctx context.Context, files []connectors.Object, next string, each batch) error {
+	if files = w.decided(files, next); len(files) == 0 {
+		return nil
+	}
 	files, err := w.sieve(ctx, files)
 	if err != nil || len(files) == 0 {
 		return err
@@ -181,7 +199,8 @@ func (w *walk) everything(ctx context.Context, b branch, each batch) error {
 	if b.prefix == w.top+"/" && !w.isFolder() {
 		location = w.top
 	}
-	return w.visibleAmong(ctx, b.markers, w.watch.Listing(ctx, location, w.names.store.List(ctx, location)), each)
+	listed := w.names.store.List(w.forListing(ctx), location)
+	return w.visibleAmong(ctx, b.markers, w.watch.Listing(ctx, location, listed), each)
 }
 
 // isFolder reports whether the partition is known not to be a single file, which saves a request.
@@ -197,7 +216,7 @@ func (w *walk) oneLevel(ctx context.Context, b branch) (*level, error) {
 	if !w.names.paths.Some(b.prefix) {
 		return &level{}, nil
 	}
-	l, whole, err := w.names.list(ctx, b)
+	l, whole, err := w.names.list(w.forListing(ctx), b)
 	mayBeFile := whole && len(l.files)+len(l.branches) == 0 && b.prefix == w.top+"/"
 	if err != nil || mayBeFile {
 		return nil, err

@@ -12,7 +12,7 @@ import (
 	"unicode"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/catalog/layout"
+	"github.com/winnowdb/winnow/cluster/files/rotation"
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/listing"
@@ -69,18 +69,11 @@ func (f *file) grows() bool {
 	return ok
 }
 
-func rotationOf(name string) layout.Rotation {
-	return layout.RotationOf(textfile.UncompressedName(name))
-}
-
-// Origin returns the path that a file had before it was rotated, judging by its name. A TAIL on that path also follows the rotated file.
-func Origin(name string) string { return rotationOf(name).Origin }
-
 // list returns the files of src. It also returns rotated files in the same folders, even if their new names no longer match the locations of src.
 func (t *Table) list(ctx context.Context, src *winnowpb.ScanSource, cfg splits.Config) ([]*file, error) {
 	ctx, cancel := context.WithCancel(ctx) // ends the listings
 	defer cancel()
-	source := cfg.Source(t.set, src, t.warn)
+	t.source = cfg.Source(t.set, src, t.warn)
 	found, err := splits.Find(ctx, listing.Once(ctx, t.set), src, cfg)
 	if err != nil {
 		return nil, err
@@ -99,7 +92,7 @@ func (t *Table) list(ctx context.Context, src *winnowpb.ScanSource, cfg splits.C
 			t.names[o.Path] = t.now()
 			files = append(files, &file{Object: o, store: store, dir: dir})
 		}
-		beside, err := t.rotatedOut(ctx, store, dir, source.Selector(dir.Location), files[first:])
+		beside, err := t.rotatedOut(ctx, store, dir, t.source.Selector(dir.Location), files[first:])
 		if err != nil {
 			return nil, err
 		}
@@ -151,7 +144,7 @@ func (t *Table) describe(f *file) {
 	}
 	name, ok := t.families[f.Path]
 	if !ok {
-		name = rotationOf(f.Path)
+		name = rotation.Of(f.Path)
 		t.families[f.Path] = name
 	}
 	_, wasThere := t.names[name.Origin]
@@ -192,7 +185,7 @@ func (t *Table) rotatedOut(
 			if o.Size == 0 || inside(o.Path) {
 				continue
 			}
-			if inside(Origin(o.Path)) {
+			if inside(rotation.Of(o.Path).Origin) {
 				beside = append(beside, &file{Object: o, store: store, dir: dir, outside: true})
 			}
 		}

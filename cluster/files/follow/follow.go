@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog/layout"
+	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/format/serde"
@@ -44,6 +45,7 @@ type Table struct {
 	warn   warning.Func
 	format *serde.Table // nil for a columnar format
 
+	source   *filesource.Source // of the last listing
 	round    int
 	files    []*file // of the last listing
 	remote   bool    // it had files in an object store

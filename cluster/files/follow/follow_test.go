@@ -109,7 +109,10 @@ func TestScripts(t *testing.T) {
 		"an empty file leaves":    {steps: []string{"add a ", "skip", "move a .a", "want", "add .a x\n", "want x"}},
 		"UTF-16":                  {steps: []string{"add a \xff\xfe1\x00\n\x00", "skip", "add a 2\x00\n\x00", "move a a.1", "want 2"}},
 		"a compressed file grows": {steps: []string{"gzip a.gz 1\n", "skip", "gzip a.gz 2\n", "want 2", "gzip a.gz 3\n", "want 3"}},
-		"renamed when complete":   {steps: []string{"skip", "add a.tmp x\n", "want x", "add a.tmp y\n", "move a.tmp b", "want y"}},
+		"holes": {steps: []string{
+			"add a \x00\x00\x00\x001\n", "skip", "add a 2\n", "want 2", "gzip a.1.gz \x00\x00\x00\x001\n2\n3\n", "empty a", "want 3",
+		}},
+		"renamed when complete": {steps: []string{"skip", "add a.tmp x\n", "want x", "add a.tmp y\n", "move a.tmp b", "want y"}},
 		"parts of a line": {map[string]string{"envelope.format": "cri"}, []string{
 			"add a 1 stdout P a\n", "skip", "add a 2 stdout P b\n3 stderr F x\n", "want 3 stderr F x",
 			"add a 4 stdout F c\n5 stdout P d\n", "want 1 stdout P a|2 stdout P b|4 stdout F c",
@@ -166,6 +169,7 @@ func TestRandomRotations(t *testing.T) {
 func followRandomRotations(t *testing.T, r *rand.Rand) {
 	w := newWorld(t, []string{"", "app.log", "*.log"}[r.IntN(3)], nil)
 	copies, compresses, often, longest := r.IntN(2) == 0, r.IntN(3), r.Float64(), []int{5, 100, 9000}[r.IntN(3)]
+	keepsOffset := r.IntN(2) == 0
 	var want []string
 	started, listed := false, false
 	maybe := func() {
@@ -221,6 +225,9 @@ func followRandomRotations(t *testing.T, r *rand.Rand) {
 			slowly("app.log.1", read("app.log"))
 			w.must(os.Truncate(w.path("app.log"), 0))
 			w.steps = append(w.steps, "truncate")
+			if keepsOffset {
+				w.must(os.Truncate(w.path("app.log"), int64(len(read("app.log.1")))))
+			}
 		} else {
 			move("app.log", "app.log.1")
 			write("app.log.1")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/format/serde"
@@ -29,6 +30,11 @@ func (t *Table) Old(ctx context.Context, emit Emit, enough func() bool) (done bo
 		return again || f.outside || f.Size == 0
 	})
 	slices.SortStableFunc(files, func(a, b *file) int { return byAge(b, a) })
+	forms := map[string][]connectors.Object{} // by uncompressed name
+	for _, f := range files {
+		name := textfile.UncompressedName(f.Path)
+		forms[name] = append(forms[name], f.Object)
+	}
 	for _, f := range files {
 		if t.oldFiles == mostOldFiles {
 			t.warnGivenUp()
@@ -36,7 +42,7 @@ func (t *Table) Old(ctx context.Context, emit Emit, enough func() bool) (done bo
 		}
 		t.oldFiles++
 		var failed error
-		err := t.old(ctx, f, func(r *winnowpb.FileRange) error {
+		err := t.old(ctx, f, forms, func(r *winnowpb.FileRange) error {
 			t.oldBytes += r.Length
 			failed = emit(r)
 			return failed
@@ -74,8 +80,25 @@ func (t *Table) Behind() *Table {
 	return behind
 }
 
+// isTwin reports whether a query would leave out f, because another file has its records.
+func (t *Table) isTwin(ctx context.Context, f *file, forms map[string][]connectors.Object) (bool, error) {
+	name := textfile.UncompressedName(f.Path)
+	related := slices.Clone(forms[name])
+	if f.family != name {
+		related = append(related, forms[f.family]...)
+	}
+	slices.SortFunc(related, func(a, b connectors.Object) int { return strings.Compare(a.Path, b.Path) })
+	read, err := t.source.WithoutTwins(ctx, f.store, related)
+	return !slices.ContainsFunc(read, func(o connectors.Object) bool { return o.Path == f.Path }), err
+}
+
 // old implements Old for a single file.
-func (t *Table) old(ctx context.Context, f *file, emit Emit, enough func() bool) error {
+func (t *Table) old(
+	ctx context.Context, f *file, forms map[string][]connectors.Object, emit Emit, enough func() bool,
+) error {
+	if isTwin, err := t.isTwin(ctx, f, forms); isTwin || err != nil {
+		return err
+	}
 	text, err := t.open(ctx, f)
 	if err != nil {
 		return err

@@ -100,13 +100,14 @@ func isDamaged(err error) bool {
 	return ok
 }
 
-// skipNuls returns the number of NUL bytes at the start of the file. It returns 0 if the file is not held open.
+// skipNuls returns the number of NUL bytes at the start of the file. It returns 0 if the file is not held open;
+// textfile then skips them by reading them.
 func (t *text) skipNuls() (begin int64, err error) {
-	var b [4]byte
+	var b [len(textfile.HoleStart)]byte
 	if t.held == nil {
 		return 0, nil
 	}
-	if n, _ := t.held.ReadAt(b[:], 0); n < len(b) || b != [4]byte{} { // the next read meets an error again
+	if n, _ := t.held.ReadAt(b[:], 0); string(b[:n]) != textfile.HoleStart { // the next read meets an error again
 		return 0, nil
 	}
 	return int64(sort.Search(int(t.Size), func(i int) bool {

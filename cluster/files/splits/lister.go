@@ -14,8 +14,8 @@ import (
 )
 
 // manyFiles is the file count at which a partition's listing starts to be delivered in several parts. The partition's first tasks can then start before
-// the listing is complete.
-const manyFiles = 1024
+// the listing is complete. It is a little less than two batches of a listing, whose last files may wait for their twins.
+const manyFiles = 960
 
 // part is a chunk of the data files of one partition. The first part holds either all of the partition's files or at least manyFiles of them.
 type part struct {

@@ -76,7 +76,7 @@ func (t *Table) unknownIn(ctx context.Context, def *catalog.Table, o connectors.
 	if err != nil {
 		return nil, err
 	}
-	raw := &objectReader{ctx: ctx, store: t.store, object: o, step: 2 * csvform.HeadBytes}
+	raw := connectors.ReadInSteps(ctx, t.store, o, 2*csvform.HeadBytes)
 	defer raw.Close()
 	memory := budget.NewBuffers(ctx, budget.Reading)
 	defer memory.Release()

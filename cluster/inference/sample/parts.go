@@ -27,11 +27,11 @@ type extent struct {
 func sampleFile(ctx context.Context, store connectors.Store, o connectors.Object, encoding string, e extent) (infer.Sample, error) {
 	s := infer.Sample{Path: o.Path}
 	charset, _ := textfile.LookupCharset(encoding) // the table is refused for an unknown one
-	raw := &objectReader{ctx: ctx, store: store, object: o, step: e.start + 2*e.later + 1}
+	raw := connectors.ReadInSteps(ctx, store, o, e.start+2*e.later+1)
 	defer raw.Close()
 	memory := budget.NewBuffers(ctx, budget.Reading)
 	defer memory.Release()
-	files := textfile.Opener{Charset: charset, Guess: encoding == "", Memory: memory}
+	files := textfile.Opener{Charset: charset, Guess: encoding == "", SkipsHole: true, Memory: memory}
 	in, err := files.Open(o.Path, raw, warning.Discard)
 	if err != nil {
 		return s, err
@@ -96,43 +96,4 @@ func wholeLines(text []byte, ends bool) []byte {
 		return text
 	}
 	return text[:textfile.AnyLine{}.Last(text)]
-}
-
-// objectReader reads an object with range requests that double in size, so that little is fetched if the caller stops early. It stores the context
-// because Read has no parameter for it.
-type objectReader struct {
-	ctx    context.Context
-	store  connectors.Store
-	object connectors.Object
-	step   int64 // size of the next request
-	off    int64 // its offset
-	open   io.ReadCloser
-}
-
-// Read implements io.Reader.
-func (r *objectReader) Read(p []byte) (n int, err error) {
-	if r.open == nil {
-		size := min(r.step, r.object.Size-r.off)
-		if size == 0 {
-			return 0, io.EOF
-		}
-		if r.open, err = r.store.OpenRange(r.ctx, r.object, r.off, size); err != nil {
-			r.open = nil
-			return 0, fmt.Errorf("open %s: %w", r.object.Path, err)
-		}
-		r.off, r.step = r.off+size, 2*r.step
-	}
-	if n, err = r.open.Read(p); errors.Is(err, io.EOF) {
-		err = r.Close()
-	}
-	return n, err
-}
-
-// Close closes the current range request, if any.
-func (r *objectReader) Close() error {
-	open := r.open
-	if r.open = nil; open == nil {
-		return nil
-	}
-	return open.Close()
 }

@@ -158,7 +158,7 @@ func openTable(t *catalog.Table) (*serde.Table, error) {
 }
 
 func (s *searcher) file(ctx context.Context, store connectors.Store, o connectors.Object) error {
-	raw := &objectReader{ctx: ctx, store: store, object: o, step: 2 * csvform.HeadBytes}
+	raw := connectors.ReadInSteps(ctx, store, o, 2*csvform.HeadBytes)
 	defer raw.Close()
 	memory := budget.NewBuffers(ctx, budget.Reading)
 	defer memory.Release()

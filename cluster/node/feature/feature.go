@@ -51,6 +51,7 @@ var all = []Feature{
 	{"the corrected results of 0.2.0", 12, differsIn11},
 	RecordedTimes,
 	{"numbers and times in the text cells of workbooks", 13, parsesCells},
+	{"leading NUL bytes are skipped", 13, skipsHoles},
 	{"INSERT converts as CAST does", 13, calls(funcs.Assign)},
 	{"a warning of words in a sum", 13, sumsStrings},
 	{"strict mode refuses shifted fields", 13, isStrictAboutFields},
@@ -110,6 +111,11 @@ func parsesCells(part proto.Message) bool {
 func readsWrittenDoubles(part proto.Message) bool {
 	e, ok := part.(*winnowpb.Expr)
 	return ok && e.Type == "double" && e.GetCall().GetName() == funcs.WrittenValue
+}
+
+func skipsHoles(part proto.Message) bool {
+	scan, ok := part.(*winnowpb.Scan)
+	return ok && serde.SkipsHoles(scan.Format, scan.Properties)
 }
 
 func readsProperty(key string) func(proto.Message) bool {

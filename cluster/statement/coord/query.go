@@ -82,7 +82,7 @@ func (n *Conn) run(ctx context.Context, text string, st ast.Statement, params []
 	ctx, tracked := n.begin(ctx, text)
 	s := n.newStatement(tracked, params)
 	s.scheduled, s.Scheduled = scheduled, scheduled != nil
-	ctx = s.Context(ctx)
+	ctx = s.KeepLogs(s.Context(ctx))
 	s.permit = s.checker().NewPermit(ctx)
 	s.permit.Watch(ctx, tracked.Expire)
 	pending := n.Session.TakeWarnings()

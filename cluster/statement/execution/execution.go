@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/cache/resultcache"
 	"github.com/winnowdb/winnow/cluster/doctor"
 	"github.com/winnowdb/winnow/cluster/files/pinned"
+	"github.com/winnowdb/winnow/cluster/files/rotation"
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/cluster/files/versions"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
@@ -125,6 +126,7 @@ type Statement struct {
 	// The context of the statement refers to these.
 	stepTables *stepTables
 	judge      *tableformat.Judge
+	logs       *rotation.Scope // nil before KeepLogs, and if it uses that of a search
 
 	spooled    *budget.Budget // of its spools; nil before the first
 	planMemory *budget.Budget // what the last plan itself takes

@@ -4,13 +4,11 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/doctor"
-	"github.com/winnowdb/winnow/exec/format/serde"
+	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/settings"
-	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // This file decides when a statement may guess which files have the rows that it wants.
@@ -31,15 +29,7 @@ func (s *Statement) mayGuess(scan *logical.Scan) bool {
 	if chosen, ok := settings.InferTime.Lookup(s.Session.Settings); ok {
 		return chosen && !s.mustBeExact(scan)
 	}
-	return standsForPath(scan.Table) && s.explores(scan)
-}
-
-// standsForPath reports whether t is a path in FROM, or the temporary table that a client has made for one. grep and
-// tail send definitions that they have inferred themselves, or read plain lines.
-func standsForPath(t *catalog.Table) bool {
-	isLines := t.Format.SerDe == "lines" || t.Format.SerDe == serde.EnvelopeName
-	isInferred := t.LikeFile || property.Exact.Get(t.Props) || isLines
-	return t.ByPath || (t.Temporary && isInferred)
+	return filesource.StandsForPath(scan.Table) && s.explores(scan)
 }
 
 // InferTime implements optimize.Files.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/winnowdb/winnow/cluster/files/rotation"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -40,6 +41,7 @@ func (s *Statement) ForgetFiles(ctx context.Context) error {
 		return context.Cause(ctx)
 	}
 	s.restarts++
+	rotation.Shared(ctx).Reset()
 	for _, t := range s.attached {
 		s.executor.metastore.Refresh(t)
 	}
@@ -52,4 +54,15 @@ func (s *Statement) ForgetFiles(ctx context.Context) error {
 func (s *Statement) Restart(warnings warning.List) {
 	s.Tracked.Rows.Store(0)
 	s.nextAttempt(warnings)
+}
+
+// KeepLogs returns a copy of ctx in which the rotation of local logs needs no restart. They stay open until ctx ends.
+func (s *Statement) KeepLogs(ctx context.Context) context.Context {
+	scope := rotation.Shared(ctx)
+	if scope == nil {
+		s.logs = rotation.NewScope(ctx)
+		scope = s.logs
+	}
+	cache := s.InferenceCache()
+	return scope.Context(ctx, rotation.Cache{Disk: cache.Disk, Settled: cache.Settled})
 }

@@ -38,6 +38,7 @@ func (s *Statement) Snapshot(ctx context.Context) (*catalog.Snapshot, error) {
 func (s *Statement) Release() {
 	s.unforeseeable = s.unforeseeable || s.Outdated()
 	s.snap, s.reads = nil, reads{}
+	s.logs.Reset()
 	s.Tracked.ReleaseSnapshot()
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/doctor"
+	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/cluster/node/dispatch"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -22,7 +23,7 @@ import (
 
 // mayDeclareTime reports whether scanned is a table of the catalog that the user may alter, and sees advice about.
 func (s *Statement) mayDeclareTime(scanned *catalog.Table) bool {
-	if s.snap == nil || s.Scheduled || s.isPart || standsForPath(scanned) {
+	if s.snap == nil || s.Scheduled || s.isPart || filesource.StandsForPath(scanned) {
 		return false
 	}
 	t := s.snap.Table(scanned.Database, scanned.Name)

@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/winnowdb/winnow/cluster/client"
+	"github.com/winnowdb/winnow/cluster/files/rotation"
 	"github.com/winnowdb/winnow/cluster/logsearch"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/exec/output/render"
@@ -36,6 +37,9 @@ func (s *Shell) Grep(ctx context.Context, g Grep, args []string) (found bool, er
 	if err != nil {
 		return false, s.fail(err)
 	}
+	logs := rotation.NewScope(ctx) // its queries refer to each other's paths and offsets
+	logs.Selects = r.search.Files.SelectsName
+	ctx = logs.Share(ctx)
 	s.sift = r.sift
 	defer func() {
 		s.sift = nil

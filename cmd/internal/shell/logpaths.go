@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/winnowdb/winnow/cluster/files/follow"
+	"github.com/winnowdb/winnow/cluster/files/rotation"
 	"github.com/winnowdb/winnow/cluster/logsearch"
 	"github.com/winnowdb/winnow/connectors"
 )
@@ -126,7 +126,8 @@ func (src *logTables) distinct(paths []string) (kept []string) {
 	named := map[string][]fs.FileInfo{} // by folder: elsewhere, a hard link stands for a copy
 	for i, p := range paths {
 		at := src.resolved(p)
-		isRotated := src.follows && follow.Origin(at) != at && isGiven(follow.Origin(at))
+		origin := rotation.Of(at).Origin
+		isRotated := src.follows && origin != at && isGiven(origin)
 		included := given[at] != i || isRotated
 		if info, err := os.Stat(at); err == nil && src.isLocal(p) && !included {
 			folder := path.Dir(at)

@@ -51,23 +51,27 @@ func (r *reader) remember() error {
 	if r.o.ETag == "" {
 		return nil
 	}
-	if _, known := r.seen.get(r.o.ETag); known {
+	if _, known := r.store.seen.get(r.o.ETag); known {
 		return nil
 	}
 	hash, _, err := r.ends()
 	if err == nil {
-		r.seen.put(r.o.ETag, hash)
+		r.store.seen.put(r.o.ETag, hash)
 	}
 	return err
 }
 
 // onlyGrown reports whether the open file, which now has the version v, still begins with the listed content.
 func (r *reader) onlyGrown(v version) (bool, error) {
+	if r.kept != nil && r.kept.end != nil { // an append changes the time before the size
+		hash, _, err := r.ends()
+		return v.size >= r.o.Size && hash == r.kept.ends, err
+	}
 	if v.size <= r.o.Size || !v.sameInode(r.o.ETag) {
 		return false, nil
 	}
 	hash, endsLine, err := r.ends()
-	if before, known := r.seen.get(r.o.ETag); known {
+	if before, known := r.store.seen.get(r.o.ETag); known {
 		return hash == before, err
 	}
 	// It changed before it was first opened. Only a log that is being written can end within a line.

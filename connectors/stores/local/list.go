@@ -42,8 +42,12 @@ func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Ob
 			w.folder(ctx, dir, connectors.WithSlash(prefix))
 			return
 		}
+		if o, ok := listedBefore(ctx, prefix); ok {
+			yield(o, nil)
+			return
+		}
 		if info, noFile := os.Stat(file); noFile == nil && info.Mode().IsRegular() && !strings.HasSuffix(prefix, "/") {
-			yield(object(prefix, versionOf(info)), nil)
+			yield(s.snapshotOfFile(ctx, object(prefix, versionOf(info))), nil)
 			return
 		}
 		if isPipe(file) {
@@ -77,9 +81,19 @@ func (w *walk) fail(err error) bool {
 
 // folder yields the entries of dir. path is the path of dir, with a trailing slash. It returns false if the listing should stop.
 func (w *walk) folder(ctx context.Context, dir folder, path string) bool {
+	if entries := connectors.SnapshotOf(ctx).Listing(path); entries != nil {
+		return w.entries(ctx, dir, path, entries)
+	}
 	names, err := w.names(ctx, dir)
 	if err != nil {
 		return w.fail(err)
+	}
+	if w.store.takesSnapshots(ctx) {
+		if entries, err := w.snapshot(ctx, dir, path, names); err != nil {
+			return w.fail(err)
+		} else if entries != nil {
+			return w.entries(ctx, dir, path, entries)
+		}
 	}
 	counters := progress.FromContext(ctx)
 	for _, name := range names {
@@ -101,6 +115,21 @@ func (w *walk) folder(ctx context.Context, dir folder, path string) bool {
 			goesOn = w.yield(connectors.Object{Path: path + name}, nil)
 		}
 		if !goesOn {
+			return false
+		}
+	}
+	return true
+}
+
+// entries is like folder, for entries that are known.
+func (w *walk) entries(ctx context.Context, dir folder, path string, entries []connectors.Object) bool {
+	progress.FromContext(ctx).Listed(len(entries))
+	for _, o := range entries {
+		if name, isFolder := strings.CutSuffix(o.Path[len(path):], "/"); isFolder && w.below {
+			if !w.descend(ctx, connectors.WithSlash(dir.name)+name, o.Path) {
+				return false
+			}
+		} else if !w.yield(o, nil) {
 			return false
 		}
 	}

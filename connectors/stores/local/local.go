@@ -27,6 +27,9 @@ import (
 type Store struct {
 	machine *sys.Machine
 	seen    fingerprints
+	kept    keptFiles
+	// Rotations is needed to list logs for a connectors.Snapshot. It may be nil.
+	Rotations Rotations
 	// Roots are the folders, besides the listed one, that symbolic links may point into. If Roots is nil, they may point anywhere.
 	Roots []string
 	// Pipes holds the copies of standard input and of named pipes. If it is nil, reading them is refused.

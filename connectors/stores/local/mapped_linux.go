@@ -28,6 +28,9 @@ func (s *Store) Map(ctx context.Context, o connectors.Object, off, n int64) (con
 	if err != nil {
 		return nil, err
 	}
+	if r.kept.mayBeTruncated() { // only a reader can go on in the copy
+		return nil, r.Close()
+	}
 	var probe [1]byte
 	if readCached(r.f, probe[:], off+n/2) == 0 || readCached(r.f, probe[:], off+n-1) == 0 {
 		return nil, r.Close()

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/connectors/sys"
 )
 
 // OpenRange returns a reader for n bytes of o, starting at offset off; see connectors.Store. If the file has only grown since it was listed, as an
@@ -31,16 +30,18 @@ func (s *Store) openRange(ctx context.Context, o connectors.Object, off, n int64
 	if off < 0 || n < 0 || off+n > o.Size {
 		return nil, fmt.Errorf("open %s: range %d+%d is not within its %d bytes", o.Path, off, n, o.Size)
 	}
-	f, err := s.open(o)
-	if err != nil {
+	r := &reader{ctx: ctx, store: s, kept: s.kept.use(o), o: o, off: off, end: off + n}
+	var err error
+	if r.kept != nil {
+		r.f = r.kept.file
+	} else if r.f, err = s.open(o); err != nil {
 		return nil, err
 	}
-	r := &reader{ctx: ctx, machine: s.machine, f: f, o: o, off: off, end: off + n, seen: &s.seen}
 	if err = r.check(); err == nil {
 		err = r.remember()
 	}
-	if err != nil {
-		f.Close()
+	if err = r.resume(err); err != nil {
+		r.Close()
 		return nil, err
 	}
 	return r, nil
@@ -51,13 +52,17 @@ func (s *Store) open(o connectors.Object) (*file, error) {
 	if err := s.machine.Fault("local.read"); err != nil {
 		return nil, err
 	}
-	path, err := name(o.Path)
+	return openPath(o.Path)
+}
+
+func openPath(listed string) (*file, error) {
+	path, err := name(listed)
 	if err != nil {
 		return nil, err
 	}
 	f, err := openFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s: %w (%w)", o.Path, connectors.ErrChanged, fs.ErrNotExist)
+		return nil, fmt.Errorf("%s: %w (%w)", listed, connectors.ErrChanged, fs.ErrNotExist)
 	}
 	return f, fault(err)
 }
@@ -65,12 +70,14 @@ func (s *Store) open(o connectors.Object) (*file, error) {
 // reader reads one range of one version of a file. The context is stored because Read has no parameter for it.
 type reader struct {
 	ctx      context.Context
-	machine  *sys.Machine
+	store    *Store
 	f        *file
 	o        connectors.Object
 	off, end int64
-	seen     *fingerprints
-	known    version // the last version of the open file that matched the listed one
+	closed   bool
+	kept     *kept         // owns f; nil: the reader does
+	copied   io.ReadCloser // has the bytes from off on, if the file was truncated
+	known    version       // the last version of the open file that matched the listed one
 }
 
 // Read fills p, and then checks that the bytes belong to the listed version.
@@ -81,10 +88,20 @@ func (r *reader) Read(p []byte) (int, error) {
 	if r.off >= r.end {
 		return 0, io.EOF
 	}
-	if err := r.machine.Fault("local.read"); err != nil {
+	if err := r.store.machine.Fault("local.read"); err != nil {
 		return 0, err
 	}
 	p = p[:min(int64(len(p)), r.end-r.off)]
+	if r.copied == nil {
+		n, err := r.readFile(p)
+		if err = r.resume(err); r.copied == nil {
+			return n, err
+		}
+	}
+	return r.readCopied(p)
+}
+
+func (r *reader) readFile(p []byte) (int, error) {
 	n := readCached(r.f, p, r.off)
 	m, err := r.f.ReadAt(p[n:], r.off+int64(n))
 	n += m
@@ -106,7 +123,20 @@ func (r *reader) shorter() error {
 }
 
 // Close closes the file.
-func (r *reader) Close() error { return r.f.Close() }
+func (r *reader) Close() error {
+	if r.closed {
+		return fs.ErrClosed
+	}
+	r.closed = true
+	if r.kept == nil {
+		return r.f.Close()
+	}
+	defer r.store.kept.release(r.kept)
+	if r.copied == nil {
+		return nil
+	}
+	return r.copied.Close()
+}
 
 // check compares the open file with the version that was listed.
 func (r *reader) check() error {

@@ -60,6 +60,12 @@ func (t *Table) OpenInput(path string, raw io.Reader, warn warning.Func) (*Input
 	return in, nil
 }
 
+// SkipsHoles reports whether a table ignores the NUL bytes at the start of a file. For those that Hive could read, they
+// are data.
+func SkipsHoles(format string, properties map[string]string) bool {
+	return property.Exact.Get(properties) || format == "lines" || format == EnvelopeName
+}
+
 // Cut says whether the text of a file can be split between records, so that the parts after its start can be read separately.
 type Cut int
 
@@ -73,6 +79,7 @@ const (
 // OpenText is like OpenInput, but does not apply the text transformations of the table's format. It sets t.Framing for the file and also reports whether
 // the text can be split.
 func (t *Table) OpenText(path string, raw io.Reader) (*textfile.Input, Cut, error) {
+	t.files.SkipsHole = true // a follower must recognize a log in its copies, whatever the table
 	text, err := t.files.Open(path, raw, warning.Discard)
 	if err != nil {
 		return nil, Uncut, err

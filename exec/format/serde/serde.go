@@ -231,6 +231,7 @@ func (f *Format) Open(in Spec) (*Table, error) {
 	t.files.Charset, _ = s.charset()
 	t.Header = int(property.Header.Get(s.props))
 	t.files.Header = t.Header
+	t.files.SkipsHole = SkipsHoles(t.Format.Name, s.props)
 	t.files.AnyName = t.Envelope == envelope.CloudWatch
 	t.Footer = int(property.Footer.Get(s.props))
 	t.MaxLine = max(1, int(property.MaxLine.Get(s.props)))

@@ -119,6 +119,14 @@ func byMagic(head []byte) (codec, bool) {
 	return codec{}, false
 }
 
+// endsInMagic reports whether file is a beginning of a file of c that is too short to be recognized.
+func (c codec) endsInMagic(file []byte) bool {
+	if c.name == "bzip2" && len(file) < len("BZh91AY&SY") {
+		file = file[:min(len(file), len(c.magic))]
+	}
+	return len(file) <= len(c.magic) && strings.HasPrefix(c.magic, string(file))
+}
+
 // bzip2Header reports whether head is the start of a real bzip2 file, as opposed to text that happens to begin with BZh.
 func bzip2Header(head []byte) bool {
 	return len(head) >= 10 && head[3] >= '1' && head[3] <= '9' &&

@@ -30,15 +30,16 @@ const byteOrderMark = "\xef\xbb\xbf"
 
 // Opener opens the files of one table. It reuses its buffers, so it is used by one goroutine, which closes each Input before it opens the next.
 type Opener struct {
-	Charset Charset
-	Guess   bool              // UTF-16 is known without a byte order mark too
-	AnyName bool              // compressed files usually have no extension, so that is not worth a warning
-	Header  int               // lines to drop at the start of each file in an archive
-	Cores   Cores             // decompress too while they are idle; nil: none does
-	Memory  *budget.Buffers   // is charged for windows and blocks; may be nil
-	gunzip  []*inflate.Reader // of a closed file, for the next one
-	unzstd  *zstd.Decoder     // likewise
-	head    []byte            // the start of the file opened last
+	Charset   Charset
+	Guess     bool              // UTF-16 is known without a byte order mark too
+	AnyName   bool              // compressed files usually have no extension, so that is not worth a warning
+	SkipsHole bool              // leading NUL bytes are no text; see HoleStart
+	Header    int               // lines to drop at the start of each file in an archive
+	Cores     Cores             // decompress too while they are idle; nil: none does
+	Memory    *budget.Buffers   // is charged for windows and blocks; may be nil
+	gunzip    []*inflate.Reader // of a closed file, for the next one
+	unzstd    *zstd.Decoder     // likewise
+	head      []byte            // the start of the file opened last
 }
 
 // Input is the text of a file. UTF-16 is converted to UTF-8; text of other charsets stays as it is.
@@ -72,18 +73,37 @@ func (o *Opener) Open(path string, raw io.Reader, warn warning.Func) (*Input, er
 	if head, err = o.decompress(in, path, head, warn); err != nil {
 		return nil, err
 	}
+	skipsHole := o.SkipsHole && hasHole(head)
+	if skipsHole {
+		head = skipHole(in, path, warn)
+	}
 	if err := o.checkText(path, head, warn); err != nil {
 		in.Close()
 		return nil, err
 	}
 	in.Head = bytes.TrimPrefix(head, []byte(byteOrderMark))
-	in.Verbatim = in.Compression == ""
+	in.Verbatim = in.Compression == "" && !skipsHole
+	in.Undivided = skipsHole
 	if marked := o.markedUTF16(head); marked || o.Charset.IsUTF16() {
 		in.Head, _, _ = transform.Bytes(unicode.BOMOverride(o.utf16Decoder(head)), head[:len(head)&^1])
-		in.Undivided, in.Verbatim = marked, false
+		in.Undivided, in.Verbatim = marked || skipsHole, false
 		in.Reader = transform.NewReader(in.Reader, unicode.BOMOverride(o.utf16Decoder(head)))
 	}
 	return in, nil
+}
+
+// Decompress is like Open, but returns the bytes that were compressed, whether or not they are text.
+func (o *Opener) Decompress(path string, raw io.Reader) (*Input, error) {
+	head, rest, err := o.peek(raw)
+	if err != nil {
+		return nil, err
+	}
+	if c, named := byName(path); named && c.endsInMagic(head) {
+		return nil, &DamagedError{What: c.name + " ends early", Offset: int64(len(head)), Err: io.ErrUnexpectedEOF}
+	}
+	in := &Input{Reader: rest}
+	_, err = o.decompress(in, path, head, warning.Discard)
+	return in, err
 }
 
 // decompress sets up the Input to read the text of a file, decompressing it if necessary. head holds the first bytes of the file as stored. The result
@@ -131,11 +151,11 @@ func (o *Opener) decompress(in *Input, path string, head []byte, warn warning.Fu
 	return head, nil
 }
 
-// IsUndivided reports whether a file that begins with head can be read only from its start, whatever its name: it is compressed, or it is
-// UTF-16.
+// IsUndivided reports whether a file that begins with head can be read only from its start, whatever its name: it is compressed, it is
+// UTF-16, or its text begins after a hole.
 func (o *Opener) IsUndivided(head []byte) bool {
 	_, packed := byMagic(head)
-	return packed || o.markedUTF16(head)
+	return packed || o.markedUTF16(head) || o.SkipsHole && hasHole(head)
 }
 
 // markedUTF16 reports whether a file that begins with head is UTF-16 even though the table's charset is UTF-8. It decides by the byte order mark or by
