@@ -34,6 +34,9 @@ tool() { echo "$tools/$1-$(digest "${go_tools[$1]}" "$(go env GOVERSION)")/$1"; 
 # venv NAME prints the bin folder of a Python environment.
 venv() { echo "$tools/$1-$(digest "${python_packages[$1]}" "$(python3 --version)")/bin"; }
 
+# unpacked NAME prints the folder with the files of a Debian package.
+unpacked() { echo "$tools/$1-$(digest "$(cat /etc/os-release)")"; }
+
 # earlier COMMIT prints the path of winnow as of that commit.
 earlier() { echo "$tools/winnow-$1/winnow"; }
 has_commit() { git rev-parse --quiet --verify "$1^{commit}" >/dev/null 2>&1; }
@@ -74,15 +77,29 @@ need_venv() {
   touch "$bin/../.done"
 }
 
+update_apt() {
+  [ -e "$work/apt-updated" ] || as_root apt-get update -qq
+  touch "$work/apt-updated"
+}
+
 need_program() {
   local packages
   if command -v "$1"; then return; fi
   read -ra packages <<<"${debian_packages[$1]:-$1}"
   command -v apt-get || { echo "cannot install $1 without apt-get: install what Debian calls ${packages[*]}"; return 1; }
-  [ -e "$work/apt-updated" ] || as_root apt-get update -qq
-  touch "$work/apt-updated"
+  update_apt
   as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends -o DPkg::Lock::Timeout=300 "${packages[@]}"
   command -v "$1"
+}
+
+# Installing such a package would start its service. It must need no libraries but those of a base system.
+need_unpacked() {
+  if command -v "$1" || [ -d "$(unpacked "$1")" ]; then return; fi
+  update_apt
+  (cd "$work" && apt-get download -qq "$1")
+  mkdir -p "$tools"
+  dpkg-deb --extract "$work/$1"_*.deb "$(unpacked "$1").new"
+  mv "$(unpacked "$1").new" "$(unpacked "$1")"
 }
 
 need_bench() {
