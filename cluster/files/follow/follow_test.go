@@ -109,6 +109,9 @@ func TestScripts(t *testing.T) {
 		"an empty file leaves":    {steps: []string{"add a ", "skip", "move a .a", "want", "add .a x\n", "want x"}},
 		"UTF-16":                  {steps: []string{"add a \xff\xfe1\x00\n\x00", "skip", "add a 2\x00\n\x00", "move a a.1", "want 2"}},
 		"a compressed file grows": {steps: []string{"gzip a.gz 1\n", "skip", "gzip a.gz 2\n", "want 2", "gzip a.gz 3\n", "want 3"}},
+		"compressed when cold": {steps: []string{
+			"add a 1\n", "add b 2\n", "skip", "cool", "gzip a.gz 1\n", "want", "gzip b.gz 2\n3\n", "want 3",
+		}},
 		"holes": {steps: []string{
 			"add a \x00\x00\x00\x001\n", "skip", "add a 2\n", "want 2", "gzip a.1.gz \x00\x00\x00\x001\n2\n3\n", "empty a", "want 3",
 		}},
@@ -143,6 +146,11 @@ func TestScripts(t *testing.T) {
 				case "skip":
 					w.list()
 					w.must(w.table.Skip(t.Context()))
+				case "cool":
+					for _, s := range w.table.hot {
+						s.cool()
+					}
+					w.table.hot = nil
 				case "wait":
 					d, err := time.ParseDuration(name)
 					w.must(err)

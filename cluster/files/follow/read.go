@@ -37,9 +37,22 @@ func (t *Table) read(text *text, emit Emit) error {
 			return err
 		}
 	}
-	if old := t.unchanged(f, own, before); old != nil {
-		t.note(f, old)
+	if own != nil && own.cold && f.grows() && f.Size == before.Size { // only its time has changed
+		t.note(f, own)
 		return nil
+	}
+	if original := t.coldOriginal(f); original != nil {
+		isListed := slices.ContainsFunc(t.files, func(o *file) bool { return o.version() == original.version() })
+		canCompare := isListed && t.format != nil && !original.IsArchived()
+		if canCompare { // the compressed file may have more records, or others
+			if err := t.warm(text.ctx, original.file, original.stream); err != nil {
+				return err
+			}
+		}
+		if original.stream != nil && original.stream.cold {
+			t.note(f, original.stream)
+			return nil
+		}
 	}
 	if err := text.inspect(); err != nil {
 		return t.unreadable(f, own, quiet, err)
@@ -68,19 +81,16 @@ func (t *Table) read(text *text, emit Emit) error {
 	return err
 }
 
-// unchanged checks whether f has no new records, using only file names and sizes. That is the case if only its modification time changed, or if it is
-// the compressed copy of an old file. It then returns the file's cold stream (see stream.cold). It returns nil if f must be read.
-func (t *Table) unchanged(f *file, own *stream, before *known) *stream {
-	if own != nil && own.cold && f.grows() && f.Size == before.Size {
-		return own
-	}
+// coldOriginal returns the file of which f is the compressed form by its name, if that has a cold stream (see
+// stream.cold). Otherwise it returns nil.
+func (t *Table) coldOriginal(f *file) *known {
 	name := textfile.UncompressedName(f.Path)
 	if _, wasThere := t.names[name]; name == f.Path || !wasThere {
 		return nil
 	}
 	for _, k := range t.latest {
 		if k.Path == name && k.stream != nil && k.stream.cold {
-			return k.stream
+			return k
 		}
 	}
 	return nil
