@@ -81,7 +81,9 @@ class Site:
         least = 1.05 if "dateext" in self.mode else 0.05  # a name must not repeat
         while not self.ended.wait(least + random.random() / 5):
             with self.rotating:
-                subprocess.run(["logrotate", "-f", "-s", "state", "logrotate.conf"], cwd=self.folder, check=True)
+                run = subprocess.run(["logrotate", "-f", "-s", "state", "logrotate.conf"], cwd=self.folder, capture_output=True, check=False)
+            if run.returncode:
+                raise RuntimeError(run.stderr.decode())
             self.rotations += 1
 
     def on_disk(self) -> set[int]:
