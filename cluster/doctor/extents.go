@@ -66,12 +66,13 @@ type extentReader struct {
 	set        *connectors.Set
 	t          *catalog.Table
 	time       *eventtime.Time
+	zone       *time.Location // of the session
 	cache      *ExtentCache
 	definition [sha256.Size]byte
 }
 
 func newExtentReader(set *connectors.Set, t *catalog.Table, cache *ExtentCache) (*extentReader, error) {
-	r := &extentReader{set: set, t: t, time: eventtime.Of(t), cache: cmp.Or(cache, &ExtentCache{})}
+	r := &extentReader{set: set, t: t, time: eventtime.Of(t), zone: time.UTC, cache: cmp.Or(cache, &ExtentCache{})}
 	if r.time == nil || slices.ContainsFunc(r.time.Columns(), func(name string) bool { return r.t.ColumnIndex(name) < 0 }) {
 		return nil, Contradiction("no field of the records holds their time")
 	}
@@ -86,7 +87,7 @@ func (r *extentReader) read(ctx context.Context, o connectors.Object) (extent, e
 		return e, nil
 	}
 	rows := 0
-	err := r.times(ctx, o, sampledRows, func(times, field arrow.Array) {
+	err := r.times(ctx, o, 0, sampledRows, func(times, field arrow.Array) {
 		rows += times.Len()
 		e.add(times.(*array.Decimal128), field)
 	})
@@ -97,17 +98,19 @@ func (r *extentReader) read(ctx context.Context, o connectors.Object) (extent, e
 	return e, err
 }
 
-// times passes the event times of the first rows of o to the callback, with the first field that they come from.
-func (r *extentReader) times(ctx context.Context, o connectors.Object, limit int64, each func(times, field arrow.Array)) error {
+// times passes the event times of the first rows after an offset in o to the callback, with their first field.
+func (r *extentReader) times(ctx context.Context, o connectors.Object, offset, limit int64, each func(times, field arrow.Array)) error {
 	value, columns, err := r.expression(o)
 	if err != nil {
 		return err
 	}
-	session := &funcs.Session{Zone: time.UTC, Now: o.ModTime}
+	session := &funcs.Session{Zone: r.zone, Now: o.ModTime}
 	// The query that reads the file warns about its values.
 	eval := &funcs.Ctx{Context: ctx, Mem: memory.DefaultAllocator, Session: session, Warn: warning.Discard}
 	var failed error
-	err = readColumns(ctx, r.set, r.t, columns, fileRange(o, nil), limit, func(rec arrow.Record) {
+	rest := fileRange(o, nil)
+	rest.Offset, rest.Length = offset, o.Size-offset
+	err = readColumns(ctx, r.set, r.t, columns, rest, limit, func(rec arrow.Record) {
 		times, err := expr.EvalArray(eval, value, rec)
 		if err != nil {
 			failed = err
@@ -142,7 +145,7 @@ func (r *extentReader) expression(o connectors.Object) (value expr.Expr, columns
 		}
 		at := slices.Index(columns, index)
 		return &expr.Column{ID: uint32(at + 1), Index: at, Name: name, T: typ}
-	}, time.UTC)
+	}, r.zone)
 	return value, columns, cmp.Or(b.Err, err)
 }
 

@@ -12,6 +12,7 @@ import (
 type Search struct {
 	Pattern      Pattern
 	Since, Until time.Time // see Table.Range
+	FromNow      bool      // Since or Until is counted back from the current time
 	Where        string    // a further condition, in SQL
 	Files        FileFilter
 	Most         int64 // records that are selected in each file; 0: all
@@ -40,6 +41,9 @@ func (s Search) Condition(t *Table) (string, error) {
 	all, err := t.Range(s.Since, s.Until)
 	if err != nil {
 		return "", err
+	}
+	if s.FromNow && t.derived == nil {
+		all[0] = t.fromNow(s.Since, s.Until)
 	}
 	if oldServerPrunes := t.derived != nil && t.derived.prunes; s.WithTimeless && all != nil && !oldServerPrunes {
 		all = []string{"(" + strings.Join(all, " and ") + " or " + t.Time + " is null)"}

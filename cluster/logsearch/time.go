@@ -3,6 +3,7 @@ package logsearch
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/winnowdb/winnow/cluster/client"
@@ -11,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/timezone"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // findTime sets t.Time and t.Instant if the table has an event time that the user may read.
@@ -70,8 +72,13 @@ func (t *Table) Range(since, until time.Time) (conditions []string, err error) {
 		conditions = append(conditions, t.bound("<", until)...)
 	}
 	if conditions != nil && t.Time == "" {
-		return nil, diag.Errorf(diag.Unknown,
-			"cannot apply a time range: %s has no column with the time of its records", t.Name).
+		cause := t.Name + " has no column with the time of its records"
+		for _, f := range slices.Backward(t.Columns) {
+			if why := eventtime.WhyNot(f.Name, f.Type); why != "" && t.Records {
+				cause = "in " + t.Name + ", " + why
+			}
+		}
+		return nil, diag.Errorf(diag.Unknown, "cannot apply a time range: %s", cause).
 			WithHint("use a condition on its columns, or name one in the table property '%s'", property.EventTime.Key)
 	}
 	return conditions, nil
@@ -85,6 +92,30 @@ func (t *Table) bound(op string, at time.Time) (conditions []string) {
 	return append(conditions, compare(t.Time, op, at))
 }
 
-func compare(x, op string, bound time.Time) string {
-	return fmt.Sprintf("%s %s timestamp '%s'", x, op, bound.Format("2006-01-02 15:04:05.999999999"))
+// fromNow returns the first condition of Range in a form that names the current time, so that the engine checks the
+// zone of the log. The bound stays fixed, because all statements of a search must select the same records.
+func (t *Table) fromNow(since, until time.Time) string {
+	op, bound := ">=", since
+	if since.IsZero() {
+		op, bound = "<", until
+	}
+	return fmt.Sprintf("%s %s coalesce(%s, localtimestamp)", t.Time, op, literal(bound))
+}
+
+func compare(x, op string, bound time.Time) string { return x + " " + op + " " + literal(bound) }
+
+func literal(at time.Time) string { return at.Format("timestamp '2006-01-02 15:04:05.999999999'") }
+
+// DoubtsZone reports whether a search of t would warn that its times seem to be in another zone than the session's.
+// It reads only the ends of a few files.
+func (s Search) DoubtsZone(ctx context.Context, c client.Client, t *Table) (bool, error) {
+	if t.Time == "" || !t.Records {
+		return false, nil
+	}
+	res, err := run(ctx, c, "select count(*) from "+t.From+" where `$file_size` < 0 and "+t.fromNow(s.Since, s.Until))
+	if kind, ok := warning.Refused(err); ok {
+		return kind.Code == warning.UnknownZone, nil
+	}
+	doubts := res.Stats.WarningList().WithCode(warning.UnknownZone, warning.TimeColumn)
+	return slices.ContainsFunc(doubts, func(w warning.Warning) bool { return w.Column == eventtime.Name }), err
 }

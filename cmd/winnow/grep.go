@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"io/fs"
 	"os"
@@ -29,6 +30,9 @@ func grepCommand() *cobra.Command {
 			if !isFile(os.Stdin) {
 				g.Stdin = shell.NewPipe(os.Stdin)
 				f.stdin = g.Stdin
+			}
+			if cmp.Or(f.engine.TimeZone, os.Getenv("TZ"), f.server) == "" {
+				g.HostZone = hostZone("/etc/localtime")
 			}
 			f.engine.Cache.NoResults = true
 			found := false

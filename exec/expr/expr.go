@@ -70,7 +70,7 @@ type Call struct {
 }
 
 // countsRows reports whether the kernel must get every row, even if the arguments repeat.
-func (c *Call) countsRows() bool { return c.Name == funcs.Assign }
+func (c *Call) countsRows() bool { return c.Name == funcs.Assign || c.Name == funcs.HasTime }
 
 // Operator returns Name, except that a comparison by IEEE 754 has the name of Hive's comparison. The two differ only if
 // an operand is NaN: the former is then false, or true for <>.

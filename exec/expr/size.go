@@ -112,7 +112,7 @@ func let(part, e Expr, newID func() uint32) (Expr, error) {
 		var replace func(Expr) Expr
 		replace = func(x Expr) Expr {
 			if done[x] == nil {
-				done[x] = mapChildren(x, replace)
+				done[x] = MapChildren(x, replace)
 			}
 			return done[x]
 		}

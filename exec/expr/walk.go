@@ -37,15 +37,15 @@ func Children(e Expr) []Expr {
 // Rewrite returns e with f applied to every expression, from the bottom up. f must not change the type. Unchanged parts are shared with e.
 // A tentative condition remains tentative.
 func Rewrite(e Expr, f func(Expr) Expr) Expr {
-	out := f(mapChildren(e, func(x Expr) Expr { return Rewrite(x, f) }))
+	out := f(MapChildren(e, func(x Expr) Expr { return Rewrite(x, f) }))
 	if IsTentative(e) {
 		return Tentative(out)
 	}
 	return out
 }
 
-// mapChildren returns e with f applied to its children.
-func mapChildren(e Expr, f func(Expr) Expr) Expr {
+// MapChildren returns e with f applied to its children.
+func MapChildren(e Expr, f func(Expr) Expr) Expr {
 	switch x := e.(type) {
 	case *Call:
 		if args, changed := mapAll(x.Args, f); changed {

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/bitutil"
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
 	"github.com/winnowdb/winnow/exec/text/javatime"
@@ -18,12 +20,14 @@ import (
 // The functions behind the column $time. No function of a user can have such a name.
 const (
 	EventTime    = "$event_time"
+	HasTime      = "$has_time"
 	SortableTime = "$sortable_time"
 )
 
 var eventTimes = []Scalar{
 	{Name: EventTime, Bind: bindEventTime, Doc: EventTime + "(x, zone, utc, source, modified): the time x on the clock " +
 		"of the session, or of UTC. zone applies if x has none. source is the record of a timestamp or the path of a string"},
+	{Name: HasTime, Bind: bindHasTime, Doc: HasTime + "(has, file): has; a warning counts the rows in which it is not true"},
 	{Name: SortableTime, Bind: oneText(SortableTime, datatype.String, sortableTime),
 		Doc:    SortableTime + "(s): s, or an error if s is a time that does not begin with its year",
 		Traits: Traits{Order: orderedAs(Order{NeedsISO: true, KeepsISO: true})}},
@@ -152,6 +156,30 @@ func textStamps(c *Ctx, v, path, modified Vec, zone *time.Location) func(i int) 
 		}
 		return s, ok
 	}
+}
+
+func bindHasTime(args []Arg) (Bound, error) {
+	casts := []arrow.DataType{datatype.Bool, datatype.String}
+	return Bound{Casts: casts, Type: datatype.Bool, Kernel: hasTime}, wantArgs(HasTime, args, 2, 2)
+}
+
+func hasTime(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+	has, files := args[0].Array.(*array.Boolean), bytesOf(args[1])
+	allHave := has.NullN() == 0 && bitutil.CountSetBits(has.Data().Buffers()[1].Bytes(), has.Offset(), has.Len()) == has.Len()
+	for from, to := 0, 0; from < n && !allHave; from = to {
+		var count int64
+		for ; to < n && bytes.Equal(files.at(to), files.at(from)); to++ {
+			if i := min(to, has.Len()-1); has.IsNull(i) || !has.Value(i) {
+				count++
+			}
+		}
+		if count > 0 {
+			const text = "the condition on $time excludes rows that have no readable time, as in %s"
+			c.Warn(warning.NotSearched.Newf(text, files.at(from)).InFile(string(files.at(from))).
+				OfColumn("$time").Counting(count))
+		}
+	}
+	return sameKernel(c, args, n)
 }
 
 const eventTimeHint = "use the column `$time`, which is the time of the record as a timestamp"

@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -29,6 +30,18 @@ func (b *binder) noteTime(n ast.Node) {
 		}
 		return !b.timed
 	})
+}
+
+// whyNoTime explains why a table of s has no event time although a column is named like one. It may return "".
+func (s *scope) whyNoTime() (why string) {
+	isTable := slices.ContainsFunc(s.cols, func(c column) bool { return c.Hidden && c.Name == eventtime.Path })
+	if !isTable || slices.ContainsFunc(s.cols, func(c column) bool { return c.Name == eventtime.Name }) {
+		return ""
+	}
+	for _, c := range s.cols {
+		why = cmp.Or(why, eventtime.WhyNot(c.Name, c.T))
+	}
+	return why
 }
 
 // timeField returns a new field for timeNames[i] of t. A column of t with that name takes precedence.

@@ -98,7 +98,7 @@ func (p *exprContext) aggregateArgs(f *funcs.Aggregate, e *ast.Call) ([]expr.Exp
 		return nil, err
 	}
 	for i, a := range args {
-		args[i] = p.b.fold(a)
+		args[i] = p.b.foldArgument(a)
 	}
 	return args, nil
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -35,4 +36,12 @@ func (b *binder) callOnInstants(name string, args []expr.Expr, at diag.Span) (ex
 		return nil, err
 	}
 	return meaning.NewCast(call, datatype.WithZonedAs(call.Type(), datatype.TimestampLTZ), at)
+}
+
+// foldArgument is fold, unless x relates columns to the current time, which the optimizer must still recognize.
+func (b *binder) foldArgument(x expr.Expr) expr.Expr {
+	if eventtime.UsesNow(x) && len(expr.Columns(x)) > 0 {
+		return x
+	}
+	return b.fold(x)
 }

@@ -179,10 +179,7 @@ func (b *binder) behindLimits(g *privileges.Reading, rel relation, alias string,
 		out.Input = s.node
 		s.node, cols = out, columnsOf(out, alias)
 	}
-	if !differs {
-		return relation{node: s.node, cols: cols}, nil
-	}
-	n, err := inSession(s.node, server)
+	n, err := inSession(s.node, server, differs)
 	return relation{node: n, cols: cols}, err
 }
 

@@ -173,6 +173,10 @@ func (s *scope) missing(name []ast.Ident) error {
 	err := diag.At(spanOf(name), diag.Unknown, "no column %q", text(name))
 	err.Missing = name[len(name)-1].Name
 	if slices.Contains(timeNames, err.Missing) {
+		if why := s.whyNoTime(); why != "" {
+			return err.WithHint("%s: name the columns with the date and the time in the table property '%s'",
+				why, property.EventTime.Key)
+		}
 		return err.WithHint("no table here has a known event time: name its column in the table property '%s', "+
 			"or select it in the subquery", property.EventTime.Key)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/settings"
@@ -26,10 +27,12 @@ func (b *binder) ruleSession() (_ *funcs.Session, differs bool) {
 }
 
 // inSession returns a plan whose expressions have the values that those of n have in the session of the server.
-func inSession(n logical.Node, server *funcs.Session) (_ logical.Node, err error) {
+// differs is as in ruleSession. The current time becomes a constant in any case, so that the optimizer treats a rule
+// alike in all sessions.
+func inSession(n logical.Node, server *funcs.Session, differs bool) (_ logical.Node, err error) {
 	var inputs []logical.Node
 	for _, in := range n.Inputs() {
-		if in, err = inSession(in, server); err != nil {
+		if in, err = inSession(in, server, differs); err != nil {
 			return nil, err
 		}
 		inputs = append(inputs, in)
@@ -39,7 +42,7 @@ func inSession(n logical.Node, server *funcs.Session) (_ logical.Node, err error
 	}
 	zone := []expr.Expr{expr.String(server.Zone.String())}
 	wrap := func(e expr.Expr) expr.Expr {
-		if !mayReadSession(e) {
+		if !differs || !mayReadSession(e) {
 			return e
 		}
 		body := expr.LambdaSource{Body: func([]*expr.Column) (expr.Expr, error) { return e, nil }}
@@ -47,7 +50,12 @@ func inSession(n logical.Node, server *funcs.Session) (_ logical.Node, err error
 		err = cmp.Or(err, failed)
 		return cmp.Or(wrapped, e)
 	}
-	n = logical.MapExprs(n, func(e expr.Expr) expr.Expr { return expr.Rewrite(expr.Fold(e, server), wrap) })
+	n = logical.MapExprs(n, func(e expr.Expr) expr.Expr {
+		if !differs && !eventtime.UsesNow(e) {
+			return e
+		}
+		return expr.Rewrite(expr.Fold(e, server), wrap)
+	})
 	return n, err
 }
 

@@ -269,7 +269,7 @@ func (p *exprContext) windowFunction(e *ast.Call, call *logical.WindowCall) erro
 		return err
 	}
 	for i := range args {
-		args[i] = p.b.fold(args[i])
+		args[i] = p.b.foldArgument(args[i])
 	}
 	if skipsNulls := call.IgnoreNulls || (len(args) == 2 && expr.IsTrue(args[1])); skipsNulls {
 		if args, err = mapAll(args, meaning.Present); err != nil {

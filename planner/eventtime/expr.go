@@ -45,15 +45,40 @@ func IsUTC(zone *time.Location) bool {
 // Stored returns the timestamp that x converts, if x is a result of Expr whose value is either that
 // timestamp or its conversion from UTC to the session's zone. Otherwise it returns nil.
 func Stored(x expr.Expr) expr.Expr {
+	if stored, zone := Unconverted(x); zone == "" || zone == "UTC" {
+		return stored
+	}
+	return nil
+}
+
+// Converted returns the timestamp x on the clock of a session, or x itself if it is on that clock. text is what x was
+// read from, or nil. zone is as in Time.
+func Converted(x expr.Expr, zone string, text expr.Expr, session *time.Location) (expr.Expr, error) {
+	b := &builder{Time: &Time{Zone: zone}, row: func(string) expr.Expr { return text }, utcSession: IsUTC(session)}
+	converted := b.time(x)
+	if stored, _ := Unconverted(converted); stored == nil {
+		return x, b.Err
+	}
+	converted = b.Cast(converted, x.Type())
+	return converted, b.Err
+}
+
+// Unconverted is the inverse of Converted. It returns nil if x converts no timestamp.
+func Unconverted(x expr.Expr) (stored expr.Expr, zone string) {
 	call, ok := x.(*expr.Call)
-	if !ok || call.Name != funcs.EventTime || !datatype.IsTimestamp(call.Args[0].Type()) {
-		return nil
+	if !ok || call.Name != funcs.EventTime || !datatype.IsTimestamp(call.Args[0].Type()) || !expr.IsFalse(call.Args[2]) {
+		return nil, ""
 	}
-	ownZone := !expr.Contains([]expr.Expr{expr.String(""), expr.String("UTC")}, call.Args[1])
-	if ownZone || !expr.IsFalse(call.Args[2]) {
-		return nil
+	zone, _ = expr.LiteralText(call.Args[1])
+	return call.Args[0], zone
+}
+
+// ZoneOf returns e.Zone if it applies to a column. e may be nil.
+func (e *Time) ZoneOf(column string) string {
+	if e == nil || !slices.Contains(e.Columns(), column) {
+		return ""
 	}
-	return call.Args[0]
+	return e.Zone
 }
 
 type builder struct {

@@ -4,66 +4,19 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/text/logtime"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // This file judges fields by their names and types.
 
-// usualNames are the names that logs give to the time of an event, in order of preference and as key returns them.
-var usualNames = strings.Fields(`@timestamp timestamp ts time datetime eventtime eventtimestamp acceptdate logtime
-	timelocal timeiso8601 requestdatetime asctime @t @time t$date t$date$numberlong realtimetimestamp
-	edgestarttimestamp timemillis instantepochsecond timeunixnano timegenerated timecreated timestampms timems
-	eventtimestampms timestampseconds requestreceivedtimestamp startutc utctime timeutc timestamputc unixtime
-	recordtimetimestamp requesttimeepoch logtimestamp logdate eventdate date`)
+func (f Field) key() string { return logtime.Key(f.Name()) }
 
-// containsAny reports whether name contains one of the parts. For wide tables, a regular expression would be slow.
-func containsAny(name string, parts ...string) bool {
-	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(name, part) })
-}
-
-// hasStampWord finds the names of fields that are not durations.
-func hasStampWord(name string) bool {
-	ends := []string{"timestamp", "datetime", "edat", "ed_at", "_ts", "starttime", "start_time"}
-	return slices.ContainsFunc(ends, func(end string) bool { return strings.HasSuffix(name, end) })
-}
-
-// hasTimeWord finds the names of other fields that may hold a time.
-func hasTimeWord(name string) bool {
-	switch name[strings.LastIndexAny(name, "_.")+1:] {
-	case "t", "ts", "dt", "at", "rt", "when", "start", "now":
-		return true
-	}
-	return strings.HasSuffix(name, "edat") ||
-		containsAny(name, "time", "stamp", "date", "epoch", "created", "published", "occurred", "millis", "msec")
-}
-
-// isOtherTime finds the names of times that a record only mentions.
-func isOtherTime(name string) bool {
-	for word := range strings.SplitSeq(strings.ReplaceAll(name, ".", "_"), "_") {
-		word, _, _ = strings.Cut(word, "time")
-		word, _, _ = strings.Cut(word, "date")
-		switch word {
-		case "exp", "due", "next", "prev", "previous", "boot", "build":
-			return true
-		}
-	}
-	return containsAny(name, "expir", "valid", "until", "deadline", "birth", "monotonic", "uptime", "timeout",
-		"notbefore", "not_before", "notafter", "not_after")
-}
-
-// key returns the name of f without separators.
-func (f Field) key() string {
-	return strings.Map(func(c rune) rune {
-		if strings.ContainsRune("_-. ()", c) {
-			return -1
-		}
-		return c
-	}, f.Name())
-}
-
-// The ranks of sources whose name is not among usualNames, from best to worst.
+// The ranks of sources whose name is not among logtime.UsualNames, from best to worst.
 const (
 	ofFormat       = 100 + iota // a name that is the event time only in a certain format
 	typed                       // a timestamp column
@@ -116,13 +69,13 @@ func candidates(t *catalog.Table) (all []candidate) {
 }
 
 func rank(t *catalog.Table, f Field, position int) int {
-	usual, nested := slices.Index(usualNames, f.key()), len(f.Path) > 0
+	usual, nested := slices.Index(logtime.UsualNames, f.key()), len(f.Path) > 0
 	isPartition := !nested && position >= len(t.Columns)
 	mayLackClock := strings.HasSuffix(f.Column, "date") && !isTimestamp(f.Type) && !datatype.IsFloating(f.Type)
 	switch {
 	case !canHoldTime(f.Type):
 		return unlikely
-	case isOtherTime(f.Name()):
+	case logtime.IsOtherTime(f.Name()):
 		if isTimestamp(f.Type) && !nested {
 			return mentioned
 		}
@@ -142,13 +95,13 @@ func rank(t *catalog.Table, f Field, position int) int {
 		return ofFormat
 	case isTimestamp(f.Type) && !nested:
 		return typed
-	case usual >= 0, nested && slices.Contains(usualNames, Field{Column: f.Path[len(f.Path)-1]}.key()):
+	case usual >= 0, nested && slices.Contains(logtime.UsualNames, Field{Column: f.Path[len(f.Path)-1]}.key()):
 		return nestedUsual
 	case isTimestamp(f.Type):
 		return nestedTyped
-	case hasStampWord(f.Name()):
+	case logtime.HasStampWord(f.Name()):
 		return namedLikeStamp
-	case hasTimeWord(f.Name()):
+	case logtime.HasTimeWord(f.Name()):
 		return namedLikeTime
 	case position < leadingColumns && !nested && !strings.HasSuffix(f.Column, "id"):
 		return leading
@@ -156,19 +109,13 @@ func rank(t *catalog.Table, f Field, position int) int {
 	return unlikely
 }
 
-// secondParts maps the end of the name of a field to that of the field that completes its time.
-var secondParts = [][2]string{
-	{"date", "time"}, {"day", "time"}, {"date", "clock"}, {"day", "clock"},
-	{"epochsecond", "nanoofsecond"}, {"seconds", "nanos"},
-}
-
 // composed returns the sources of two fields that begin with fields[i].
 func composed(fields []Field, i int) (all []candidate) {
 	f := fields[i]
 	isClock := func(g Field) bool { return datatype.IsText(g.Type) || datatype.IsTimeOfDay(g.Type) }
-	for _, ends := range secondParts {
+	for _, ends := range logtime.SecondParts {
 		stem, ok := strings.CutSuffix(f.Name(), ends[0])
-		if !ok || isOtherTime(stem) {
+		if !ok || logtime.IsOtherTime(stem) {
 			continue
 		}
 		at := slices.IndexFunc(fields, func(g Field) bool { return g.Name() == stem+ends[1] })
@@ -181,13 +128,13 @@ func composed(fields []Field, i int) (all []candidate) {
 		} else if isDay := canHoldTime(f.Type) && !isTimestamp(f.Type); !isDay || !isClock(s[1]) {
 			continue
 		}
-		if usual := slices.Index(usualNames, named.key()); usual >= 0 {
+		if usual := slices.Index(logtime.UsualNames, named.key()); usual >= 0 {
 			return []candidate{{s, usual}}
 		}
 		return []candidate{{s, dateAndClock}}
 	}
 	mayBeDate := isDate(f.Type) || datatype.IsText(f.Type) && (i < leadingColumns || strings.Contains(f.Name(), "dat"))
-	if !mayBeDate || isOtherTime(f.Name()) {
+	if !mayBeDate || logtime.IsOtherTime(f.Name()) {
 		return nil
 	}
 	for j, g := range fields {
@@ -195,7 +142,7 @@ func composed(fields []Field, i int) (all []candidate) {
 		case !isClock(g) || j == i:
 		case isDate(f.Type) && (g.Name() == "time" || g.Name() == "clock" || datatype.IsTimeOfDay(g.Type)):
 			all = append(all, candidate{Source{f, g}, dateAndClock})
-		case j == i+1 || j == i-1 || hasTimeWord(g.Name()):
+		case j == i+1 || j == i-1 || logtime.HasTimeWord(g.Name()):
 			all = append(all, candidate{Source{f, g}, besideDate})
 		}
 	}
@@ -270,4 +217,13 @@ func byDefault(t *catalog.Table) *Time {
 		certain = certain || c.isCertain()
 	}
 	return timeOf(t, sources...)
+}
+
+// WhyNot returns the likely reason why a table with the given column has no event time, or "" if the column does not
+// look like one.
+func WhyNot(column string, t arrow.DataType) string {
+	if !datatype.IsText(t) || !slices.Contains(logtime.UsualNames, logtime.Key(column)) {
+		return ""
+	}
+	return "the column " + column + " has no date that can be read, as in a log that writes only the time of day"
 }

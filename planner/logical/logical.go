@@ -7,6 +7,7 @@ package logical
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -93,6 +94,7 @@ const (
 	FileModified  ColumnSource = 5
 	PartitionName ColumnSource = 6
 	Line          ColumnSource = 7
+	OwnTime       ColumnSource = 8 // see serde.Table.AddOwnTime
 
 	// The optimizer replaces these with ScanColumn.Value, so they are in no message.
 	EventTime    ColumnSource = 100 // $time
@@ -138,6 +140,9 @@ type Scan struct {
 	// IfDeclared is set if the query wants only some event times, and no time column prunes by them. It returns what
 	// FileFilter.Times would if the table declared the given one.
 	IfDeclared func(ctx context.Context, time *timecolumn.Column, rows []timecolumn.Range) ([]bool, error)
+	// Divides is set if the query compares the event time with the current time. It reports whether the query may tell
+	// apart the times from first to last, which are on the clock of the session.
+	Divides func(first, last time.Time) bool
 	// ColocateBy holds the IDs of partition columns. All partitions with equal values in these columns form a group. One task reads a whole group, so
 	// rows with equal values need no exchange. The partitions are sorted by group, and groups are numbered from 1. If ColocateBy is nil, there are no
 	// groups.

@@ -1,5 +1,6 @@
 // Package optimize makes a logical plan faster without changing its rows. It runs a list of rules in order. A rule is a function from plan
-// to plan and has a file of its own. The plan is correct without any of them.
+// to plan and has a file of its own. The plan is correct without any of them,
+// except those that always run.
 //
 // Read Rule first.
 package optimize
@@ -53,6 +54,9 @@ type Env struct {
 	folder expr.Folder
 }
 
+// hidesData reports whether the user may see only a part of what the plan reads.
+func (env *Env) hidesData() bool { return env.Warn == nil }
+
 // Files lists the files of scans as far as a rule reads on. The scans have a logical.FileFilter.
 type Files interface {
 	// Partitions yields the partitions of s in the order of their folders.
@@ -82,6 +86,7 @@ type Rule struct {
 // Rules returns the rules in the order they run.
 func Rules() []Rule {
 	return []Rule{
+		{Name: "now", Doc: "compare times that had an offset with the current time as instants; always runs", Apply: compareWithNow, Off: compareWithNow},
 		{Name: "zip", Doc: "unnest several arrays side by side instead of looking up each element", Apply: zipArrays},
 		{Name: "fold", Doc: "compute constant expressions once", Apply: fold},
 		{Name: "bounds", Doc: "evaluate a single-row input, such as a scalar subquery, first if it determines which partitions are read", Apply: computeBounds},
@@ -148,14 +153,22 @@ func rewrite(n logical.Node, f func(logical.Node) (logical.Node, error)) (logica
 	return (&rewriter{f: f, shared: map[uint32]logical.Node{}}).node(n)
 }
 
+// rewriteUses is like rewrite, but applies f to every Shared node, and not only to the first of each subtree.
+func rewriteUses(n logical.Node, f func(logical.Node) (logical.Node, error)) (logical.Node, error) {
+	return (&rewriter{f: f, shared: map[uint32]logical.Node{}, everyUse: true}).node(n)
+}
+
 type rewriter struct {
-	f      func(logical.Node) (logical.Node, error)
-	shared map[uint32]logical.Node
+	everyUse bool
+	f        func(logical.Node) (logical.Node, error)
+	shared   map[uint32]logical.Node
 }
 
 func (r *rewriter) node(n logical.Node) (logical.Node, error) {
 	if s, ok := n.(*logical.Shared); ok {
-		if done := r.shared[s.ID]; done != nil {
+		if done := r.shared[s.ID]; done != nil && r.everyUse {
+			return r.f(s.With(done))
+		} else if done != nil {
 			return s.With(done), nil
 		}
 	}

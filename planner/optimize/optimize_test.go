@@ -24,6 +24,7 @@ import (
 	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 var update = flag.Bool("update", false, "rewrite the expected plans")
@@ -95,6 +96,9 @@ func plan(t *testing.T, sql string) (logical.Node, *optimize.Env) {
 	if strings.HasPrefix(sql, "/* athena */") {
 		session.Settings = map[string]string{settings.Dialect.Key: "athena"}
 	}
+	if strings.HasPrefix(sql, "/* +09:00 */") {
+		session.Zone = time.FixedZone("+09:00", 9*3600)
+	}
 	list, err := parse.Parse(dialect.Of(session.Settings), sql)
 	if err != nil {
 		t.Fatal(err)
@@ -105,6 +109,7 @@ func plan(t *testing.T, sql string) (logical.Node, *optimize.Env) {
 	}
 	last := uint32(100_000)
 	return n, &optimize.Env{
+		Warn:   warning.Discard,
 		Source: src, Session: &session, BroadcastBytes: 64 << 20, Workers: 2, Slots: 1, NewID: func() uint32 { last++; return last },
 		Statistics: func(_ context.Context, s *logical.Scan) *optimize.Statistics {
 			if s.Table.Name != "sales" {

@@ -58,7 +58,9 @@ func defined(env *Env, s *logical.Scan, own catalog.Own) (logical.Node, error) {
 			p.Exprs = append(p.Exprs, computedIn(t, s, c, p.Exprs))
 			continue
 		}
-		if c.Source == logical.Data && c.Index >= len(t.Columns) { // the column was added to the table later
+		addedLater := c.Source == logical.Data && c.Index >= len(t.Columns)
+		lacksRecords := c.Source == logical.Line && c.Field.Name == offsetSource && !serde.HasRecords(t.Format.Reader())
+		if addedLater || lacksRecords {
 			p.Exprs = append(p.Exprs, expr.Null(c.Field.T))
 			continue
 		}

@@ -32,7 +32,7 @@ type rowFilter struct {
 // add records a condition of the scan if it can prune partitions. It reports whether the condition counts as the partition filter that
 // settings.PartitionFilter can require.
 func (r *rowFilter) add(e expr.Expr) bool {
-	e = r.withoutNullTimes(r.withTime(e))
+	e = r.withoutNullTimes(r.withTime(onEitherClock(e, r.keys.env.Session.Zone)))
 	if slices.ContainsFunc(expr.Columns(e), func(id uint32) bool { return r.isTime(id) || r.keys.key(id) >= 0 }) {
 		r.conds = append(r.conds, e)
 	}

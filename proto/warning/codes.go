@@ -17,7 +17,7 @@ var (
 	MergedLines        = missing("MERGED_LINES", "lines that begin no record were read as one row")
 	NoPartitions       = missing("NO_PARTITIONS", "the folders of a table are not named after its partition column")
 	NotProjected       = missing("NOT_PROJECTED", "rows were written to a partition that the table's projection excludes")
-	NotSearched        = missing("NOT_SEARCHED", "grep or tail skipped a table, a file, or records without a time")
+	NotSearched        = missing("NOT_SEARCHED", "a time range excluded rows without a time, or grep or tail skipped a table or file")
 	OtherKinds         = missing("OTHER_KINDS", "files of other kinds than the table's were not read")
 	PendingRows        = missing("PENDING_ROWS", "rows still wait to be added to a workbook")
 	RowAsFooter        = missing("ROW_AS_FOOTER", "a row of data was skipped as a footer")

@@ -150,8 +150,9 @@ func (l List) sum() Warning {
 		files[w.File] = true
 	}
 	others, otherFiles := int64(len(l)-1)+folded, int64(len(files)-1)+folded
+	countsTimeless := sum.Code == NotSearched && sum.Column != ""
 	switch {
-	case sum.Code == LossyCast && sum.Count > 0: // its text is made before the count is known
+	case (sum.Code == LossyCast || countsTimeless) && sum.Count > 0: // its text is made before the count is known
 		if count := fmt.Sprintf(" (%d in all)", sum.Count); !strings.HasSuffix(sum.Text, count) {
 			sum.Text += count
 		}

@@ -182,6 +182,7 @@ const (
 	ScanColumn_FILE_MODIFIED  ScanColumn_Source = 5
 	ScanColumn_PARTITION_NAME ScanColumn_Source = 6
 	ScanColumn_LINE           ScanColumn_Source = 7 // raw record
+	ScanColumn_OWN_TIME       ScanColumn_Source = 8 // see serde.Table.AddOwnTime, which also explains its path
 )
 
 // Enum value maps for ScanColumn_Source.
@@ -195,6 +196,7 @@ var (
 		5: "FILE_MODIFIED",
 		6: "PARTITION_NAME",
 		7: "LINE",
+		8: "OWN_TIME",
 	}
 	ScanColumn_Source_value = map[string]int32{
 		"DATA":           0,
@@ -205,6 +207,7 @@ var (
 		"FILE_MODIFIED":  5,
 		"PARTITION_NAME": 6,
 		"LINE":           7,
+		"OWN_TIME":       8,
 	}
 )
 
@@ -6781,12 +6784,12 @@ const file_plan_proto_rawDesc = "" +
 	"\fname_mapping\x18\x10 \x03(\v2\x15.winnow.v1.MappedNameR\vnameMapping\x1a=\n" +
 	"\x0fPropertiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf1\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xff\x01\n" +
 	"\n" +
 	"ScanColumn\x124\n" +
 	"\x06source\x18\x01 \x01(\x0e2\x1c.winnow.v1.ScanColumn.SourceR\x06source\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\rR\x05index\x12\x12\n" +
-	"\x04path\x18\x03 \x03(\tR\x04path\"\x82\x01\n" +
+	"\x04path\x18\x03 \x03(\tR\x04path\"\x90\x01\n" +
 	"\x06Source\x12\b\n" +
 	"\x04DATA\x10\x00\x12\r\n" +
 	"\tPARTITION\x10\x01\x12\r\n" +
@@ -6795,7 +6798,8 @@ const file_plan_proto_rawDesc = "" +
 	"\tFILE_SIZE\x10\x04\x12\x11\n" +
 	"\rFILE_MODIFIED\x10\x05\x12\x12\n" +
 	"\x0ePARTITION_NAME\x10\x06\x12\b\n" +
-	"\x04LINE\x10\a\"\xc8\x01\n" +
+	"\x04LINE\x10\a\x12\f\n" +
+	"\bOWN_TIME\x10\b\"\xc8\x01\n" +
 	"\vHandlerScan\x12\x18\n" +
 	"\ahandler\x18\x01 \x01(\tR\ahandler\x12F\n" +
 	"\n" +

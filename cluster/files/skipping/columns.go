@@ -55,7 +55,7 @@ func outputColumns(n *winnowpb.Node) ([]*column, error) {
 // ofFile reports whether c has the same value in all rows of a file, so that the value is known from the file listing.
 func (c *column) ofFile() bool {
 	switch c.source.Source {
-	case winnowpb.ScanColumn_DATA, winnowpb.ScanColumn_BLOCK_OFFSET, winnowpb.ScanColumn_LINE:
+	case winnowpb.ScanColumn_DATA, winnowpb.ScanColumn_OWN_TIME, winnowpb.ScanColumn_BLOCK_OFFSET, winnowpb.ScanColumn_LINE:
 		return false
 	}
 	return true

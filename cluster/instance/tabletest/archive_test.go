@@ -209,6 +209,10 @@ func (a *archive) question(r *rand.Rand, from, column string, n *notation) quest
 			at = oneOf(r, a.strays...)
 		}
 		width, sides := oneOf(r, time.Second, time.Hour, a.period), oneOf(r, "both", "both", "from", "to")
+		isTimeless := func(e logEvent) bool { return e.at.IsZero() }
+		if column != "ts" && slices.ContainsFunc(events, isTimeless) { // or a warning would count them
+			filter(column+" is not null", func(e logEvent) bool { return !isTimeless(e) })
+		}
 		if sides != "to" {
 			compare(" >= ", at.Truncate(width), 0, 1)
 		}

@@ -52,6 +52,7 @@ var all = []Feature{
 	RecordedTimes,
 	{"numbers and times in the text cells of workbooks", 13, parsesCells},
 	{"leading NUL bytes are skipped", 13, skipsHoles},
+	{"times under keys that the sample lacked", 13, readsOwnTime},
 	{"INSERT converts as CAST does", 13, calls(funcs.Assign)},
 	{"a warning of words in a sum", 13, sumsStrings},
 	{"strict mode refuses shifted fields", 13, isStrictAboutFields},
@@ -116,6 +117,11 @@ func readsWrittenDoubles(part proto.Message) bool {
 func skipsHoles(part proto.Message) bool {
 	scan, ok := part.(*winnowpb.Scan)
 	return ok && serde.SkipsHoles(scan.Format, scan.Properties)
+}
+
+func readsOwnTime(part proto.Message) bool {
+	c, ok := part.(*winnowpb.ScanColumn)
+	return ok && c.Source == winnowpb.ScanColumn_OWN_TIME
 }
 
 func readsProperty(key string) func(proto.Message) bool {

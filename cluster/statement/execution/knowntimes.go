@@ -5,7 +5,10 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/doctor"
 	"github.com/winnowdb/winnow/cluster/files/timeindex"
+	"github.com/winnowdb/winnow/cluster/node/dispatch"
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/prune/timerange"
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -34,6 +37,8 @@ type timeWatch struct {
 	scans     []*logical.Scan
 	recorders map[uint32]*timeindex.Recorder // by the IDs of the scans
 	advisable map[uint32]timeindex.Index     // of the tables for which the user could declare a time column
+	stores    *connectors.Set
+	zone      *time.Location
 	analyzing bool
 	hidden    bool
 	once      func(topic string) bool
@@ -43,6 +48,7 @@ func (s *Statement) watchTimes(p *planner.Planned) *timeWatch {
 	w := &timeWatch{
 		scans: optimize.Partitions(p.Logical), recorders: map[uint32]*timeindex.Recorder{},
 		advisable: map[uint32]timeindex.Index{}, analyzing: s.analyzing, hidden: s.hidden, once: s.Once,
+		stores: s.stores, zone: s.Session.Zone,
 	}
 	for _, scan := range w.scans {
 		recorder := &timeindex.Recorder{}
@@ -82,6 +88,18 @@ func (r *runningRows) keepTimes(ctx context.Context, failure error) error {
 		}
 	}
 	return failure
+}
+
+// checkZones warns if the finished query q has compared the current time with times that seem to be in another zone.
+func (w *timeWatch) checkZones(ctx context.Context, q *dispatch.Query) {
+	for _, scan := range w.scans {
+		if scan.Divides == nil || w.hidden {
+			continue
+		}
+		if listing := q.Listed()[scan.ID]; listing != nil {
+			doctor.CheckZone(ctx, w.stores, scan, listing.Splits, w.zone, q.Warn)
+		}
+	}
 }
 
 // adviseSlack reports a file that contradicts a declared slack, to ANALYZE and to a query that has relied

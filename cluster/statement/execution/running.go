@@ -63,6 +63,7 @@ func (r *runningRows) run(ctx context.Context) {
 		err = r.query.Load().Run(ctx, emit)
 	}
 	if err == nil {
+		r.times.checkZones(ctx, r.query.Load())
 		err = r.refusal()
 	}
 	err = withTimeRemedies(r.keepTimes(ctx, err), r.times.scans...)

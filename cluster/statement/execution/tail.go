@@ -58,7 +58,8 @@ type tailScan struct {
 	plan *logical.Scan
 	spec *winnowpb.Scan
 	// horizon is the time up to which the files of a large archive are no longer listed. It is zero for other tables.
-	horizon time.Time
+	horizon     time.Time
+	zoneChecked bool
 }
 
 // Tail starts a TAIL statement. Before it returns, it records the current end of each file, so data written afterwards counts as new.

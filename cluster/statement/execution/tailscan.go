@@ -8,6 +8,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/cluster/doctor"
 	"github.com/winnowdb/winnow/cluster/files/follow"
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/cluster/node/dispatch"
@@ -33,6 +34,10 @@ func (t *tail) scan(ctx context.Context, scan *tailScan, ranges []*winnowpb.File
 		listed[other.id] = &splits.Listing{}
 	}
 	listed[scan.id].Splits = []*winnowpb.Split{{ScanId: scan.id, Files: ranges}}
+	if scan.plan.Divides != nil && !scan.zoneChecked && !t.s.hidden {
+		scan.zoneChecked = true
+		doctor.CheckZone(ctx, t.s.executor.Set, scan.plan, listed[scan.id].Splits, t.s.Session.Zone, t.metrics.warn)
+	}
 	cfg := t.s.queryConfig(t.planned, t.s.executor.Set, listed)
 	cfg.Cache, cfg.Fragments = nil, false
 	q := dispatch.New(t.planned.Plan, cfg)

@@ -169,7 +169,7 @@ func (r *grepRun) prepare(ctx context.Context, sources []string) error {
 		}
 	}
 	r.keep(ctx, r.search)
-	return nil
+	return r.chooseZone(ctx)
 }
 
 func (r *grepRun) findTimes(ctx context.Context) error {

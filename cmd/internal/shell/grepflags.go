@@ -17,6 +17,8 @@ import (
 type Grep struct {
 	// Stdin is what the engine reads as standard input. It may be nil.
 	Stdin *Pipe
+	// HostZone is the time zone of the host, if the user has chosen none and the files are searched there.
+	HostZone string
 
 	flags                        *pflag.FlagSet
 	search                       logsearch.Search
@@ -145,6 +147,18 @@ func (g *Grep) resolve(args []string, now time.Time) (err error) {
 	if g.listsFound && g.listsOthers {
 		return errors.New("-l and -L cannot be combined")
 	}
+	g.search.WithTimeless = g.isRanged() && !g.showSQL
+	g.search.FromNow = (isFromNow(g.since) || isFromNow(g.until)) && !g.showSQL
+	return g.resolveRange(now)
+}
+
+func isFromNow(moment string) bool {
+	moment = strings.TrimSpace(moment)
+	_, isDuration := ParseDuration(moment)
+	return isDuration || moment == "now"
+}
+
+func (g *Grep) resolveRange(now time.Time) (err error) {
 	if g.search.Since, err = parseMoment(g.since, now); err != nil {
 		return fmt.Errorf("--since: %w", err)
 	}
@@ -155,7 +169,6 @@ func (g *Grep) resolve(args []string, now time.Time) (err error) {
 		return fmt.Errorf("--since is %s, which is not before --until, %s",
 			g.search.Since.Format(time.DateTime), g.search.Until.Format(time.DateTime))
 	}
-	g.search.WithTimeless = g.isRanged() && !g.showSQL
 	return nil
 }
 

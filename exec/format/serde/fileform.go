@@ -269,7 +269,7 @@ func (t *Table) MatchesByName() bool { return t.byName }
 
 // IsStated reports whether the user specified the type of the given column explicitly, in a table whose schema is otherwise inferred.
 func (t *Table) IsStated(column int) bool {
-	return t.spec.notations != nil && t.spec.notations[column].Stated
+	return column < len(t.spec.notations) && t.spec.notations[column].Stated
 }
 
 // Lacks reports whether the file that was opened last has no field for a column.

@@ -8,6 +8,7 @@ package serde
 import (
 	"cmp"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -187,6 +188,8 @@ func (f *Format) ColumnTypes(in Spec) []arrow.DataType {
 
 // Table reads and writes the files of one table.
 type Table struct {
+	beforeOwnTime []Column // those of the Spec; nil without AddOwnTime
+
 	Format   *Format
 	Envelope *envelope.Format // nil: the records have none
 	Types    []arrow.DataType // of the Spec's columns; see Format.ColumnTypes
@@ -294,6 +297,9 @@ func (t *Table) NewColumns(need Need) *colbuf.Columns {
 
 // NewDecoder returns a decoder of the table's records. It is a ChunkDecoder if the format has one and the table's properties allow it.
 func (t *Table) NewDecoder(need Need) (Decoder, error) {
+	if place := slices.Index(need.Columns, len(t.beforeOwnTime)); place >= 0 && t.beforeOwnTime != nil {
+		return t.newOwnTimeDecoder(need, place)
+	}
 	if CountsOnly(t.Format.Name, t.spec.props, need) {
 		return rowCounter{t.Framing}, nil
 	}

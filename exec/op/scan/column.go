@@ -20,7 +20,7 @@ import (
 func (s *scan) column(i int, c *winnowpb.ScanColumn, data []arrow.Array, rows int) (arrow.Array, error) {
 	t := s.schema.Field(i).Type
 	switch c.Source {
-	case winnowpb.ScanColumn_DATA:
+	case winnowpb.ScanColumn_DATA, winnowpb.ScanColumn_OWN_TIME:
 		return s.columns.array(i, data, t), nil
 	case winnowpb.ScanColumn_BLOCK_OFFSET:
 		return s.records.offsetArray(t)
@@ -55,7 +55,7 @@ func (s *scan) sameValues() bool {
 	before := s.runs[len(s.runs)-1].file
 	for i, c := range s.spec.Columns {
 		switch c.Source {
-		case winnowpb.ScanColumn_DATA, winnowpb.ScanColumn_BLOCK_OFFSET, winnowpb.ScanColumn_LINE:
+		case winnowpb.ScanColumn_DATA, winnowpb.ScanColumn_OWN_TIME, winnowpb.ScanColumn_BLOCK_OFFSET, winnowpb.ScanColumn_LINE:
 			continue
 		}
 		was, err1 := fileValue(c, before, s.schema.Field(i).Type)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/format/columnar"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/exec/values/vec"
@@ -62,7 +63,7 @@ func (p *columnarScan) addConditions() {
 		slices.Sort(read)
 		read = slices.Compact(read)
 		switch at := slices.IndexFunc(columns, func(c []int) bool { return slices.Equal(c, read) }); {
-		case len(read) == 0 || expr.IsVolatile(e):
+		case len(read) == 0 || expr.IsVolatile(e) || countsTimeless(e):
 			p.filters = append(p.filters, e)
 		case at < 0:
 			columns, conditions = append(columns, read), append(conditions, []expr.Expr{e})
@@ -73,6 +74,12 @@ func (p *columnarScan) addConditions() {
 	for i, read := range columns {
 		p.rowFilters = append(p.rowFilters, p.conditionFilter(read, expr.All(conditions[i])))
 	}
+}
+
+// countsTimeless reports whether e must see exactly the rows that the other conditions keep.
+func countsTimeless(e expr.Expr) bool {
+	call, ok := e.(*expr.Call)
+	return ok && call.Name == funcs.HasTime
 }
 
 // conditionFilter returns the filter of a condition that reads these columns.

@@ -35,12 +35,8 @@ func newColumnMap(spec *winnowpb.Scan, schema *arrow.Schema) (columnMap, error) 
 			}
 			d, ok := decoded[c.Index]
 			if !ok {
-				d = len(m.need.Columns)
+				d = m.add(int(c.Index), spec.DataColumns[c.Index].Name)
 				decoded[c.Index] = d
-				m.need.Columns = append(m.need.Columns, int(c.Index))
-				m.need.Fields = append(m.need.Fields, nil)
-				m.need.Entries = append(m.need.Entries, false)
-				m.names = append(m.names, spec.DataColumns[c.Index].Name)
 			}
 			source.decoded = d
 			isKey, err := isMapKey(c, spec.DataColumns[c.Index].Type, schema.Field(i).Type)
@@ -53,10 +49,25 @@ func newColumnMap(spec *winnowpb.Scan, schema *arrow.Schema) (columnMap, error) 
 			}
 			m.need.Fields[d] = append(m.need.Fields[d], c.Path...)
 		}
+		if isOwnTime(c) {
+			source.decoded = m.add(len(spec.DataColumns), "$time")
+			m.need.Fields[source.decoded] = c.Path
+		}
 		m.from = append(m.from, source)
 	}
 	return m, nil
 }
+
+// add adds a column to decode, and returns its place.
+func (m *columnMap) add(column int, name string) int {
+	m.need.Columns = append(m.need.Columns, column)
+	m.need.Fields = append(m.need.Fields, nil)
+	m.need.Entries = append(m.need.Entries, false)
+	m.names = append(m.names, name)
+	return len(m.names) - 1
+}
+
+func isOwnTime(c *winnowpb.ScanColumn) bool { return c.Source == winnowpb.ScanColumn_OWN_TIME }
 
 // isMapKey reports whether the scan column c selects the value of a single key from a map column. declared is the declared type of the data column, and
 // out is the type of the output column.

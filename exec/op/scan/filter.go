@@ -53,6 +53,9 @@ func (s *scan) predicate(f expr.Expr) (p colbuf.Predicate, ok bool, err error) {
 		return p, false, nil
 	}
 	args := call.Args
+	if call.Name == "or" && len(args) == 2 {
+		return s.timeOrNull(args[0], args[1])
+	}
 	cmp, compares := comparisons[call.Operator()]
 	if call.IsIEEE() && call.Operator() == "<>" { // the decoder would drop NaN <> NaN
 		return p, false, nil
@@ -96,6 +99,17 @@ func (s *scan) predicate(f expr.Expr) (p colbuf.Predicate, ok bool, err error) {
 		return p, ok, nil
 	}
 	return p, false, nil
+}
+
+// timeOrNull is predicate for "a OR b", if a compares a timestamp and b tests it for NULL.
+func (s *scan) timeOrNull(a, b expr.Expr) (p colbuf.Predicate, ok bool, err error) {
+	null, ok, err := s.predicate(b)
+	if !ok || null.Op != colbuf.IsNull || !datatype.IsTimestamp(s.table.Types[null.Column]) {
+		return p, false, err
+	}
+	p, ok, err = s.predicate(a)
+	p.OrNull = true
+	return p, ok && p.Column == null.Column && p.Op < colbuf.In, err
 }
 
 // usesOwnEscape reports whether the arguments of a LIKE have an ESCAPE that may matter. In Athena's dialect every LIKE

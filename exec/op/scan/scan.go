@@ -153,6 +153,9 @@ func (s *scan) openTable() error {
 		return err
 	}
 	s.table.DecompressOn(s.env.Slots)
+	if slices.ContainsFunc(s.spec.Columns, isOwnTime) {
+		s.table.AddOwnTime()
+	}
 	s.addTextChecks()
 	if err := s.columns.checkTypes(s.table, s.spec, s.schema); err != nil {
 		return err

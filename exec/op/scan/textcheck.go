@@ -36,7 +36,8 @@ func (s *scan) addTextChecks() {
 
 // awaitsValues reports whether a needed column of the table gets its type from the first values that appear.
 func (s *scan) awaitsValues(column int) bool {
-	return s.spec.Guessed && property.Mostly.For(s.spec.DataColumns[column].Name).Get(s.spec.Properties) == property.AnyType
+	isGuessed := s.spec.Guessed && column < len(s.spec.DataColumns) // the own time follows them
+	return isGuessed && property.Mostly.For(s.spec.DataColumns[column].Name).Get(s.spec.Properties) == property.AnyType
 }
 
 // newTextCheck returns the check for the column or field at path, or nil if it needs none.

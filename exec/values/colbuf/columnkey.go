@@ -34,6 +34,9 @@ func (c *Column) startsWhole(row int) bool {
 	return true
 }
 
+// HasNulls reports whether any value is NULL.
+func (c *Column) HasNulls() bool { return c.nulls > 0 }
+
 // IsNull reports whether value i is NULL.
 func (c *Column) IsNull(i int) bool { return c.valid != nil && c.valid[i>>3]>>(i&7)&1 == 0 }
 

@@ -21,6 +21,7 @@ type Test struct {
 	lo      int64
 	width   uint64
 	not     bool
+	orNull  bool
 	keys    []int64          // of In, ascending
 	Texts   [][]byte         // of comparisons of text
 	codes   []uint64         // Texts, if keepCodes can test them
@@ -49,7 +50,7 @@ func (t *Test) Note(n, kept int) {
 
 // NewTest compiles p into a Test. It returns false if decoders cannot compare values of the predicate's type.
 func NewTest(p Predicate) (Test, bool) {
-	t := Test{Op: p.Op, among: p.Keys}
+	t := Test{Op: p.Op, among: p.Keys, orNull: p.OrNull}
 	if p.Op >= InKeySet {
 		return t, true
 	}
@@ -142,6 +143,11 @@ func (t *Test) keep(c *Column, start int, sel []uint32) []uint32 {
 	}
 	if c.Kind == KindNull {
 		return sel[:0]
+	}
+	if t.orNull && c.nulls > 0 {
+		return slices.DeleteFunc(sel, func(i uint32) bool {
+			return !c.IsNull(start+int(i)) && !t.key(c.keyAt(start+int(i)))
+		})
 	}
 	// NULLs have placeholders that can be tested, and fewer rows are left afterwards.
 	return c.keepNull(false, start, t.keepValues(c, start, sel))

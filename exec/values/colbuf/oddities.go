@@ -204,7 +204,9 @@ func (s *SavedCounts) Undo(out *Columns, n int) {
 	s.Restore(out, nil)
 	out.Truncate(n)
 	for _, c := range out.Cols {
-		c.log.notUTF8 = slices.DeleteFunc(c.log.notUTF8, func(o Oddity) bool { return int(o.Row) >= n })
+		if c.log != nil {
+			c.log.notUTF8 = slices.DeleteFunc(c.log.notUTF8, func(o Oddity) bool { return int(o.Row) >= n })
+		}
 	}
 }
 

@@ -6,7 +6,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 )
 
-// Predicate is a condition on the value of one column. For NULL only IsNull is true.
+// Predicate is a condition on the value of one column. For NULL it is true only with IsNull or OrNull.
 //
 // A decoder with predicates adds only the rows for which all predicates are true, and counts the others in Counts.LeftOut. It decodes the
 // columns of predicates first, and stops at the first predicate that is false. Columns.BadValues therefore counts all values of added
@@ -19,6 +19,7 @@ type Predicate struct {
 	// IsNotNull.
 	Values arrow.Array
 	Keys   *KeySet // for InKeySet, in place of Values
+	OrNull bool    // only for comparisons of timestamps
 }
 
 // PredicateOp is the comparison of a Predicate. It compares as Hive does: text by its bytes; NaN equals itself and is larger than all
@@ -88,7 +89,7 @@ func Unconditional(place []int, where []Condition) (columns []int) {
 // NullPasses reports whether a row of NULLs can meet all predicates.
 func NullPasses(where []Predicate) bool {
 	for _, p := range where {
-		if p.Op != IsNull && p.Op != InKeySet {
+		if p.Op != IsNull && p.Op != InKeySet && !p.OrNull {
 			return false
 		}
 	}

@@ -66,7 +66,7 @@ func (p Planner) Plan(ctx context.Context, s Search, allowed int64) (*Plan, erro
 		src.notes = append(src.notes, "The table may be large, so only its latest part is searched, and no kind of message is marked as new. "+
 			"Remove the filters or choose a time range to search the rest.")
 	}
-	match := logsearch.Search{Since: from, Until: to}
+	match := logsearch.Search{Since: from, Until: to, FromNow: s.Range != "" && !from.IsZero()}
 	if s.Text != "" {
 		match.Pattern = logsearch.Pattern{Text: s.Text, IgnoreCase: true}
 	}

@@ -1,0 +1,146 @@
+package serde
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/format/textfile"
+	"github.com/winnowdb/winnow/exec/values/colbuf"
+	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// HasOwnTimes reports whether a table is inferred, and any of its records may have a time under a key of its own.
+func HasOwnTimes(format string, properties map[string]string) bool {
+	f, err := Lookup(format)
+	return err == nil && (f.JSON || f.Name == "logfmt") && property.Exact.Get(properties)
+}
+
+// AddOwnTime gives t a string column after those of its Spec. In rows whose time columns are all NULL, it has the time
+// that the record would have in a table of its own. Otherwise it is empty, so that it costs almost nothing, and unlike
+// the text of records it can be cached. Its Need.Fields are those of OwnTimeFields.
+func (t *Table) AddOwnTime() {
+	t.beforeOwnTime = t.spec.Columns
+	t.Types = append(slices.Clip(t.Types), datatype.String)
+}
+
+// OwnTimeFields combines the dotted names of the time columns with those of keys that must not stand in for them.
+func OwnTimeFields(sources, refused []string) []string {
+	return slices.Concat(sources, []string{""}, refused)
+}
+
+// ownTimeDecoder fills that column.
+type ownTimeDecoder struct {
+	others  layer
+	place   int
+	sources [][]int // the place of a column, followed by those of its nested fields
+	framing textfile.Framing
+	finder  *timeFinder
+	saved   colbuf.SavedCounts
+}
+
+func (t *Table) newOwnTimeDecoder(need Need, place int) (_ Decoder, err error) {
+	names := need.wantedFields(place)
+	end := slices.Index(names, "")
+	if end < 0 {
+		return nil, diag.Errorf(diag.Internal, "plan: the own time of records has the fields %q", names)
+	}
+	d := &ownTimeDecoder{place: place, framing: t.Framing, finder: newTimeFinder(names[end+1:])}
+	d.others.need = need
+	d.others.need.Columns, d.others.need.Fields, d.others.need.Entries = nil, nil, nil
+	for i, column := range need.Columns {
+		if i != place {
+			d.others.take(need, i, column)
+			d.findSources(names[:end], t.beforeOwnTime[column].Name, t.Types[column], []int{i})
+		}
+	}
+	d.others.Decoder, err = t.NewDecoder(d.others.need)
+	return d, err
+}
+
+func (d *ownTimeDecoder) findSources(wanted []string, name string, t arrow.DataType, places []int) {
+	if slices.Contains(wanted, strings.ToLower(name)) {
+		d.sources = append(d.sources, places)
+	} else if s, ok := t.(*arrow.StructType); ok {
+		for i, f := range s.Fields() {
+			d.findSources(wanted, name+"."+f.Name, f.Type, append(slices.Clip(places), i))
+		}
+	}
+}
+
+// Decode implements Decoder.
+func (d *ownTimeDecoder) Decode(rec []byte, out *colbuf.Columns) error {
+	err := d.others.Decode(rec, d.begin(out))
+	if d.lacksTime(out) {
+		out.Cols[d.place].AppendBytes(d.finder.find(rec))
+	}
+	d.end(out)
+	return err
+}
+
+// DecodeChunk implements ChunkDecoder. Only single records can be matched with their rows, so a chunk in which a time
+// is missing is decoded again.
+func (d *ownTimeDecoder) DecodeChunk(b []byte, out *colbuf.Columns) error {
+	if chunks, ok := d.others.Decoder.(ChunkDecoder); ok {
+		d.saved.Save(out)
+		if err := chunks.DecodeChunk(b, d.begin(out)); err != nil || !d.lacksTime(out) {
+			d.end(out)
+			return err
+		}
+		d.saved.Undo(out, out.Rows())
+	}
+	for len(b) > 0 {
+		rec, n := d.framing.Next(b, true)
+		if err := d.Decode(rec, out); err != nil {
+			return err
+		}
+		b = b[n:]
+	}
+	return nil
+}
+
+func (d *ownTimeDecoder) begin(out *colbuf.Columns) *colbuf.Columns {
+	d.others.show(out)
+	view := &d.others.view
+	view.RejectNulls, view.Counts = out.RejectNulls, out.Counts
+	return view
+}
+
+// end adds the rows that were decoded since begin to out.
+func (d *ownTimeDecoder) end(out *colbuf.Columns) {
+	view := &d.others.view
+	c := out.Cols[d.place]
+	empty := view.Rows() - c.N
+	offsets := colbuf.Grow(c, c.Offsets, empty)
+	for range empty {
+		offsets = append(offsets, int32(len(c.Data)))
+	}
+	c.Offsets = offsets
+	c.AddedMany(empty)
+	out.Counts = view.Counts
+	out.AddRows(view.Rows() - out.Rows())
+}
+
+// lacksTime reports whether all sources are NULL in a row that was decoded since begin.
+func (d *ownTimeDecoder) lacksTime(out *colbuf.Columns) bool {
+rows:
+	for row := out.Rows(); row < d.others.view.Rows(); row++ {
+		for _, places := range d.sources {
+			c := out.Cols[places[0]]
+			for _, i := range places[1:] {
+				c = c.Children[i]
+			}
+			if !c.HasNulls() {
+				return false
+			}
+			if !c.IsNull(row) {
+				continue rows
+			}
+		}
+		return true
+	}
+	return false
+}
