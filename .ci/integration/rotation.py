@@ -13,7 +13,6 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -138,7 +137,7 @@ class Site:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("winnow", type=Path)
-    parser.add_argument("--count", type=int, default=64, help="queries and searches in all modes together")
+    parser.add_argument("--count", type=int, default=96, help="queries and searches in all modes together")
     arguments = parser.parse_args()
     passed = True
     for mode in MODES:
