@@ -67,8 +67,8 @@ check full_spill_disk "$bin" 'fault full_spill_disk' "one worker's full disk fai
 check shared_slots "$bin" 'fault shared_slots' 'all statements share the slots of a worker'
 check shell "$bin" 'integration shell "$scratch"' 'the interactive shell in a pseudo-terminal'
 check tail "$bin program:logrotate server:s3" 'integration tail' 'winnow tail prints each line once through rotations, also from S3 and a server'
-check fluent_bit "$hosts server:s3" 'integration fluent_bit' 'the fields of logs that Fluent Bit ships to S3 (if it is installed)'
 check rotation "$bin program:logrotate unpacked:nginx" 'PATH=$(unpacked nginx)/usr/sbin:$PATH; integration rotation --count "$(amount 96 1000)"' "queries and searches are exact while logrotate rotates nginx's log"
+check fluent_bit "$hosts server:s3" 'integration fluent_bit' 'the fields of logs that Fluent Bit ships to S3 (recorded, unless it is installed)'
 check moved_warehouse "$bin" 'fault moved_warehouse' 'a warehouse that is copied to another path'
 check restored_catalog "$bin" 'fault restored_catalog' 'a catalog that is restored from an older copy'
 

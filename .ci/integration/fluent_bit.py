@@ -3,7 +3,8 @@
 
 usage: fluent_bit.py WINNOW [FOLDER]
 
-The objects are copied to FOLDER. The check is skipped unless fluent-bit is on the PATH.
+The objects are copied to FOLDER. Debian has no package of Fluent Bit. Unless fluent-bit is on the PATH, the server gets
+the objects in testdata/fluent-bit instead, which version 5.1.1 wrote in this check.
 """
 
 import gzip
@@ -21,7 +22,7 @@ from support.hosts import isolate, run
 from support.servers import CACHE
 from support.serving import daemon, free_port, wait_until
 
-SKIPPED = 77
+RECORDED = Path(__file__).parents[2] / "testdata/fluent-bit"
 ROUNDS, LINES = 2, 300  # each round becomes at least one object
 
 
@@ -87,6 +88,14 @@ def ship(folder: Path, env: dict[str, str]) -> None:
             process.kill()
 
 
+def replay(folder: Path) -> None:
+    print("fluent-bit is not on the PATH, so its recorded objects are read")
+    for bucket in BUCKETS:
+        shutil.copytree(RECORDED, folder / "s3" / bucket / "fluent-bit-logs")
+    for path in folder.glob("s3/plain/**/*-object*"):
+        path.write_bytes(gzip.decompress(path.read_bytes()))
+
+
 def has_fields(winnow: str, path: str, env: dict[str, str]) -> bool:
     errors = range(0, ROUNDS * LINES, 3)
     sql = f"set winnow.strict = true; select count(*) as n, sum(bytes) as total from '{path}' where status = 503"
@@ -100,9 +109,6 @@ def main() -> int:
     if len(sys.argv) < 2:
         print(__doc__)
         return 2
-    if not shutil.which("fluent-bit"):
-        print("fluent-bit is not on the PATH")
-        return SKIPPED
     isolate()  # Fluent Bit ignores AWS_EC2_METADATA_DISABLED
     run("ip", "link", "set", "lo", "up")
     winnow, port = os.path.abspath(sys.argv[1]), free_port()
@@ -113,7 +119,10 @@ def main() -> int:
             (folder / "s3" / bucket).mkdir(parents=True)
         server = [str(CACHE / "bin/versitygw"), "--access", "x", "--secret", "x", "--port", f"127.0.0.1:{port}", "--quiet"]
         with daemon([*server, "posix", str(folder / "s3")], port):
-            ship(folder, env)
+            if shutil.which("fluent-bit"):
+                ship(folder, env)
+            else:
+                replay(folder)
             if len(sys.argv) > 2:
                 shutil.copytree(folder / "s3", sys.argv[2], dirs_exist_ok=True, ignore=shutil.ignore_patterns(".*"))
             passed = [has_fields(winnow, f"s3://{bucket}/fluent-bit-logs/{tag}/", env) for bucket in BUCKETS for tag in FORMATS]

@@ -81,7 +81,7 @@ func (b *binder) scan(t *catalog.Table, alias string, at diag.Span) relation {
 	for _, steps := range b.asText[key] {
 		meaning.ReadAsText(t, steps)
 	}
-	table := &sampledTable{t, key, serde.ReadsJSON(t.Format.Reader(), props)}
+	table := &sampledTable{t, key, serde.MayMeetJSON(t.Format.Reader(), props)}
 	n, stated := b.scanAsDeclared(t, alias, at).node.(*logical.Scan), property.Stated.Get(props)
 	for i, c := range n.Columns {
 		if c.Source == logical.Data && !slices.Contains(stated, c.Field.Name) {

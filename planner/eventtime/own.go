@@ -17,7 +17,7 @@ import (
 // OwnKeys returns the path of the scan column with their times, or nil if t has no such records. e may be nil.
 func (e *Time) OwnKeys(t *catalog.Table) []string {
 	isPartition := func(name string) bool { return t.ColumnIndex(name) < 0 }
-	if e == nil || e.Regex != "" || slices.ContainsFunc(e.Columns(), isPartition) {
+	if e == nil || (e.Regex != "" && !property.DetectsFormat(t.Props)) || slices.ContainsFunc(e.Columns(), isPartition) {
 		return nil
 	}
 	if t.Handler != "" || t.Version != nil || !serde.HasOwnTimes(t.Format.Reader(), t.Properties()) {
@@ -27,7 +27,8 @@ func (e *Time) OwnKeys(t *catalog.Table) []string {
 	for _, s := range e.Sources {
 		sources = append(sources, s[0].Name())
 	}
-	if isChosen := Declared(t) || property.TimeColumn.Get(t.Props) != ""; isChosen {
+	isUnion := property.OtherFormats.Get(t.Props) != "" // a key that is no time in one format may be that of another
+	if isChosen := (Declared(t) && !isUnion) || property.TimeColumn.Get(t.Props) != ""; isChosen {
 		chosen := e.Fields()
 		for _, f := range fieldsOf(t) {
 			if name := f.Name(); logtime.Rank(name) != logtime.NoRank && !slices.Contains(chosen, name) {

@@ -64,8 +64,11 @@ func parse(t *catalog.Table, text string) (*Time, error) {
 	return e, nil
 }
 
+func (e *Time) hasText() bool {
+	return slices.ContainsFunc(slices.Concat(e.Sources...), func(f Field) bool { return datatype.IsText(f.Type) })
+}
+
 func (e *Time) set(option, value string) error {
-	hasText := slices.ContainsFunc(slices.Concat(e.Sources...), func(f Field) bool { return datatype.IsText(f.Type) })
 	switch {
 	case option == "zone":
 		if _, err := javatime.LoadZone(value); err != nil {
@@ -74,7 +77,7 @@ func (e *Time) set(option, value string) error {
 		e.Zone = value
 	case option != "year" && option != "regex":
 		return wrong(option, "one of the options zone, year and regex")
-	case !hasText:
+	case !e.hasText():
 		return wrong(option, "an option for columns other than strings")
 	case option == "year":
 		year, err := strconv.Atoi(value)

@@ -122,8 +122,13 @@ func decisiveProps(t *catalog.Table) map[string]string {
 // excluded, because they change only invalid values.
 func addInferredProps(t *catalog.Table, out map[string]string) {
 	props := t.Properties()
-	if slices.ContainsFunc(property.Detect.Get(props), func(what string) bool { return what != property.DetectEncoding }) {
+	concernsOddFiles := []string{property.DetectEncoding, property.DetectFormat, property.DetectPayload}
+	concernsAll := func(what string) bool { return !slices.Contains(concernsOddFiles, what) }
+	if slices.ContainsFunc(property.Detect.Get(props), concernsAll) {
 		out[property.Detect.Key] = props[property.Detect.Key]
+	}
+	if others := property.OtherFormats.Get(props); others != "" {
+		out[property.OtherFormats.Key] = others
 	}
 	if property.Padded.Get(props) {
 		out[property.Padded.Key] = "true"

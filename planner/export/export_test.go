@@ -131,3 +131,15 @@ func TestAthena(t *testing.T) {
 		t.Error("the table in the catalog was changed")
 	}
 }
+
+func TestOtherFormatsAreNotExported(t *testing.T) {
+	table := logs("json", nil)
+	table.Props = map[string]string{"winnow.detect": "encoding,format"}
+	if _, err := Table(table, nil, "hive"); err != nil {
+		t.Errorf("one format: %v", err)
+	}
+	table.Props["winnow.other.formats"] = "key=value pairs"
+	if _, err := Table(table, nil, "hive"); diag.KindOf(err) != diag.Unsupported {
+		t.Errorf("two formats: %v", err)
+	}
+}

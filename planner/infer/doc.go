@@ -22,6 +22,9 @@
 // key=value pairs, and then looser layouts. Lines that the winner leaves unexplained can add further formats (see
 // mixture.go).
 //
+// That format is the one which the table declares. Scans read files and lines of other formats as what they are (see
+// scans.go), so the table only needs their columns (see others.go and merge.go).
+//
 // A known log must match most entries, and nearly all if it has no message column to take the rest (see Log.guess).
 // Compiling all patterns would take longer than the rest of inference, so a cheap outline rules out most formats first.
 //

@@ -77,8 +77,8 @@ func unwrapped(samples []Sample, o Options) *Guess {
 		}
 		g.Props = slices.Insert(g.Props, 0, Prop{property.Envelope.Key, w.Name})
 		g.setTable(property.SkipBlank.Key, "true")
-		if g.Enriched {
-			g.addPayload(w.Format, payloads)
+		if g.Enriched && !o.onlyEnvelope {
+			g.addPayload(w.Format, payloads, o)
 		}
 		return g.finish(o)
 	}

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/winnowdb/winnow/exec/format/columnar"
+	"github.com/winnowdb/winnow/exec/format/csvform"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/exec/slots"
@@ -52,6 +53,7 @@ type Guess struct {
 	matched   []line            // the entries, if all have the usual form of that format
 	formats   LineFormats       // of a log in which several mix
 	voted     bool              // the layout of a log is that of most entries only
+	narrowed  bool              // lines of other formats were set aside
 	delimited bool              // the records are fields between delimiters
 	spaced    bool              // they are words between spaces, without a header
 }
@@ -121,17 +123,22 @@ func Infer(samples []Sample, o Options) *Guess {
 	return g
 }
 
-// judgeAll returns the table for most of the samples, and a note about the others.
+// judgeAll returns the table for the samples, and a note about those that it cannot read.
 func judgeAll(samples []Sample, o Options) (g *Guess, note string) {
-	if g = unwrapped(samples, o); g != nil {
-		return g, ""
+	alike := samples
+	if g = unwrapped(samples, o); g == nil {
+		alike, note = commonKind(samples, o)
 	}
-	alike, note := commonKind(samples, o)
 	if len(alike) < len(samples) {
 		g = unwrapped(alike, o)
 	}
 	if g == nil {
 		g = judge(alike, o)
+	}
+	isUniform := g.misfits == nil && !g.narrowed && len(alike) == len(samples)
+	mayGainColumns := o.AllFields || o.Corrects || !isUniform
+	if o.DetectsFormats() && g.detectFormats(alike) && mayGainColumns {
+		g.addOtherFormats(samples, o)
 	}
 	return g, note
 }
@@ -159,14 +166,14 @@ func (g *Guess) Kind() string {
 // kindBytes is the number of bytes at the start of a file that determine its kind.
 const kindBytes = 16 << 10
 
-// commonKind returns the samples that have the most common format, as given by Guess.Kind. If some samples have another format, it also returns a note
-// about them.
+// commonKind returns the samples with the format that the table declares, which is the most common one that can read
+// the others. The note is about samples that it cannot read.
 func commonKind(samples []Sample, o Options) (alike []Sample, note string) {
 	mayDiffer := func(s Sample) bool { return !s.familiar }
 	if !slices.ContainsFunc(samples[1:], mayDiffer) || !slices.ContainsFunc(samples, mayBeOther) && showTables(samples, o) {
 		return samples, ""
 	}
-	groups, kinds, what := map[string][]Sample{}, []string{}, map[string]string{}
+	groups, kinds, first := map[string][]Sample{}, []string{}, map[string]*Guess{}
 	formats := map[string]LineFormats{}
 	guesses := make([]*Guess, len(samples))
 	slots.Parallel(len(samples), func(i int) { guesses[i] = judge([]Sample{samples[i].beginning()}, o) })
@@ -178,16 +185,30 @@ func commonKind(samples []Sample, o Options) (alike []Sample, note string) {
 		}
 		formats[k] = append(formats[k], g.LineFormats()...)
 		if groups[k] == nil {
-			kinds, what[k] = append(kinds, k), g.What
+			kinds, first[k] = append(kinds, k), g
 		}
 		groups[k] = append(groups[k], s)
 	}
 	slices.SortStableFunc(kinds, func(a, b string) int { return len(groups[b]) - len(groups[a]) })
-	if alike = groups[kinds[0]]; len(kinds) > 1 {
-		note = fmt.Sprintf("unsure: %d of %d sampled files differ: %s is %s",
-			len(samples)-len(alike), len(samples), groups[kinds[1]][0].Path, what[kinds[1]])
+	main, unread := kinds[0], kinds[1:]
+	readsOthers := func(k string) bool {
+		mayBeRows := first[k].isLayout() && (first[k].voted || csvform.HintsOf(groups[k][0].Path).Tabular)
+		isCertain := k == main || (!mayBeRows && !first[main].isVague())
+		return o.DetectsFormats() && isCertain && first[k].CanDetectFormats()
 	}
-	return alike, note
+	if at := slices.IndexFunc(kinds, readsOthers); at >= 0 {
+		main = kinds[at]
+		unread = slices.DeleteFunc(kinds, func(k string) bool { return !first[k].isVague() })
+	}
+	differing := 0
+	for _, k := range unread {
+		differing += len(groups[k])
+	}
+	if differing > 0 {
+		note = fmt.Sprintf("unsure: %d of %d sampled files differ: %s is %s",
+			differing, len(samples), groups[unread[0]][0].Path, first[unread[0]].What)
+	}
+	return groups[main], note
 }
 
 // beginning returns the part of s that determines its kind.
@@ -201,8 +222,13 @@ func (s Sample) beginning() Sample {
 // mayBeOther reports whether a sample begins like JSON or like log directives.
 func mayBeOther(s Sample) bool { return bytes.ContainsAny(bytes.TrimSpace(s.Text)[:1], "{[#") }
 
-// judge infers the table for samples by trying the supported formats one after the other. Formats that are rarely detected by mistake come first.
+// judge infers the table for samples without an envelope.
 func judge(samples []Sample, o Options) *Guess {
+	return declaredBy(func(some []Sample) *Guess { return firstFormat(some, o) }, samples, o)
+}
+
+// firstFormat infers the table for samples by trying the supported formats one after the other. Formats that are rarely detected by mistake come first.
+func firstFormat(samples []Sample, o Options) *Guess {
 	if o.Format != FormatCSV && o.Format != FormatLog {
 		if g := jsonTable(samples, o.Format == FormatJSON); g != nil {
 			return g.finish(o)

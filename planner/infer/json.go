@@ -50,6 +50,8 @@ func malformedJSON(s Sample) *Guess {
 	return g
 }
 
+const notAllJSON = "unsure: not all of the text is JSON"
+
 // jsonForm sets the properties that locate the records in files, and reports text that is not a record.
 func (g *Guess) jsonForm(files []jsonFile) {
 	if records := recordsProperty(files); records != "" {
@@ -74,14 +76,14 @@ func (g *Guess) jsonForm(files []jsonFile) {
 		g.Notes = append(g.Notes, warning.Inferred.New("lines that begin with "+comment+" are skipped"))
 	}
 	if bad > 0 {
-		g.Notes = append(g.Notes, warning.Unsure.Newf("unsure: not all of the text is JSON: each malformed record is a row of NULLs, and the sample has %d", bad))
+		g.Notes = append(g.Notes, warning.Unsure.Newf(notAllJSON+": each malformed record is a row of NULLs, and the sample has %d", bad))
 	}
 }
 
 // jsonTyper chooses the types and names for the paths in JSON records.
 type jsonTyper struct {
 	g       *Guess
-	misfit  []bool            // by part of the samples: a scan could not read it
+	misfit  map[int]bool      // by part of the samples: a scan could not read it
 	taken   map[string]bool   // the names of all keys at any depth, and those that were made up; nil until one is made up
 	renamed map[string]string // the made-up names by their keys
 	top     *jsonPlace
@@ -108,13 +110,14 @@ func (g *Guess) Unseen() (paths []string) {
 func (t *jsonTyper) survey(files []jsonFile) *jsonPlace {
 	var s jsonSurvey
 	top := &jsonPlace{}
+	t.misfit = map[int]bool{}
 	add := func(records []jsonRecord, misfit bool) {
 		s.misfit = misfit
 		for _, r := range records {
 			s.add(top, r)
 		}
 		t.g.Records += len(records)
-		t.misfit = append(t.misfit, misfit)
+		t.misfit[s.part] = misfit
 		s.part++
 	}
 	for _, f := range files {

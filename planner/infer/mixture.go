@@ -297,6 +297,8 @@ func (m *mixture) table(s Sample, all []line) *Guess {
 	g.Records = len(main.lines) + len(searched)
 	g.addSearched(searched, unknown)
 	g.place(Column{Name: "message", Type: "string", Sure: 100})
+	formatOf := forScans{}.OfLines()
+	unknown, _ = divide(unknown, func(l line) bool { return formatOf([]byte(l.text)) == nil })
 	if len(unknown) > 0 && !main.hasMessage() {
 		g.Notes = append(g.Notes, warning.Unsure.Newf("unsure: %d sampled lines are in no known format, such as %q: "+
 			"their text is in the column message", len(unknown), shorten(unknown[0].text)))

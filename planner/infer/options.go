@@ -43,6 +43,10 @@ type Options struct {
 	Exclude []string // patterns of files that are left out, as in property.Exclude
 	// Plain asks for the records as they are stored, without what Guess.Enriched stands for.
 	Plain bool
+	// AllFields also asks for the fields of lines whose text is in a column, if they have another format than most.
+	AllFields    bool
+	Corrects     bool // a scan or a search has added to the samples
+	onlyEnvelope bool // payloads get no columns
 
 	// Guess.State applies the rest.
 	Names           []string // of the first columns

@@ -74,6 +74,11 @@ func pairs(s Sample) *Guess {
 			return l.guess(s, true)
 		}
 	}
+	return pairsTable(s, lines)
+}
+
+// pairsTable returns the table for the lines of s, which are pairs, or nil if they have too many keys.
+func pairsTable(s Sample, lines []line) *Guess {
 	g := &Guess{What: "key=value pairs", Family: "log of pairs", Log: "logfmt", Records: len(lines)}
 	if start := startOfPairs(lines); start != "" && !s.plain {
 		g.setTable(property.RecordStart.Key, start)

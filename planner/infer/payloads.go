@@ -9,7 +9,6 @@ import (
 	"github.com/winnowdb/winnow/exec/format/envelope"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/proto/settings/property"
-	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // This file infers the columns that are decoded from the payload of an envelope.
@@ -59,13 +58,13 @@ func objectTable(samples []Sample) *Guess {
 }
 
 // addPayload adds the columns that are decoded from the payloads of e, if they have a format.
-func (g *Guess) addPayload(e *envelope.Format, samples []Sample) {
+func (g *Guess) addPayload(e *envelope.Format, samples []Sample, o Options) {
 	name := e.Payload
 	at := slices.IndexFunc(g.Columns, func(c Column) bool { return c.Name == name })
 	if at < 0 {
 		return
 	}
-	p := payloadTable(samples, name)
+	p := declaredBy(payloadTable, samples, o)
 	if p == nil {
 		return
 	}
@@ -113,7 +112,7 @@ func (g *Guess) endEnvelope(e *envelope.Format, at int, p *Guess) {
 }
 
 // payloadTable returns the table for samples of payloads, or nil. Its SerDe is a value of property.Payload.
-func payloadTable(samples []Sample, column string) *Guess {
+func payloadTable(samples []Sample) *Guess {
 	objects, all := 0, 0 // later parts do not count, so that adding to a sample does not change the format
 	inJSON := mapParts(samples, func(part []byte, isStart bool) []byte {
 		found := objectLines(part)
@@ -128,11 +127,7 @@ func payloadTable(samples []Sample, column string) *Guess {
 			return g
 		}
 	}
-	g := objectTable(inJSON)
-	if g != nil && objects < all {
-		g.Notes = append(g.Notes, warning.Inferred.New("text that is not JSON is only in the column "+column))
-	}
-	return g
+	return objectTable(inJSON)
 }
 
 // textPayload is payloadTable for formats of lines.

@@ -98,7 +98,7 @@ func (t *Table) inFiles(name string) []Meaning {
 	return alike
 }
 
-func (t *Table) isJSON() bool { return serde.ReadsJSON(t.Format.Reader(), t.Properties()) }
+func (t *Table) isJSON() bool { return serde.ReadsJSON(t.Format.Reader()) }
 
 func (t *Table) ofVendor(name string) []Meaning {
 	for _, e := range t.vendor.entries {

@@ -30,7 +30,10 @@ func (t *Table) Extend(ctx context.Context, stored *catalog.Table, files []conne
 	if !t.hasRowsOf(stored) {
 		return stored, nil
 	}
-	extended := stored
+	extended, err := t.withFieldsOfLines(stored)
+	if err != nil {
+		return nil, err
+	}
 	for rounds := 0; len(files) > 0 && rounds < maxRounds; {
 		found, err := t.unknownIn(ctx, extended, files[0])
 		if err != nil && !isDamage(err) {
@@ -64,7 +67,8 @@ func (t *Table) hasRowsOf(stored *catalog.Table) bool {
 		}
 	}
 	sharesColumn := slices.ContainsFunc(stored.Columns, func(c catalog.Column) bool { return t.hasColumn(c.Name) })
-	return t.samples != nil && sharesColumn && envelope == property.Envelope.Get(stored.Properties())
+	props := stored.Properties()
+	return t.samples != nil && sharesColumn && (envelope == property.Envelope.Get(props) || property.DetectsFormat(props))
 }
 
 // unknownIn returns the header or the first records of o that show something which def lacks, or nil.

@@ -234,6 +234,13 @@ func (g *Guesses) search(ctx context.Context, n needle, limit int64) (changed, a
 		if err != nil {
 			return false, false, err
 		}
+		if n.isName {
+			isField, err := t.findField(ctx, strings.ToLower(n.text), min(limit, nearSearch))
+			if err != nil {
+				return false, false, err
+			}
+			wider = wider || isField
+		}
 		changed, all = changed || wider, all && whole
 	}
 	g.searched[n.text] = all

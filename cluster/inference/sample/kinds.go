@@ -52,7 +52,9 @@ type look struct {
 	start   string // record.start of a log of messages
 	columns []string
 	formats infer.LineFormats
-	prefix  string // the envelope at the start of its lines, if their further format is irrelevant
+	// detects says that its table would also read files of other formats, and foreign that such a table would read it.
+	detects, foreign bool
+	prefix           string // the envelope at the start of its lines, if their further format is irrelevant
 }
 
 func (l look) sharesPrefix(other look) bool { return l.prefix != "" && l.prefix == other.prefix }
@@ -63,8 +65,9 @@ func (l look) vague() bool { return l.class == "" || l.class == infer.LinesKind 
 // kind is a set of files that appear to have the same format.
 type kind struct {
 	look
-	files []connectors.Object
-	mixed string // describes a file that differs from the others although its name is similar
+	files  []connectors.Object
+	others []look // of files in other formats, which its table reads too
+	mixed  string // describes a file that differs from the others although its name is similar
 }
 
 // size estimates the bytes of text in the files.
@@ -116,10 +119,12 @@ func (t *tree) first() *kind {
 type sorter struct {
 	store    connectors.Store
 	options  infer.Options
-	most     int  // groups; with more, only the extensions of files count
-	few      int  // files of a group that are all looked at
-	families bool // files whose columns have mostly different names are different kinds
-	glances  bool // it sees only the first lines of files
+	most     int               // groups; with more, only the extensions of files count
+	few      int               // files of a group that are all looked at
+	families bool              // files whose columns have mostly different names are different kinds
+	folder   string            // of the tree that it sorts
+	shapes   map[string]string // likewise
+	glances  bool              // it sees only the first lines of files
 }
 
 // sort groups the files of t by format. If no file is data, all files form one kind.
@@ -131,6 +136,7 @@ func (s *sorter) sort(ctx context.Context, t *tree) error {
 			t.shapes[f.Path] = namePattern(t.relative(f))
 		}
 	}
+	s.folder, s.shapes = t.folder, t.shapes
 	groups := groupsOf(data, func(p string) string { return t.shapes[p] })
 	if len(groups) > s.most {
 		groups = groupsOf(data, extension)
@@ -221,7 +227,15 @@ func (s *sorter) divide(group []connectors.Object, looks map[string]look) []*kin
 	if whole.mixed == "" || unseen {
 		return []*kind{whole}
 	}
-	return s.kindsOf(groupsOf(group, unrotated), looks, whole.look)
+	var kinds []*kind
+	for _, files := range groupsOf(group, func(p string) string { return s.shapes[p] }) {
+		parts := [][]connectors.Object{files}
+		if s.kindOf(files, looks).mixed != "" {
+			parts = groupsOf(files, unrotated)
+		}
+		kinds = append(kinds, s.kindsOf(parts, looks, whole.look)...)
+	}
+	return kinds
 }
 
 // kindsOf returns a kind for each group of files. The last argument is the default format, for groups with no recognizable format.
@@ -248,12 +262,35 @@ func (s *sorter) kindOf(files []connectors.Object, looks map[string]look) *kind 
 		case k.class == "", k.class == noData, k.vague() && l.class != noData && !l.vague():
 			k.look, shown = l, f.Path
 		case l.vague() || l.class == noData || k.mixed != "" || l.sharesPrefix(k.look) || l.formats.Overlap(k.formats):
+		case l.class != k.class && l.joins(k.look) && s.areOneLog(shown, f.Path):
+			k.others = append(k.others, l)
 		case l.class != k.class || l.class == infer.DelimitedKind && !s.alike(k.look, l):
 			k.mixed = fmt.Sprintf("%s (%s) and %s (%s) differ in format, and no file name pattern separates them", shown, k.what, f.Path, l.what)
 		}
 	}
 	return k
 }
+
+// joins reports whether one table can read files with the formats l and other.
+func (l look) joins(other look) bool { return l.detects && other.foreign || l.foreign && other.detects }
+
+var datedPath = lazyregexp.New(`(?:19|20)\d\d(?:\D|/month=)?[01]\d\D?`)
+
+// areOneLog reports whether two paths belong to one table, whatever their formats. Where each kind gets a table, a
+// number may be what tells programs apart, so the paths must have a date or be rotations.
+func (s *sorter) areOneLog(a, b string) bool {
+	inSeries := unrotated(a) == unrotated(b) || datedPath().MatchString(strings.TrimPrefix(a, s.folder))
+	return s.shapes[a] == s.shapes[b] && s.options.DetectsFormats() && (inSeries || !s.families)
+}
+
+// shareFormat reports whether some files of a and of b look alike.
+func (s *sorter) shareFormat(a, b *kind) bool {
+	return slices.ContainsFunc(a.looks(), func(l look) bool {
+		return slices.ContainsFunc(b.looks(), func(other look) bool { return s.alike(l, other) })
+	})
+}
+
+func (k *kind) looks() []look { return append([]look{k.look}, k.others...) }
 
 // alike reports whether files with the formats a and b can belong to the same table.
 func (s *sorter) alike(a, b look) bool {
@@ -296,7 +333,7 @@ func (s *sorter) merge(found []*kind) (kinds []*kind) {
 				if vague && (k.class == "" || !s.families && ext != ".log" && ext != ".txt" && ext != "") && extension(known.files[0].Path) == ext {
 					return known.class != workbookFile
 				}
-				return s.alike(known.look, k.look)
+				return s.shareFormat(known, k)
 			})
 			if i < 0 && k.class == "" {
 				i = slices.IndexFunc(kinds, func(known *kind) bool { return known.class != workbookFile })
@@ -305,6 +342,9 @@ func (s *sorter) merge(found []*kind) (kinds []*kind) {
 				kinds = append(kinds, k)
 			} else {
 				kinds[i].files, kinds[i].mixed = append(kinds[i].files, k.files...), cmp.Or(kinds[i].mixed, k.mixed)
+				if k.others != nil {
+					kinds[i].others = append(kinds[i].others, k.looks()...)
+				}
 			}
 		}
 	}
@@ -416,6 +456,10 @@ func (s *sorter) lookAt(ctx context.Context, o connectors.Object) look {
 		return look{class: noData}
 	}
 	l := lookOf(g, g.Kind())
+	if !l.foreign && !s.glances && !csvform.HintsOf(o.Path).Tabular { // it may have two formats
+		events := infer.Infer([]infer.Sample{start}, s.options)
+		l.detects, l.foreign = events.CanDetectFormats(), events.NamesFields()
+	}
 	l.prefix = infer.PrefixOf(start)
 	if l.prefix != "" && s.families { // a table decodes one format of payloads, so web servers get their own
 		g = infer.WholeLines(start, stored)
@@ -430,7 +474,7 @@ func (s *sorter) lookAt(ctx context.Context, o connectors.Object) look {
 }
 
 func lookOf(g *infer.Guess, class string) look {
-	l := look{class: class, what: g.What}
+	l := look{class: class, what: g.What, detects: g.CanDetectFormats(), foreign: g.NamesFields()}
 	for _, c := range g.Columns {
 		l.columns = append(l.columns, c.Name)
 	}
@@ -438,7 +482,7 @@ func lookOf(g *infer.Guess, class string) look {
 		l.start = g.Table[i].Value
 	}
 	if slices.Contains(l.columns, "digeststarttime") {
-		l.class, l.what = digests, digests
+		l = look{class: digests, what: digests}
 	}
 	return l
 }

@@ -57,7 +57,7 @@ func TestKindsOfFiles(t *testing.T) {
 		{name: "partitions in a folder", files: files{"v1/day=1/access.log": access, "v1/day=1/app.log": app},
 			tables: "access=/v1 without day=*/app.log* app=/v1/day=*/app.log*", read: "/v1 without day=*/app.log*"},
 		{name: "like names", files: files{"1.log": access, "2.log": app, "3.log": access},
-			tables: "logs= without 2.log t2=/2.log", read: " without 2.log", note: "'/2.log'"},
+			tables: "logs= without 2.log t2=/2.log", read: ""},
 		{name: "syslog", files: files{"auth.log": syslog + syslog, "kern.log": syslog, "syslog": syslog, "app.log": app},
 			tables: "syslog= without app.log* app=/app.log*", read: " without app.log*"},
 		{name: "dated folders", files: files{"web/2024/03/01/1.log": access, "web/2024/03/02/1.log": access, "jobs/2024/03/01/1.log": app},
@@ -81,7 +81,7 @@ func TestKindsOfFiles(t *testing.T) {
 			tables: "elasticloadbalancing= without AWSLogs/*/ELBAccessLogTestFile " +
 				"skipped, because they are not data files: ELBAccessLogTestFile",
 			read: " without AWSLogs/*/ELBAccessLogTestFile"},
-		{name: "too many like names", files: mixed, read: "", note: "no file name pattern separates them",
+		{name: "too many like names", files: mixed, read: "",
 			tables: "logs= /000.log (the access log of a web server) and /999.log (a log of messages) differ in format, and no file name pattern separates them"},
 		{name: "single files", files: files{"access.log": access, "access.log.1": access, "access.log.2": access, "app.log": app},
 			paths: []string{"/access.log", "/access.log.1", "/app.log"}, tables: "access=/{access.log,access.log.1} app=/app.log", read: "/access.log"},

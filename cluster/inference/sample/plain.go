@@ -31,7 +31,9 @@ func (g *Guesses) Correct(ctx context.Context, failed error) error {
 		}
 	}
 	if name := missingName(failed); name != "" { // this saves a search of the files for the name
-		onlyPlain := func(t *guessed) bool { return t.plain.hasColumn(name) && !t.hasColumn(name) }
+		onlyPlain := func(t *guessed) bool {
+			return t.plain.hasColumn(name) && !t.hasColumn(name) && reflect.DeepEqual(t.plain.Selection, t.Selection)
+		}
 		if changed, err := g.usePlain(ctx, onlyPlain); changed || err != nil {
 			return err
 		}

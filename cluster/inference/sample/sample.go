@@ -150,7 +150,7 @@ func tableOf(
 		return t, err
 	}
 	t := &Table{Selection: sel, Name: baseName(found.Location), set: set, store: store, options: o, notes: leftOut}
-	t.unread = found.unread
+	t.unread, t.options.AllFields = found.unread, e == thorough
 	folder, _ := connectors.Glob(t.Location)
 	base := strings.TrimSuffix(folder, "/") + "/"
 	for _, f := range files {
@@ -372,6 +372,7 @@ func (t *Table) add(ctx context.Context, found []evidence) (changed bool, err er
 		return false, nil
 	}
 	before := t.definition()
+	t.options.Corrects = true
 	err = t.setGuess(infer.Infer(t.samples, t.options).AllowFractions())
 	return t.definition() != before, err
 }

@@ -47,6 +47,7 @@ type evidence struct {
 type needle struct {
 	text    string
 	isName  bool
+	isField bool                  // records match if they fill the last column of the table
 	literal []byte                // in lower case; each record that matches has it
 	matches func(rec []byte) bool // nil: only headers are searched
 }
@@ -168,19 +169,24 @@ func (s *searcher) file(ctx context.Context, store connectors.Store, o connector
 		return err
 	}
 	defer in.Close()
-	if s.isName && s.table.HasForms() || s.matches == nil {
+	if s.isName && s.table.HasForms() || s.matches == nil && !s.isField {
 		s.left -= csvform.HeadBytes
 		s.header(o.Path, in.Unknown)
 		return nil
 	}
 	r, e := s.table.NewReader(), evidence{path: o.Path}
 	r.Reset(in, textfile.Range{End: math.MaxInt64, Header: s.table.Header})
-	for s.left > 0 && s.size+len(e.records) < mostEvidence && ctx.Err() == nil {
+	for err == nil && s.left > 0 && s.size+len(e.records) < mostEvidence && ctx.Err() == nil {
 		var c textfile.Chunk
 		if c, err = r.Next(); err != nil {
 			break
 		}
-		if s.left -= int64(len(c.Data)); !c.Long {
+		s.left -= int64(len(c.Data))
+		switch {
+		case c.Long:
+		case s.isField:
+			e.records, err = s.appendWithField(e.records, c.Data)
+		default:
 			e.records = s.appendMatches(e.records, c.Data)
 		}
 	}
@@ -197,7 +203,7 @@ func (s *searcher) file(ctx context.Context, store connectors.Store, o connector
 // evidence if one of those names matches the search and has not been seen in another file.
 func (s *searcher) header(path string, unknown []string) {
 	if slices.ContainsFunc(unknown, func(name string) bool {
-		return !s.seen[name] && (s.text == "" || csvform.Name(name) == strings.ToLower(s.text))
+		return !s.seen[name] && (s.text == "" || !s.table.MatchesByName() || csvform.Name(name) == strings.ToLower(s.text))
 	}) {
 		s.found = append(s.found, evidence{path: path})
 		for _, name := range unknown {

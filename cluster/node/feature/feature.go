@@ -53,6 +53,7 @@ var all = []Feature{
 	{"numbers and times in the text cells of workbooks", 13, parsesCells},
 	{"leading NUL bytes are skipped", 13, skipsHoles},
 	{"times under keys that the sample lacked", 13, readsOwnTime},
+	{"a reader for each file", 13, detectsFormats},
 	{"INSERT converts as CAST does", 13, calls(funcs.Assign)},
 	{"a warning of words in a sum", 13, sumsStrings},
 	{"strict mode refuses shifted fields", 13, isStrictAboutFields},
@@ -122,6 +123,11 @@ func skipsHoles(part proto.Message) bool {
 func readsOwnTime(part proto.Message) bool {
 	c, ok := part.(*winnowpb.ScanColumn)
 	return ok && c.Source == winnowpb.ScanColumn_OWN_TIME
+}
+
+func detectsFormats(part proto.Message) bool {
+	scan, ok := part.(*winnowpb.Scan)
+	return ok && property.DetectsFormat(scan.Properties)
 }
 
 func readsProperty(key string) func(proto.Message) bool {

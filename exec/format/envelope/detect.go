@@ -1,6 +1,9 @@
 package envelope
 
-import "bytes"
+import (
+	"bytes"
+	"regexp"
+)
 
 // shortestPart is the least number of bytes at which a runtime cuts a line.
 const shortestPart = 8 << 10
@@ -71,4 +74,21 @@ func hasDockerKeys(line []byte) bool {
 		}
 	}
 	return member(line, "time") != nil
+}
+
+// Wraps reports whether line is in the envelope f, which must not have batches.
+func (f *Format) Wraps(line []byte) bool {
+	if f.HasParts() {
+		_, ok := f.part(line)
+		return ok && (f != Docker || hasDockerKeys(line))
+	}
+	_, ok := f.CutPrefix(line)
+	return ok
+}
+
+// CutPrefix returns line without the prefix of f, and reports whether it had one.
+func (f *Format) CutPrefix(line []byte) (payload []byte, found bool) {
+	f.compile.Do(func() { f.prefix = regexp.MustCompile(`^` + f.Prefix) })
+	n := len(f.prefix.Find(line))
+	return line[n:], n > 0
 }

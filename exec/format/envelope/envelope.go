@@ -6,6 +6,11 @@
 // Read Format first, then Reader.
 package envelope
 
+import (
+	"regexp"
+	"sync"
+)
+
 // Format is one kind of envelope.
 type Format struct {
 	Name string // a value of the property envelope.format
@@ -16,7 +21,13 @@ type Format struct {
 
 	part func(line []byte) (part, bool)          // nil: lines are not cut into parts
 	open func(w *events, batch []byte) (ok bool) // nil: events are not in batches
+
+	compile sync.Once
+	prefix  *regexp.Regexp
 }
+
+// LineKeys are the keys under which log shippers put a line into a JSON record.
+var LineKeys = []string{"log", "message"}
 
 // Time is the regular expression of the time in a prefix.
 const Time = `\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-][\d:]{2,5})?`

@@ -121,7 +121,7 @@ func (t *Table) spellingOf(s Sought) (p spelling, ok bool) {
 	}
 	if p.json {
 		// A pattern may cut a column out of an object that is the payload of an envelope.
-		isScalar := s.Leading && s.Text != "" && !s.MayBe(0, "{[") && t.Envelope == nil
+		isScalar := s.Leading && s.Text != "" && !s.MayBe(0, "{[") && t.Envelope == nil && !t.hasPayloads()
 		p.unsure += `"\`
 		p.printed = !isScalar
 	}
@@ -138,6 +138,9 @@ func (t *Table) spellingOf(s Sought) (p spelling, ok bool) {
 }
 
 func (t *Table) columnSpelling(column int) (p spelling, ok bool) {
+	if t.matched != nil {
+		column = t.matched.places[column]
+	}
 	props, name := t.spec.props, t.spec.Columns[column].Name
 	switch t.Framing.(type) {
 	case textfile.AnyLine, textfile.Newline, textfile.ExactEnd, textfile.Entries:
@@ -177,6 +180,11 @@ func (t *Table) columnSpelling(column int) (p spelling, ok bool) {
 		p.json, p.numbers, p.unsure = true, true, inPairs
 	default:
 		return p, false
+	}
+	if t.hasPayloads() {
+		p.unsure = inPairs
+	} else if t.choice != nil && !p.json { // a stray may be JSON
+		p.escapes += `\`
 	}
 	return p, true
 }

@@ -2,6 +2,7 @@ package serde
 
 import (
 	"bytes"
+	"cmp"
 	"maps"
 	"slices"
 
@@ -51,7 +52,7 @@ func layersOf(s *spec) (l layers, err error) {
 		return l, diag.Errorf(diag.Config, "format %s requires the property %q", EnvelopeName, property.Envelope.Key)
 	}
 	n := len(s.Columns)
-	if name := property.Payload.Get(s.props); name != "" {
+	if name := s.payloadFormat(l.envelope); name != "" {
 		at := s.payloadColumn(l.envelope)
 		n = s.outerColumns(l.envelope)
 		switch {
@@ -66,6 +67,7 @@ func layersOf(s *spec) (l layers, err error) {
 		}
 	}
 	l.outer, l.inner = s.slice(0, n), s.slice(n, len(s.Columns))
+	l.outer.strays, l.inner.inPayload = nil, s.strays != nil
 	if l.envelope.Rewrites() {
 		l.outer.props[property.LineDelimiter.Key] = "\n"
 	}
@@ -75,6 +77,15 @@ func layersOf(s *spec) (l layers, err error) {
 		}
 	}
 	return l, nil
+}
+
+// payloadFormat returns the name of the usual format of payloads, or "" if they are not decoded.
+func (s *spec) payloadFormat(e *envelope.Format) string {
+	name := property.Payload.Get(s.props)
+	if at := s.payloadColumn(e); s.props.detects(property.DetectFormat) && at >= 0 && datatype.IsText(s.types[at]) {
+		return cmp.Or(name, "json")
+	}
+	return name
 }
 
 // payloadColumn returns the index of the column with the text of the payload, or -1.
@@ -101,6 +112,10 @@ func (s *spec) outerColumns(e *envelope.Format) int {
 func (s *spec) slice(from, to int) *spec {
 	part := *s
 	part.Columns, part.types, part.props = slices.Clone(s.Columns[from:to]), s.types[from:to], maps.Clone(s.props)
+	part.origins = nil
+	for i := from; i < to; i++ {
+		part.origins = append(part.origins, s.origin(i))
+	}
 	if restColumn(s) >= 0 && restColumn(&part) < 0 {
 		delete(part.props, property.JSONRest.Key)
 	}
@@ -165,8 +180,8 @@ func (l layers) outerDecoder(need Need) (Decoder, error) {
 }
 
 // inPayload reports whether a column is decoded from the payload of an envelope.
-func (t *Table) inPayload(column int) bool {
-	return t.Envelope != nil && property.Payload.Get(t.spec.props) != "" && column >= t.spec.outerColumns(t.Envelope)
+func (r *reader) inPayload(column int) bool {
+	return r.Envelope != nil && r.spec.payloadFormat(r.Envelope) != "" && column >= r.spec.outerColumns(r.Envelope)
 }
 
 // layer decodes some of the needed columns.
@@ -199,6 +214,8 @@ type enveloped struct {
 	outer, inner layer
 	framing      textfile.Framing
 	objects      bool           // only a JSON object fits as a payload
+	strays       *strays        // for the other payloads
+	allStrays    bool           // objects are strays too, since no sample has shown their keys
 	place        int            // of the payload in outer.view
 	scratch      *colbuf.Column // holds the payloads if the scan does not need them; else nil
 	chunks       *jsonChunk     // the inner decoder, if it can take the payloads as lines
@@ -211,6 +228,9 @@ func newEnveloped(s *spec, need Need) (Decoder, error) {
 		return nil, err
 	}
 	n, d := len(l.outer.Columns), &enveloped{}
+	if slices.ContainsFunc(need.Where, func(p colbuf.Predicate) bool { return p.Column >= n }) {
+		return newFilteredEnveloped(s, need)
+	}
 	need.Named = need.Named || len(need.Columns) < len(s.Columns)
 	d.outer.need, d.inner.need = Need{Named: need.Named, Where: need.Where}, Need{Named: need.Named}
 	for place, column := range need.Columns {
@@ -237,11 +257,26 @@ func newEnveloped(s *spec, need Need) (Decoder, error) {
 		return nil, err
 	}
 	d.objects = l.payload.JSON
+	if isDeclared := property.Payload.Get(s.props) != ""; !isDeclared {
+		d.inner.need.Named, d.allStrays = true, s.strays.found != nil
+	}
+	d.strays = newStrays(l.inner, d.inner.need, nil)
 	d.inner.Decoder, err = l.payload.decoder(l.inner, d.inner.need)
 	if j, ok := d.inner.Decoder.(*jsonChunk); ok && j.cutter.end == '\n' {
 		d.chunks = j
 	}
 	return d, err
+}
+
+// newFilteredEnveloped is for conditions on the payload, which a table pushes only if its other files have no envelope.
+func newFilteredEnveloped(s *spec, need Need) (Decoder, error) {
+	filter := newRowFilter(need)
+	need.Where = nil
+	all, err := newEnveloped(s, need)
+	if err != nil {
+		return nil, err
+	}
+	return &postFiltered{all.(*enveloped), filter}, nil
 }
 
 // Decode implements Decoder.
@@ -260,14 +295,7 @@ func (d *enveloped) DecodeChunk(b []byte, out *colbuf.Columns) error {
 		}
 		return d.payloads(out)
 	}
-	for len(b) > 0 {
-		rec, n := d.framing.Next(b, true)
-		if err := d.Decode(rec, out); err != nil {
-			return err
-		}
-		b = b[n:]
-	}
-	return nil
+	return decodeEach(d, d.framing, b, out)
 }
 
 // begin returns the columns for the outer decoder.
@@ -308,15 +336,18 @@ func (d *enveloped) payloads(out *colbuf.Columns) error {
 	out.Counts.BadUTF8 += inner.Counts.BadUTF8
 	out.Counts.InValues += inner.Counts.InValues
 	out.AddRows(outer.Rows() - out.Rows())
-	return nil
+	return d.strays.Err()
 }
 
 // payload adds a row to the inner view, or a line to d.lines.
 func (d *enveloped) payload(text []byte) error {
-	for len(text) > 0 && (text[len(text)-1] == '\n' || text[len(text)-1] == '\r') {
-		text = text[:len(text)-1]
-	}
-	if d.objects && !MayBeObject(text) {
+	text = withoutLineEnd(text)
+	if d.allStrays || d.objects && !MayBeObject(text) {
+		if f := d.strays.find(text); f != nil {
+			err := d.decodeLines()
+			d.strays.addAs(f, text, &d.inner.view)
+			return err
+		}
 		text = nil
 	}
 	if d.chunks != nil && len(text) < pieceBytes && isOneLine(text) {

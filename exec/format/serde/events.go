@@ -25,8 +25,9 @@ type events struct {
 	entries *textfile.Entries // nil if each line is a record
 	// witness is a group that shows, by ending after the start of a record, that not all of the record is its message.
 	// Unlike the message, it is found without reading far. It is 0 if there is none.
-	witness int
-	refined bool // a pattern that refines has a column that is read
+	witness   int
+	refined   bool // a pattern that refines has a column that is read
+	inPayload bool // as in spec
 	// The columns that every event may fill; -1 if the table lacks them.
 	time, timeText, level, message int
 	timeIsText                     bool
@@ -43,12 +44,24 @@ type eventPattern struct {
 	all       *javaregex.Extractor // of every group; built on first use
 	columns   []int                // of each group; -1: none
 	takesRest bool                 // the last group is a message, which may have several lines
+	level     int                  // the group of the level; 0: none
 	refines   bool                 // it is also tried on the records that input.regex explains
 }
 
 func newEventPattern(re *javaregex.Regexp) eventPattern {
 	return eventPattern{re: re, takesRest: strings.HasSuffix(re.String(), "(.*)")}
 }
+
+func (p *eventPattern) findLevel(s *spec) {
+	isLevel := func(column int) bool {
+		return column >= 0 && column < len(s.Columns) && s.Columns[column].Name == "level"
+	}
+	p.level = slices.IndexFunc(p.columns, isLevel) + 1
+}
+
+// missesLevel reports whether m has no value for the level of p. A pattern that ends with a message matches every log
+// that writes its times alike, but only the right one knows where the level is.
+func (p *eventPattern) missesLevel(m []int) bool { return p.level > 0 && m[2*p.level] < 0 }
 
 // subject returns the part of rec that the pattern must match.
 func (p *eventPattern) subject(rec []byte) []byte {
@@ -94,6 +107,7 @@ func otherPatterns(s *spec) (all []eventPattern, err error) {
 		if len(p.columns) != re.NumGroups() {
 			return nil, wrong("the numbers of positions and groups differ")
 		}
+		p.findLevel(s)
 		all = append(all, p)
 	}
 	return all, nil
@@ -123,7 +137,7 @@ func TaskFormat(name string, properties map[string]string) string {
 }
 
 // newEvents returns the decoder around r, whose first groups are columns.
-func newEvents(s *spec, r *regex, groups int) (_ Decoder, err error) {
+func newEvents(s *spec, need Need, r *regex, groups int) (_ Decoder, err error) {
 	d := &events{regex: r, own: newEventPattern(r.re), time: -1, timeText: -1, level: -1, message: -1}
 	for i := range min(groups, len(s.Columns)) {
 		d.own.columns = append(d.own.columns, i)
@@ -141,6 +155,11 @@ func newEvents(s *spec, r *regex, groups int) (_ Decoder, err error) {
 		}
 	}
 	d.texts.LogTimes = true
+	d.own.findLevel(s)
+	d.inPayload = s.inPayload
+	if d.message >= 0 {
+		d.strays = newStrays(s, need, newRegex)
+	}
 	if start := property.RecordStart.Get(s.props); start != "" {
 		entries, err := textfile.NewEntries(start)
 		if err != nil {
@@ -158,7 +177,9 @@ func newEvents(s *spec, r *regex, groups int) (_ Decoder, err error) {
 	if decisive > 1 && d.own.takesRest && !r.needs(decisive) && r.re.EndsWithGroup() {
 		d.witness, decisive = 1, 1
 	}
-	d.extractor = r.re.Extractor(true, func(group int) bool { return group == decisive || r.needs(group) })
+	d.extractor = r.re.Extractor(true, func(group int) bool {
+		return group == decisive || r.needs(group) || (d.inPayload && group == d.own.level)
+	})
 	return d, err
 }
 
@@ -196,7 +217,7 @@ func (d *events) DecodeChunk(b []byte, out *colbuf.Columns) error {
 
 // err returns the error of a pattern that needed too many steps.
 func (d *events) err() error {
-	err := cmp.Or(d.extractor.Err(), d.own.err())
+	err := cmp.Or(d.extractor.Err(), d.own.err(), d.strays.Err())
 	for i := range d.others {
 		err = cmp.Or(err, d.others[i].err())
 	}
@@ -217,6 +238,9 @@ func (d *events) addEvent(rec []byte, m []int, out *colbuf.Columns) {
 		m = d.own.match(rec)
 	}
 	explained := witnessed || d.own.explains(m)
+	if explained && d.mayBeStray(&d.own, rec, m) && d.strays.add(rec, out) {
+		return
+	}
 	if explained && !d.refined && d.further == nil && d.settlesMessage(m) {
 		d.addMatch(rec, m, out)
 		return
@@ -230,7 +254,10 @@ func (d *events) addEvent(rec []byte, m []int, out *colbuf.Columns) {
 	if explained {
 		d.take(&d.own, m)
 	}
-	other := d.takeOther(rec, explained)
+	other, isSure := d.takeOther(rec, explained)
+	if !explained && !isSure && d.strays.add(rec, out) {
+		return
+	}
 	if m == nil && !other && d.message < 0 {
 		out.AddUnread(rec)
 		return
@@ -248,6 +275,14 @@ func (d *events) addEvent(rec []byte, m []int, out *colbuf.Columns) {
 // settlesMessage reports whether m, a match of the table's own pattern, has the message, or none is read.
 func (d *events) settlesMessage(m []int) bool {
 	return d.message < 0 || d.place[d.message] < 0 || d.message < len(d.own.columns) && m[2*d.message+2] >= 0
+}
+
+// mayBeStray reports whether a record may have another format, although p explains it with the match m.
+func (d *events) mayBeStray(p *eventPattern, rec []byte, m []int) bool {
+	if d.strays == nil || !p.takesRest {
+		return false
+	}
+	return (d.inPayload && p.missesLevel(m)) || (rec[0] > '9' && NamesItsFields(rec))
 }
 
 // withNewlines returns rec with newlines if its lines end with CR alone.
@@ -276,7 +311,7 @@ func (d *events) take(p *eventPattern, m []int) {
 	}
 }
 
-func (d *events) takeOther(rec []byte, explained bool) (found bool) {
+func (d *events) takeOther(rec []byte, explained bool) (found, isSure bool) {
 	for i := range d.others {
 		p := &d.others[i]
 		if explained && (!p.refines || !d.refined) {
@@ -284,10 +319,10 @@ func (d *events) takeOther(rec []byte, explained bool) (found bool) {
 		}
 		if m := p.match(rec); p.explains(m) {
 			d.take(p, m)
-			return true
+			return true, !d.mayBeStray(p, rec, m)
 		}
 	}
-	return false
+	return false, false
 }
 
 // search fills the time from line, and the level too if the format of line is unknown.

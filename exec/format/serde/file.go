@@ -32,6 +32,10 @@ func (t *Table) OpenInput(path string, raw io.Reader, warn warning.Func) (*Input
 	if err != nil {
 		return nil, err
 	}
+	if err := t.chooseReader(path, text); err != nil {
+		text.Close()
+		return nil, err
+	}
 	in := &Input{Input: text, Odd: t.detector == nil && t.checkHead(path, text.Head, warn)}
 	switch {
 	case t.detector != nil:
@@ -40,6 +44,9 @@ func (t *Table) OpenInput(path string, raw io.Reader, warn warning.Func) (*Input
 			warn(notes.warning)
 		}
 		in.Head, in.Unknown, in.Undivided = nil, notes.unknown, in.Undivided || notes.undivided
+		if other := t.logAmongTables(path); other != nil {
+			in.Unknown = other.names()
+		}
 	case t.Format.unwrap != nil:
 		in.Reader, in.Verbatim = t.Format.unwrap(t.spec.props, path, in.Reader), false
 	case t.Envelope.Rewrites():
@@ -56,6 +63,9 @@ func (t *Table) OpenInput(path string, raw io.Reader, warn warning.Func) (*Input
 		in.Reader, in.Verbatim = t.reorderer.Reader(path, in.Reader, warn), false
 	case t.needsLines(text.Head):
 		in.Reader, in.Undivided, in.Verbatim = t.asLines(in.Reader), true, false
+	}
+	if t.matched != nil {
+		in.Unknown, in.Undivided = t.matched.unknown, in.Undivided || !t.spec.isSplittable(t.Format)
 	}
 	return in, nil
 }
@@ -82,6 +92,10 @@ func (t *Table) OpenText(path string, raw io.Reader) (*textfile.Input, Cut, erro
 	t.files.SkipsHole = true // a follower must recognize a log in its copies, whatever the table
 	text, err := t.files.Open(path, raw, warning.Discard)
 	if err != nil {
+		return nil, Uncut, err
+	}
+	if err := t.chooseReader(path, text); err != nil {
+		text.Close()
 		return nil, Uncut, err
 	}
 	cut, lines := Cuttable, text.Head
@@ -171,13 +185,22 @@ func (t *Table) JoinFile(path string, start io.Reader) (undivided bool, err erro
 	if head = head[:n]; err != nil && !errors.Is(err, io.ErrUnexpectedEOF) {
 		return false, err
 	}
-	if t.files.IsUndivided(head) || t.needsLines(bytes.TrimPrefix(head, []byte("\xef\xbb\xbf"))) {
+	if t.files.IsUndivided(head) {
+		return true, nil
+	}
+	text := &textfile.Input{
+		Reader: io.MultiReader(bytes.NewReader(head), start), Head: bytes.TrimPrefix(head, []byte("\xef\xbb\xbf")),
+	}
+	if err := t.chooseReader(path, text); err != nil {
+		return false, err
+	}
+	if t.needsLines(text.Head) || t.matched != nil && !t.spec.isSplittable(t.Format) {
 		return true, nil
 	}
 	if t.detector == nil {
 		return false, nil
 	}
-	_, notes := t.readForm(path, io.MultiReader(bytes.NewReader(head), start))
+	_, notes := t.readForm(path, text)
 	return notes.undivided, notes.err
 }
 
@@ -186,7 +209,7 @@ func (t *Table) HeadBytes() int64 {
 	switch {
 	case t.detector != nil:
 		return csvform.HeadBytes
-	case t.Format.JSON || t.files.Guess:
+	case t.Format.JSON || t.files.Guess || t.choice != nil:
 		return textfile.HeadBytes
 	}
 	return textfile.MagicBytes
@@ -211,9 +234,9 @@ func (t *Table) NewReader() *textfile.Reader {
 
 // ignored returns the rules for skipping records that hold no data, such as comments and blank lines. The rules come from winnow-specific table
 // properties.
-func (t *Table) ignored() textfile.Ignored {
-	p := t.spec.props
-	return textfile.Ignored{Comment: []byte(p[property.CommentPrefix.Key]), Blank: t.skipsBlank, Separator: t.sep}
+func (r *reader) ignored() textfile.Ignored {
+	p := r.spec.props
+	return textfile.Ignored{Comment: []byte(p[property.CommentPrefix.Key]), Blank: r.skipsBlank, Separator: r.sep}
 }
 
 // Splittable reports whether the files of a table can be split into byte ranges that are read independently. It is false for a file whose name has a
@@ -224,15 +247,20 @@ func Splittable(format string, properties map[string]string, path string) bool {
 		return false
 	}
 	f, err := Lookup(format)
-	if err != nil || f.unwrap != nil {
+	if err != nil {
 		return false
 	}
 	s := &spec{props: newProps(properties)}
 	if s.props.has(property.RecordStart.Key) && !strings.HasSuffix(format, entriesSuffix) {
 		return false
 	}
+	return s.isSplittable(f)
+}
+
+func (s *spec) isSplittable(f *Format) bool {
 	framing, err := s.framing(f)
-	if err != nil || framing.Overlap() < 0 || f.reorders(s.props) || f.envelopeOf(s.props).Rewrites() {
+	rewrites := f.unwrap != nil || f.reorders(s.props) || f.envelopeOf(s.props).Rewrites()
+	if err != nil || framing.Overlap() < 0 || rewrites {
 		return false
 	}
 	if c, err := s.charset(); err != nil || c.IsUTF16() {

@@ -54,6 +54,12 @@ func checkDetect(f *Format, s *spec) error {
 	if s.props.detects(property.DetectEvents) && f.Name != "regex" && f.Name != EnvelopeName {
 		return diag.Errorf(diag.Config, "property %q: only RegexSerDe detects events", property.Detect.Key)
 	}
+	if s.props.detects(property.DetectFormat) && !f.DetectsFormats() {
+		return diag.Errorf(diag.Config, "property %q: only tables of JSON and logs detect the format", property.Detect.Key)
+	}
+	if s.props.detects(property.DetectPayload) && (f.Name != "json" || !s.props.detects(property.DetectFormat)) {
+		return diag.Errorf(diag.Config, "property %q: payload requires format, and a JSON table", property.Detect.Key)
+	}
 	if !s.props.detectsFields() {
 		return nil
 	}
@@ -239,17 +245,21 @@ func someNames(names []string) string {
 
 // setForm sets the file layout for the readers and decoders that the table creates from now on.
 func (t *Table) setForm(form *fileForm) {
-	t.form, t.sep, t.Framing = form, form.Sep, t.lineFraming
-	if form.lines && form.Quote != 0 {
-		t.Framing = csvform.Lines{Dialect: form.Dialect}
-	}
+	t.useForm(form)
 	t.Forms++
+}
+
+func (r *reader) useForm(form *fileForm) {
+	r.form, r.sep, r.Framing = form, form.Sep, r.lineFraming
+	if form.lines && form.Quote != 0 {
+		r.Framing = csvform.Lines{Dialect: form.Dialect}
+	}
 }
 
 // TakeFormOf copies another table's current file layout to t. That is the layout of the file most recently opened through that table. The two tables
 // have the same columns, but with different types.
 func (t *Table) TakeFormOf(other *Table) {
-	if other.form != nil {
+	if other.form != nil && other.inferred == nil {
 		t.setForm(other.form)
 	}
 }
@@ -265,14 +275,17 @@ func (t *Table) MayReadBetter(records []byte, unclosed, stray bool) bool {
 func (t *Table) HasForms() bool { return t.form != nil }
 
 // MatchesByName reports whether the header of the most recently opened file contains the name of at least one table column.
-func (t *Table) MatchesByName() bool { return t.byName }
+func (t *Table) MatchesByName() bool { return t.byName || t.inferred != nil }
 
 // IsStated reports whether the user specified the type of the given column explicitly, in a table whose schema is otherwise inferred.
 func (t *Table) IsStated(column int) bool {
-	return column < len(t.spec.notations) && t.spec.notations[column].Stated
+	return column < len(t.own.spec.notations) && t.own.spec.notations[column].Stated
 }
 
 // Lacks reports whether the file that was opened last has no field for a column.
 func (t *Table) Lacks(column int) bool {
+	if m := t.matched; m != nil {
+		return column < len(m.places) && m.places[column] >= m.own && !t.hasPayloads()
+	}
 	return t.form != nil && !slices.Contains(t.form.columns, column)
 }

@@ -148,14 +148,14 @@ func (t *Table) Lines() bool {
 }
 
 // punctuation returns the bytes that separate and quote the table's fields; 0 if the format has no such byte.
-func (t *Table) punctuation() (sep, quote byte) {
-	switch t.Format.Name {
+func (r *reader) punctuation() (sep, quote byte) {
+	switch r.Format.Name {
 	case "csv":
-		if c, err := newCSVChars(t.spec.props); err == nil {
+		if c, err := newCSVChars(r.spec.props); err == nil {
 			return c.sep, c.quote
 		}
 	case "delimited":
-		return delimitedSeparator(t.spec.props), 0
+		return delimitedSeparator(r.spec.props), 0
 	}
 	return 0, 0
 }

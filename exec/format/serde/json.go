@@ -37,12 +37,19 @@ type json struct {
 	lenient lenient.Rewriter
 	rest    jsonRest
 	earlier jsonScanner // see respelled
+	strays  *strays
 }
 
-// ReadsJSON reports whether columns of a table with the given format and properties may come from JSON.
-func ReadsJSON(format string, props map[string]string) bool {
+// ReadsJSON reports whether the given format may read columns from JSON.
+func ReadsJSON(format string) bool {
 	f, err := Lookup(format)
 	return err == nil && (f.JSON || f.Name == "cloudtrail" || f.Name == EnvelopeName)
+}
+
+// MayMeetJSON is like ReadsJSON, and also holds for a table whose keys may be those of JSON in other files.
+func MayMeetJSON(format string, props map[string]string) bool {
+	isOpen := format == "logfmt" && property.DetectsFormat(props)
+	return ReadsJSON(format) || isOpen || property.OtherFormats.Get(props) != ""
 }
 
 func checkJSON(s *spec) error {
@@ -70,6 +77,7 @@ func newJSON(s *spec, need Need) (Decoder, error) {
 		return nil, err
 	}
 	d := &json{texts: t, root: newRoot(s, need), where: colbuf.NewConditions(need.Columns, need.Where)}
+	d.strays = newStrays(s, need, nil)
 	rest := restColumn(s)
 	d.exact, d.rest = t.Exact, jsonRest{exists: rest >= 0, alone: len(s.Columns) == 1, place: slices.Index(need.Columns, rest)}
 	for _, c := range need.Columns {
@@ -99,7 +107,7 @@ func (d *json) Decode(rec []byte, out *colbuf.Columns) error {
 	row := out.Rows()
 	d.decode(rec, out)
 	out.CountBadUTF8(row)
-	return nil
+	return d.strays.Err()
 }
 
 // decode is Decode without counting bad UTF-8.
@@ -116,6 +124,9 @@ func (d *json) decode(rec []byte, out *colbuf.Columns) {
 	d.saved.Save(out)
 	if !d.record(out, row) && !(d.openx && d.lenientRecord(rec, out, row)) {
 		d.saved.Restore(out, nil)
+		if rec[0] != '{' && d.strays.add(rec, out) {
+			return
+		}
 		out.AddUnread(rec)
 		if out.Counts.UnknownKeys = unknown; d.exact && d.isOtherForm(rec) {
 			out.Counts.UnknownKeys++

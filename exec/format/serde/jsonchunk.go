@@ -128,7 +128,7 @@ func (d *jsonChunk) DecodeChunk(b []byte, out *colbuf.Columns) error {
 		b = b[n:]
 	}
 	out.CountBadUTF8(row)
-	return nil
+	return d.strays.Err()
 }
 
 func (d *jsonChunk) walkPiece(b []byte, out *colbuf.Columns) {

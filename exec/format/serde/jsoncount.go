@@ -42,16 +42,11 @@ func (t *Table) HidesRecords(b []byte, lines int) (bool, error) {
 	return p.out.Counts.UnknownKeys > 0, err
 }
 
-func (p *probe) decode(framing textfile.Framing) (err error) {
+func (p *probe) decode(framing textfile.Framing) error {
 	if chunks, ok := p.decoder.(ChunkDecoder); ok {
 		return chunks.DecodeChunk(p.copied, p.out)
 	}
-	for b := p.copied; len(b) > 0 && err == nil; {
-		rec, n := framing.Next(b, true)
-		err = p.decoder.Decode(rec, p.out)
-		b = b[n:]
-	}
-	return err
+	return decodeEach(p.decoder, framing, p.copied, p.out)
 }
 
 // hasObjectPerLine reports whether each line begins an object, and no object can follow another on its line.

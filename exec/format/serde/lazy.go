@@ -76,7 +76,7 @@ func newTexts(s *spec, t textvalue.Parser) (textvalue.Parser, error) {
 	}
 	t.Extended = property.ExtendedBooleans.Get(s.props)
 	var err error
-	t.Exact, t.Columns = property.Exact.Get(s.props), s.notations
+	t.Exact, t.Columns, t.LogTimes = property.Exact.Get(s.props), s.notations, s.logTimes
 	t.Formats, err = textvalue.TimePatterns(s.props[property.TimestampFormats.Key])
 	return t, err
 }

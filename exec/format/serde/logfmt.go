@@ -1,6 +1,8 @@
 package serde
 
 import (
+	"slices"
+
 	"github.com/winnowdb/winnow/exec/format/logfields"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 )
@@ -11,6 +13,7 @@ type logfmt struct {
 	*textRow
 	keyed   *keyedColumns
 	records spanner
+	strays  *strays
 }
 
 func checkLogfmt(s *spec) error { return checkPrimitive(s, "logfmt") }
@@ -22,7 +25,12 @@ func newLogfmt(s *spec, need Need) (Decoder, error) {
 	}
 	r.texts.Null = ""
 	records, err := newSpanner(s)
-	return &logfmt{textRow: r, keyed: newKeyedColumns(s, need, r, logfields.Joined, 0), records: records}, err
+	d := &logfmt{textRow: r, keyed: newKeyedColumns(s, need, r, logfields.Joined, 0), records: records}
+	d.strays = newStrays(s, need, nil)
+	if slices.Contains(s.names(), logfields.Unnamed) {
+		d.strays = newStrays(s, need, newLogfmt)
+	}
+	return d, err
 }
 
 // Decode implements Decoder. A record without any key=value pair becomes a row of NULLs, unless the table has a column for fields without a key.
@@ -30,7 +38,7 @@ func (d *logfmt) Decode(rec []byte, out *colbuf.Columns) error {
 	row := out.Rows()
 	d.decode(rec, out)
 	out.CountBadUTF8(row)
-	return nil
+	return d.strays.Err()
 }
 
 // DecodeChunk implements ChunkDecoder.
@@ -40,10 +48,13 @@ func (d *logfmt) DecodeChunk(b []byte, out *colbuf.Columns) error {
 		d.decode(b[s.From:s.To], out)
 	}
 	out.CountBadUTF8(row)
-	return nil
+	return d.strays.Err()
 }
 
 func (d *logfmt) decode(rec []byte, out *colbuf.Columns) {
+	if d.strays != nil && !beginsWithKey(rec) && d.strays.add(rec, out) {
+		return
+	}
 	d.texts.Counts = &out.Counts
 	d.keyed.set(rec, 0, len(rec), out)
 	if d.keyed.Pairs > 0 || !d.keyed.Unknown && len(rec) > 0 {

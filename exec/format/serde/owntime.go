@@ -6,7 +6,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"github.com/winnowdb/winnow/exec/format/textfile"
+	"github.com/winnowdb/winnow/exec/text/logtime"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -16,14 +16,15 @@ import (
 // HasOwnTimes reports whether a table is inferred, and any of its records may have a time under a key of its own.
 func HasOwnTimes(format string, properties map[string]string) bool {
 	f, err := Lookup(format)
-	return err == nil && (f.JSON || f.Name == "logfmt") && property.Exact.Get(properties)
+	mayHaveKeys := err == nil && (f.JSON || f.Name == "logfmt" || property.DetectsFormat(properties))
+	return mayHaveKeys && property.Exact.Get(properties)
 }
 
 // AddOwnTime gives t a string column after those of its Spec. In rows whose time columns are all NULL, it has the time
 // that the record would have in a table of its own. Otherwise it is empty, so that it costs almost nothing, and unlike
 // the text of records it can be cached. Its Need.Fields are those of OwnTimeFields.
 func (t *Table) AddOwnTime() {
-	t.beforeOwnTime = t.spec.Columns
+	t.hasOwnTime = true
 	t.Types = append(slices.Clip(t.Types), datatype.String)
 }
 
@@ -34,12 +35,13 @@ func OwnTimeFields(sources, refused []string) []string {
 
 // ownTimeDecoder fills that column.
 type ownTimeDecoder struct {
-	others  layer
-	place   int
-	sources [][]int // the place of a column, followed by those of its nested fields
-	framing textfile.Framing
-	finder  *timeFinder
-	saved   colbuf.SavedCounts
+	others   layer
+	place    int
+	sources  [][]int // the place of a column, followed by those of its nested fields
+	finder   *timeFinder
+	reader   *reader
+	formatOf func(line []byte) *Inferred // nil until a line may be a stray
+	saved    colbuf.SavedCounts
 }
 
 func (t *Table) newOwnTimeDecoder(need Need, place int) (_ Decoder, err error) {
@@ -48,13 +50,13 @@ func (t *Table) newOwnTimeDecoder(need Need, place int) (_ Decoder, err error) {
 	if end < 0 {
 		return nil, diag.Errorf(diag.Internal, "plan: the own time of records has the fields %q", names)
 	}
-	d := &ownTimeDecoder{place: place, framing: t.Framing, finder: newTimeFinder(names[end+1:])}
+	d := &ownTimeDecoder{place: place, reader: t.reader, finder: newTimeFinder(names[end+1:])}
 	d.others.need = need
 	d.others.need.Columns, d.others.need.Fields, d.others.need.Entries = nil, nil, nil
 	for i, column := range need.Columns {
 		if i != place {
 			d.others.take(need, i, column)
-			d.findSources(names[:end], t.beforeOwnTime[column].Name, t.Types[column], []int{i})
+			d.findSources(names[:end], t.own.spec.Columns[column].Name, t.Types[column], []int{i})
 		}
 	}
 	d.others.Decoder, err = t.NewDecoder(d.others.need)
@@ -75,10 +77,30 @@ func (d *ownTimeDecoder) findSources(wanted []string, name string, t arrow.DataT
 func (d *ownTimeDecoder) Decode(rec []byte, out *colbuf.Columns) error {
 	err := d.others.Decode(rec, d.begin(out))
 	if d.lacksTime(out) {
-		out.Cols[d.place].AppendBytes(d.finder.find(rec))
+		out.Cols[d.place].AppendBytes(d.timeOf(rec))
 	}
 	d.end(out)
 	return err
+}
+
+// timeOf returns the text of the time of a record, or nil. A line in no known format may only mention a time.
+func (d *ownTimeDecoder) timeOf(rec []byte) []byte {
+	r := d.reader
+	if r.spec.strays == nil || MayBeObject(rec) || beginsWithKey(rec) {
+		return d.finder.find(rec)
+	}
+	if d.formatOf == nil {
+		d.formatOf = inference.OfLines()
+	}
+	isOtherText := r.inferred != nil && !r.Format.JSON
+	switch {
+	case isOtherText || d.formatOf(rec) != nil:
+		from, to := logtime.Find(firstLineOf(rec))
+		return rec[from:to]
+	case r.Format.Name == "logfmt":
+		return d.finder.find(rec)
+	}
+	return nil
 }
 
 // DecodeChunk implements ChunkDecoder. Only single records can be matched with their rows, so a chunk in which a time
@@ -92,14 +114,7 @@ func (d *ownTimeDecoder) DecodeChunk(b []byte, out *colbuf.Columns) error {
 		}
 		d.saved.Undo(out, out.Rows())
 	}
-	for len(b) > 0 {
-		rec, n := d.framing.Next(b, true)
-		if err := d.Decode(rec, out); err != nil {
-			return err
-		}
-		b = b[n:]
-	}
-	return nil
+	return decodeEach(d, d.reader.Framing, b, out)
 }
 
 func (d *ownTimeDecoder) begin(out *colbuf.Columns) *colbuf.Columns {

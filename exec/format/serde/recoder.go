@@ -74,12 +74,5 @@ func (r chunkRecoder) DecodeChunk(b []byte, out *colbuf.Columns) error {
 	if textscan.ValidUTF8(b) {
 		return r.chunks.DecodeChunk(b, out)
 	}
-	for len(b) > 0 { // in the converted text, other lines might begin entries
-		rec, n := entries.Next(b, true)
-		if err := r.Decode(rec, out); err != nil {
-			return err
-		}
-		b = b[n:]
-	}
-	return nil
+	return decodeEach(r, entries, b, out) // in the converted text, other lines might begin entries
 }

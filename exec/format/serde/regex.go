@@ -26,6 +26,7 @@ type regex struct {
 	records   spanner
 	// further holds the columns beyond the groups, whose fields are in the last group; nil if the scan needs none of them.
 	further *keyedColumns
+	strays  *strays
 }
 
 // FurtherFields is appended to a pattern whose records may have additional fields.
@@ -55,7 +56,7 @@ func compileRegex(s *spec, more string) (*javaregex.Regexp, error) {
 // properties.
 func (f *Format) NameDecides(properties map[string]string, column int) bool {
 	s := &spec{props: newProps(properties)}
-	if f.Name != "regex" || property.RegexFurther.Get(s.props) == "" {
+	if f.Name != "regex" || property.RegexFurther.Get(s.props) == "" && !s.props.detects(property.DetectFormat) {
 		return f.ByName || s.props.readsHeaders()
 	}
 	re, err := compileRegex(s, "")
@@ -81,6 +82,7 @@ func checkRegex(s *spec) error {
 		return err
 	}
 	n, further := re.NumGroups(), property.RegexFurther.Get(s.props) != "" || s.props.hasEvents()
+	further = further || s.props.detects(property.DetectFormat)
 	if _, err := otherPatterns(s); err != nil {
 		return err
 	}
@@ -99,6 +101,9 @@ func takesRest(pattern string) bool {
 }
 
 func checkPrimitive(s *spec, name string) error {
+	if s.props.detects(property.DetectFormat) { // files of JSON fill the others
+		return nil
+	}
 	for i, t := range s.types {
 		if datatype.IsNested(t) {
 			return diag.Errorf(diag.Type, "column %q: %s does not support the type %s", s.Columns[i].Name, name, datatype.Name(t))
@@ -123,7 +128,7 @@ func newRegex(s *spec, need Need) (Decoder, error) {
 		return nil, err
 	}
 	r.texts.Null = ""
-	d := &regex{textRow: r, re: re}
+	d := &regex{textRow: r, re: re, strays: newStrays(s, need, nil)}
 	if d.records, err = newSpanner(s); err != nil {
 		return nil, err
 	}
@@ -138,7 +143,7 @@ func newRegex(s *spec, need Need) (Decoder, error) {
 		}
 	}
 	if s.props.hasEvents() {
-		return newEvents(s, d, first)
+		return newEvents(s, need, d, first)
 	}
 	d.extractor = re.Extractor(true, d.needs)
 	return d, nil
@@ -169,7 +174,7 @@ func (d *regex) Decode(rec []byte, out *colbuf.Columns) error {
 	row := out.Rows()
 	d.addMatch(rec, d.extractor.Match(rec), out)
 	out.CountBadUTF8(row)
-	return d.extractor.Err()
+	return cmp.Or(d.extractor.Err(), d.strays.Err())
 }
 
 // DecodeChunk implements ChunkDecoder.
@@ -177,13 +182,15 @@ func (d *regex) DecodeChunk(b []byte, out *colbuf.Columns) error {
 	row, spans := out.Rows(), d.records.of(b)
 	d.extractor.Each(b, spans, func(i int, m []int) { d.addMatch(b[spans[i].From:spans[i].To], m, out) })
 	out.CountBadUTF8(row)
-	return d.extractor.Err()
+	return cmp.Or(d.extractor.Err(), d.strays.Err())
 }
 
 // addMatch appends the row of rec to out. m holds the offsets of its groups, or is nil if it does not match.
 func (d *regex) addMatch(rec []byte, m []int, out *colbuf.Columns) {
 	if m == nil {
-		out.AddUnread(rec)
+		if !d.strays.add(rec, out) {
+			out.AddUnread(rec)
+		}
 		return
 	}
 	d.texts.Counts = &out.Counts

@@ -119,6 +119,10 @@ type spec struct {
 	types []arrow.DataType // effective
 	// notations holds the notation of each column, indexed by colbuf.Column.Number. It is nil if no column has one.
 	notations []textvalue.Notation
+	origins   []int       // see origin
+	logTimes  bool        // as in textvalue.Parser
+	strays    *strayRules // nil unless the table detects formats
+	inPayload bool        // likewise, and the records are payloads
 }
 
 func (f *Format) spec(in Spec) (*spec, error) {
@@ -188,22 +192,29 @@ func (f *Format) ColumnTypes(in Spec) []arrow.DataType {
 
 // Table reads and writes the files of one table.
 type Table struct {
-	beforeOwnTime []Column // those of the Spec; nil without AddOwnTime
+	*reader                  // of the file opened last
+	Types   []arrow.DataType // of the Spec's columns; see Format.ColumnTypes
+	MaxLine int              // bytes of the longest record; a longer record is a row of NULLs
+	// Forms counts the changes of Format, of Framing and of the order of fields, which opening a file can cause. Readers
+	// and decoders from before a change do not fit the file.
+	Forms  int
+	files  textfile.Opener
+	own    *reader     // of the declared format
+	choice *fileChoice // nil: all files have that format
 
-	Format   *Format
-	Envelope *envelope.Format // nil: the records have none
-	Types    []arrow.DataType // of the Spec's columns; see Format.ColumnTypes
-	Framing  textfile.Framing
-	Header   int // records to skip at the start of each file
-	Footer   int // records to skip at its end
-	MaxLine  int // bytes of the longest record; a longer record is a row of NULLs
-	// Forms counts the changes of Framing and of the order of fields, which opening a file can cause. Readers and decoders from before a change do
-	// not fit the file.
-	Forms       int
+	hasOwnTime bool // see AddOwnTime
+}
+
+// reader reads the files of one format.
+type reader struct {
+	Format      *Format
+	Envelope    *envelope.Format // nil: the records have none
+	Framing     textfile.Framing
+	Header      int // records to skip at the start of each file
+	Footer      int // records to skip at its end
 	spec        *spec
 	sep         byte // see separator
 	quote       byte // around fields; 0 if the format has none
-	files       textfile.Opener
 	skipsBlank  bool
 	known       csvform.Known // see Known
 	lastHeader  string        // a skipped line that was found not to be data
@@ -218,6 +229,11 @@ type Table struct {
 
 	reorderer *logfields.Reorderer // nil until a file needs it
 	events    *envelope.Reader     // nil until a file needs it
+
+	inferred *Inferred      // nil for the declared format
+	matched  *matched       // likewise
+	patterns []eventPattern // see explains
+	walker   JSONWalker
 }
 
 // Open validates the table definition and returns a Table for it.
@@ -226,39 +242,51 @@ func (f *Format) Open(in Spec) (*Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &Table{Format: f, Envelope: f.envelopeOf(s.props), Types: s.types, spec: s}
-	t.sep, t.quote = t.punctuation()
-	if t.Framing, err = s.framing(f); err != nil {
+	r, err := newReader(f, s)
+	if err != nil {
 		return nil, err
 	}
+	t := &Table{reader: r, own: r, Types: s.types, MaxLine: max(1, int(property.MaxLine.Get(s.props)))}
 	t.files.Charset, _ = s.charset()
-	t.Header = int(property.Header.Get(s.props))
 	t.files.Header = t.Header
 	t.files.SkipsHole = SkipsHoles(t.Format.Name, s.props)
-	t.files.AnyName = t.Envelope == envelope.CloudWatch
-	t.Footer = int(property.Footer.Get(s.props))
-	t.MaxLine = max(1, int(property.MaxLine.Get(s.props)))
+	t.files.AnyName = t.Envelope == envelope.CloudWatch || s.props.detects(property.DetectPayload)
 	t.files.Guess = s.props.detects(property.DetectEncoding) && s.props[property.Encoding.Key] == ""
-	t.skipsBlank = property.SkipBlank.Get(s.props) || s.props.detects(property.DetectHeader)
-	if !s.props.hasForms(f.Name) {
-		return t, nil
-	}
-	if t.lineFraming, err = lineFraming(s.props); err != nil {
-		return nil, err
-	}
-	if t.declared, err = declaredForm(f, s); err != nil {
-		return nil, err
-	}
-	if t.setForm(t.declared); s.props.detectsFields() {
-		t.detector = newDetector(s, t.declared)
+	if s.props.detects(property.DetectFormat) {
+		t.choice = &fileChoice{layout: func() *Inferred { return nil }}
+		s.strays = &strayRules{choice: t.choice}
 	}
 	return t, nil
+}
+
+func newReader(f *Format, s *spec) (_ *reader, err error) {
+	r := &reader{Format: f, Envelope: f.envelopeOf(s.props), spec: s}
+	r.sep, r.quote = r.punctuation()
+	if r.Framing, err = s.framing(f); err != nil {
+		return nil, err
+	}
+	r.Header, r.Footer = int(property.Header.Get(s.props)), int(property.Footer.Get(s.props))
+	r.skipsBlank = property.SkipBlank.Get(s.props) || s.props.detects(property.DetectHeader)
+	if !s.props.hasForms(f.Name) {
+		return r, nil
+	}
+	if r.lineFraming, err = lineFraming(s.props); err != nil {
+		return nil, err
+	}
+	if r.declared, err = declaredForm(f, s); err != nil {
+		return nil, err
+	}
+	r.useForm(r.declared)
+	if s.props.detectsFields() {
+		r.detector = newDetector(s, r.declared)
+	}
+	return r, nil
 }
 
 // Pushes reports whether the predicate p can be pushed down to the table's decoders.
 func (t *Table) Pushes(p colbuf.Predicate) bool {
 	typ := t.Types[p.Column]
-	if !t.Format.where || datatype.IsNested(typ) || t.inPayload(p.Column) {
+	if !t.own.Format.where || datatype.IsNested(typ) || t.own.inPayload(p.Column) {
 		return false
 	}
 	if p.Op == colbuf.IsNull || p.Op == colbuf.IsNotNull {
@@ -276,9 +304,14 @@ func (t *Table) Pushes(p colbuf.Predicate) bool {
 
 // NewColumns returns empty columns for need.Columns.
 func (t *Table) NewColumns(need Need) *colbuf.Columns {
+	return newColumns(t.Types, need, t.own.Format.fields || t.choice != nil)
+}
+
+// newColumns implements NewColumns for a table with the types all. skipsFields says that decoders obey Need.Fields.
+func newColumns(all []arrow.DataType, need Need, skipsFields bool) *colbuf.Columns {
 	types := make([]arrow.DataType, len(need.Columns))
 	for i, c := range need.Columns {
-		types[i] = t.Types[c]
+		types[i] = all[c]
 	}
 	c := colbuf.NewColumns(types, cmp.Or(need.Mem, memory.DefaultAllocator))
 	c.RejectNulls = !colbuf.NullPasses(need.Where)
@@ -288,7 +321,7 @@ func (t *Table) NewColumns(need Need) *colbuf.Columns {
 			c.Cols[i] = colbuf.NewEntries(types[i].(*arrow.MapType), need.wantedFields(i), col.Mem)
 		} else if col.Kind == colbuf.KindMap {
 			col.Keys = need.wantedFields(i)
-		} else if t.Format.fields {
+		} else if skipsFields {
 			col.KeepFields(need.wantedFields(i))
 		}
 	}
@@ -297,7 +330,7 @@ func (t *Table) NewColumns(need Need) *colbuf.Columns {
 
 // NewDecoder returns a decoder of the table's records. It is a ChunkDecoder if the format has one and the table's properties allow it.
 func (t *Table) NewDecoder(need Need) (Decoder, error) {
-	if place := slices.Index(need.Columns, len(t.beforeOwnTime)); place >= 0 && t.beforeOwnTime != nil {
+	if place := slices.Index(need.Columns, len(t.own.spec.Columns)); place >= 0 && t.hasOwnTime {
 		return t.newOwnTimeDecoder(need, place)
 	}
 	if CountsOnly(t.Format.Name, t.spec.props, need) {
@@ -312,8 +345,14 @@ func (t *Table) NewDecoder(need Need) (Decoder, error) {
 
 // newUTF8Decoder is NewDecoder for records that are UTF-8 already.
 func (t *Table) newUTF8Decoder(need Need) (Decoder, error) {
-	if t.form != nil {
+	if t.matched != nil {
+		need = t.matched.need(need)
+	}
+	switch {
+	case t.form != nil:
 		return t.newFormDecoder(need)
+	case t.spec.props.detects(property.DetectPayload) && len(need.Columns) > 0:
+		return newShipped(t.spec, need)
 	}
 	return t.Format.decoder(t.spec, need)
 }

@@ -88,7 +88,7 @@ func (p *prefilter) recordOf(candidate int) (record int) {
 // gatheringDecoder returns the decoder if it can take all candidates at once, or nil. If the scan returns the records
 // themselves, each must become a row, as it does with a pattern and no predicate.
 func (s *scan) gatheringDecoder() serde.ChunkDecoder {
-	keepsAll := s.format.Name == "regex" && len(s.columns.need.Where) == 0 && s.file.rng.Excerpt == nil
+	keepsAll := s.table.Format.Name == "regex" && len(s.columns.need.Where) == 0 && s.file.rng.Excerpt == nil
 	if d, ok := s.decoder.(serde.ChunkDecoder); ok && keepsAll && s.table.Framing.Overlap() >= 0 {
 		return d
 	}

@@ -175,7 +175,7 @@ func (s *scan) unreadRecords(f *openFile) string {
 		place += fmt.Sprintf(" after byte %d", f.rng.Offset)
 	}
 	what, hint := "are not JSON", ""
-	if !s.format.JSON && s.table.Envelope == nil {
+	if !s.table.Format.JSON && s.table.Envelope == nil {
 		what = "do not match the table's pattern"
 		if found.BadRows == found.Rows {
 			hint = ": in a statement, write each backslash of the pattern twice"

@@ -39,12 +39,15 @@ func (s *scan) checkHeader(f *openFile, unknown []string) error {
 	}
 	all := readsAllColumns(s.spec)
 	f.partial = true
-	if s.spec.Guessed && (all || !s.table.MatchesByName()) {
+	in := s.table.Inferred()
+	needsYear := in != nil && in.HasTextTime() && slices.ContainsFunc(s.spec.Columns, isOwnTime) // which only a column gets
+	if s.spec.Guessed && (all || needsYear || !s.table.MatchesByName()) {
 		return s.misfit(f, nil, fmt.Sprintf("has the column %s, which the sample lacked", unknown[0]), "name the columns that you need, or "+beginsAgain)
 	}
-	lacked := slices.IndexFunc(s.columns.need.Columns, s.table.Lacks)
+	lacked := slices.IndexFunc(s.columns.need.Columns, s.misses)
 	switch {
 	case !s.table.MatchesByName():
+	case s.spec.Guessed && in != nil: // as if the file had been sampled
 	case lacked >= 0 && s.spec.Path != "": // the column may have been renamed
 		f.warn(warning.MissingColumn.Newf("%s has no column %s, which is NULL there, but has %s",
 			f.rng.Path, s.columns.names[lacked], strings.Join(unknown, ", ")).OfColumn(s.columns.names[lacked]))
@@ -58,6 +61,14 @@ func (s *scan) checkHeader(f *openFile, unknown []string) error {
 			f.rng.Path, strings.Join(unknown, ", ")))
 	}
 	return nil
+}
+
+// misses reports whether the open file lacks a column, other than a source of $time, for which it has its own.
+func (s *scan) misses(column int) bool {
+	replaces := func(c *winnowpb.ScanColumn) bool {
+		return isOwnTime(c) && slices.Contains(c.Path, s.spec.DataColumns[column].Name)
+	}
+	return s.table.Lacks(column) && !slices.ContainsFunc(s.spec.Columns, replaces)
 }
 
 // checkFit returns an error if the most recently decoded records do not fit the table's inferred schema. before holds the decoder's counts from before

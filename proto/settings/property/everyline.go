@@ -28,3 +28,8 @@ func ForEveryLine(props map[string]string) map[string]string {
 	}
 	return props
 }
+
+// ShowsEveryLine reports whether props may be a result of ForEveryLine.
+func ShowsEveryLine(props map[string]string) bool {
+	return props[Footer.Key] == "0" && !SkipsText(props)
+}

@@ -22,7 +22,7 @@ var (
 	// OfLayout lists the properties that determine which files belong to a table. They cannot be SerDe properties.
 	OfLayout = settings.ListOf(Recursive, Partitions, PartitionFilter,
 		Projection, Template, ProjectionType, ProjectionValues, ProjectionRange, ProjectionFormat, ProjectionInterval, ProjectionUnit, ProjectionDigits,
-		Exclude, Layout, Mostly, Notation, Shape,
+		Exclude, Layout, Mostly, Notation, Shape, OtherFormats,
 		EventTime, TimeColumn, TimePattern, TimeZone, TimeSlack, TimeExample, DefaultedFormat, DroppedColumns, RenamedColumns)
 	// OfFiles lists the properties that apply to files of all formats. They and the following groups may be SerDe properties too.
 	OfFiles = settings.ListOf(Cache, OnBadFile, ReadRestored, Compression, WriteCompression, Export)
@@ -80,8 +80,15 @@ const (
 	DetectHeader    = "header"
 	DetectEncoding  = "encoding"
 	DetectEvents    = "events"
+	DetectFormat    = "format"
+	DetectPayload   = "payload"
 	DetectColumns   = "columns" // like DetectHeader, but no line is skipped
 )
+
+// DetectsFormat reports whether Detect has DetectFormat.
+func DetectsFormat(props map[string]string) bool {
+	return slices.Contains(Detect.Get(props), DetectFormat)
+}
 
 // AnyType is the value of Mostly for a column in which no value has been seen.
 const AnyType = "any"
@@ -162,15 +169,20 @@ var (
 		"the type by which the string column * is computed with and sorted")
 	Shape = settings.Text("winnow.shape.*", "", "struct<a:bigint>",
 		"with winnow.exact: the type of the JSON objects or arrays in the string column *, which gives a.b and a[0] their types")
+	OtherFormats = settings.Text("winnow.other.formats", "", "JSON",
+		"names the further formats that inference has seen; such a table cannot be exported or offloaded")
 	Notation = settings.Text("winnow.notation.*", "", ",",
 		"with winnow.mostly.* or xlsx.start: the decimal separator or the time patterns of the column *, if they are not the table's; "+
 			"or log, if it holds the times of a log")
 	Currency = settings.Text("winnow.currency.*", "", "$", "with winnow.exact: the currency symbol that numbers in the column * may have")
 	Exact    = settings.Bool("winnow.exact", "false", "parse a field as a number or time only if no information is lost, read n/a as NULL, and follow RFC 4180 for quotes")
 	Stated   = settings.Names("winnow.stated.columns", "", "n", nil, "the columns, separated by commas, that accept every valid value of their type even though winnow.exact is set")
-	Detect   = settings.Names("winnow.detect", "", DetectDelimiter+","+DetectHeader+","+DetectEncoding, []string{DetectDelimiter, DetectHeader, DetectEncoding, DetectEvents, DetectColumns},
+	Detect   = settings.Names("winnow.detect", "", DetectDelimiter+","+DetectHeader+","+DetectEncoding,
+		[]string{DetectDelimiter, DetectHeader, DetectEncoding, DetectEvents, DetectColumns, DetectFormat, DetectPayload},
 		"what is detected separately for each file, as a comma-separated list; with header, columns are matched by name; "+
-			"with columns too, but no line is skipped; with events, each line of a log that has its own time is a row")
+			"with columns too, but no line is skipped; with events, each line of a log that has its own time is a row; "+
+			"with format, files and lines of other formats fill the columns by name; "+
+			"with payload, so does the line that a JSON record has under log or message")
 	Header              = settings.Int("skip.header.line.count", 0, 0, maxSkip, "the number of lines to skip at the start of each file")
 	Footer              = settings.Int("skip.footer.line.count", 0, 0, maxSkip, "the number of lines to skip at the end of each file")
 	RecordStart         = settings.Checked(settings.Text("record.start", "", "^a", "for multi-line records: a regular expression that matches the first line of each record"), "a regular expression", "(")

@@ -1,0 +1,67 @@
+package sample
+
+import (
+	"context"
+	"slices"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/infer"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// This file finds a column that a statement names among the fields of other formats. A pattern gives those their names,
+// so a search of the text would not find them.
+
+// findField is like search followed by add, for a table that detects formats. The samples are tried first.
+func (t *guessed) findField(ctx context.Context, name string, limit int64) (changed bool, err error) {
+	if !t.options.DetectsFormats() || t.samples == nil || !t.CanDetectFormats() || t.hasColumn(name) {
+		return false, nil
+	}
+	all := *t.Table
+	all.options.AllFields = true
+	if err := all.setGuess(infer.Infer(all.samples, all.options).AllowFractions()); err != nil {
+		return false, err
+	}
+	if !all.hasColumn(name) && t.partial && property.DetectsFormat(t.bound.Props) {
+		trial := t.bound.Clone()
+		trial.Columns = append(slices.Clip(trial.Columns), catalog.Column{Name: name, Type: datatype.String})
+		found, _, err := t.search(ctx, trial, needle{text: name, isField: true}, limit)
+		if err != nil {
+			return false, err
+		}
+		all.samples = slices.Clone(all.samples)
+		if _, err := all.add(ctx, found); err != nil {
+			return false, err
+		}
+	}
+	if all.hasColumn(name) {
+		*t.Table = all
+	}
+	return t.hasColumn(name), nil
+}
+
+// appendWithField appends a chunk if any of its records has a value in the last column.
+func (s *searcher) appendWithField(dst, chunk []byte) ([]byte, error) {
+	out, err := s.table.DecodeColumn(chunk, len(s.table.Types)-1)
+	if err != nil {
+		return dst, err
+	}
+	for row := range out.Rows() {
+		if !out.Cols[0].IsNull(row) {
+			s.left = 0 // a scan corrects the type
+			return append(append(dst, chunk...), '\n'), nil
+		}
+	}
+	return dst, nil
+}
+
+// withFieldsOfLines returns stored with the fields that the sample of t has in other formats. Scans do not count those
+// as unknown keys if a column has the text of their lines.
+func (t *Table) withFieldsOfLines(stored *catalog.Table) (*catalog.Table, error) {
+	namesOthers := func(p infer.Prop) bool { return p.Key == property.OtherFormats.Key }
+	if !property.DetectsFormat(stored.Properties()) || !slices.ContainsFunc(t.Table, namesOthers) {
+		return stored, nil
+	}
+	return t.extended(stored)
+}

@@ -1,0 +1,220 @@
+package serde
+
+import (
+	"github.com/winnowdb/winnow/exec/text/logtime"
+	"github.com/winnowdb/winnow/exec/values/colbuf"
+	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// This file reads strays: lines that the reader of their file does not explain, but that have a format of their own.
+// They are common where a program's format has changed within a file, and among the payloads of containers. The values
+// of a stray depend only on the line and the start of its file, never on the other records that a scan decodes.
+
+// strayRules is what all decoders of a table with property.DetectFormat share.
+type strayRules struct {
+	choice *fileChoice
+	found  func(in *Inferred, line []byte, kept bool) // see Table.EachStray; usually nil
+}
+
+// anyEvent reads the time and the level of a line in no known format.
+var anyEvent = &Inferred{
+	Format: "regex", What: "a log of messages", Layout: true,
+	Spec: Spec{
+		Columns: []Column{{"", datatype.String}, {"level", datatype.String}},
+		Props:   map[string]string{property.Regex.Key: "(.*)", property.Detect.Key: property.DetectEvents},
+	},
+}
+
+// strays decodes strays for another decoder. A nil *strays decodes none.
+type strays struct {
+	spec     *spec
+	need     Need // without conditions
+	filter   rowFilter
+	formatOf func(line []byte) *Inferred
+	formats  map[*Inferred]*strayFormat
+	// newOwn makes the decoder of the declared format, if that keeps the text of strays in a column.
+	newOwn func(*spec, Need) (Decoder, error)
+	own    Decoder
+	spare  *colbuf.Columns // take the values for the columns that have one already
+	view   colbuf.Columns
+	err    error
+}
+
+type strayFormat struct {
+	Decoder
+	layout *eventPattern // nil for a known format
+	hides  bool          // the scan reads all columns, and this format has more
+}
+
+// newStrays returns nil unless the table detects formats.
+func newStrays(s *spec, need Need, newOwn func(*spec, Need) (Decoder, error)) *strays {
+	if s.strays == nil || len(need.Columns) == 0 {
+		return nil
+	}
+	d := &strays{spec: s, need: need, filter: newRowFilter(need), newOwn: newOwn}
+	d.need.Where, d.need.Mem = nil, nil
+	d.need.Named = need.Named || d.keepsText() || len(need.Columns) < len(s.Columns)
+	return d
+}
+
+func (d *strays) keepsText() bool { return d.spec.inPayload || d.newOwn != nil }
+
+// Err returns the first error of a decoder.
+func (d *strays) Err() error {
+	if d == nil {
+		return nil
+	}
+	return d.err
+}
+
+func (d *strays) check(err error) bool {
+	if d.err == nil {
+		d.err = err
+	}
+	return err == nil
+}
+
+// add is like Decoder.Decode for a stray. It does nothing and returns false if rec is none.
+func (d *strays) add(rec []byte, out *colbuf.Columns) bool {
+	f := d.find(rec)
+	if f != nil {
+		d.addAs(f, rec, out)
+	}
+	return f != nil
+}
+
+func (d *strays) addAs(f *strayFormat, rec []byte, out *colbuf.Columns) {
+	out.Truncate(out.Rows())
+	d.filter.begin(out)
+	out.AddNullRow()
+	if f.hides {
+		out.Counts.UnknownKeys++
+	}
+	switch {
+	case d.own == nil:
+		d.fill(f, rec, out)
+	case d.spec.inPayload:
+		d.fill(f, rec, out)
+		d.fill(d.own, rec, out)
+	default: // only the declared format keeps the text, so no key may replace it
+		d.fill(d.own, rec, out)
+		d.fill(f, rec, out)
+	}
+	d.filter.end(out)
+}
+
+// fill decodes line into the NULL values of the last row of out.
+func (d *strays) fill(decoder Decoder, line []byte, out *colbuf.Columns) {
+	row := out.Rows() - 1
+	d.view = colbuf.Columns{Cols: d.view.Cols[:0]}
+	d.view.Counts.Unread = "-" // so that no example is copied
+	d.view.AddRows(row)
+	for i, c := range out.Cols {
+		if !c.IsNull(row) {
+			c = d.spare.Cols[i]
+		}
+		for c.N < row { // decoders expect columns of equal length
+			c.AppendNull()
+		}
+		c.Truncate(row)
+		d.view.Cols = append(d.view.Cols, c)
+	}
+	d.check(decoder.Decode(line, &d.view))
+	out.Counts.UnknownKeys += d.view.Counts.UnknownKeys
+	for _, c := range d.spare.Cols {
+		c.Truncate(min(c.N, row))
+	}
+}
+
+// find returns the format of line, or nil if it is not a stray.
+func (d *strays) find(line []byte) *strayFormat {
+	if d == nil || len(line) == 0 || line[0] == ' ' || line[0] == '\t' {
+		return nil
+	}
+	if d.formats == nil {
+		d.prepare()
+	}
+	in := d.formatOf(line)
+	if in == nil && d.spec.inPayload {
+		in = d.layoutOf(line)
+	}
+	if in == nil {
+		return nil
+	}
+	if found := d.spec.strays.found; found != nil {
+		found(in, line, d.keepsText())
+	}
+	return d.format(in)
+}
+
+// prepare waits for the first line that may be a stray, since most scans meet none.
+func (d *strays) prepare() {
+	d.formatOf, d.formats = inference.OfLines(), map[*Inferred]*strayFormat{}
+	d.spare = newColumns(d.spec.types, d.need, true)
+	for i, c := range d.spare.Cols {
+		c.Number = d.spec.origin(d.need.Columns[i]) + 1
+	}
+	if d.newOwn == nil {
+		return
+	}
+	alone := *d.spec
+	alone.strays = nil
+	if own, err := d.newOwn(&alone, d.need); d.check(err) {
+		d.own = own
+	}
+}
+
+// layoutOf returns the definition of a payload that is an entry of an application's log, or nil.
+func (d *strays) layoutOf(line []byte) *Inferred {
+	hasTime := logtime.BeginsEvent(firstLineOf(line))
+	if line[0] == '{' || !hasTime && !hasLevel(line) {
+		return nil
+	}
+	if in := d.spec.strays.choice.layout(); in != nil {
+		if f := d.format(in); f != nil && f.layout.understands(line) {
+			return in
+		}
+	}
+	if hasTime {
+		return anyEvent
+	}
+	return nil
+}
+
+// format returns the decoder for a definition, or nil after an error.
+func (d *strays) format(in *Inferred) *strayFormat {
+	f, ok := d.formats[in]
+	if ok {
+		return f
+	}
+	if len(d.formats) >= mostReaders {
+		clear(d.formats)
+	}
+	f, err := d.newFormat(in)
+	d.check(err)
+	d.formats[in] = f
+	return f
+}
+
+func (d *strays) newFormat(in *Inferred) (*strayFormat, error) {
+	names := d.spec.names()
+	if in.Format != "json" { // only JSON follows mappings
+		for i, name := range names {
+			names[i] = writtenKey(d.spec.props, name)
+		}
+	}
+	m, err := d.spec.match(in, names)
+	if err != nil {
+		return nil, err
+	}
+	m.inPayload = d.spec.inPayload
+	f := &strayFormat{hides: !d.need.Named && len(m.unknown) > 0}
+	if in.Layout {
+		f.layout = &patternsOf(m.spec)[0]
+	}
+	if f.Decoder, err = m.format.decoder(m.spec, m.need(d.need)); err != nil {
+		return nil, err
+	}
+	return f, nil
+}
