@@ -12,9 +12,9 @@ import (
 // This file narrows samples to the text from which the declared format of a table is inferred. A pattern or a delimiter
 // that was stretched over several formats would fit none of them, while scans can read each as what it is.
 
-// ofOneStyle returns samples in which either all lines are JSON, or all are pairs, or none is. That is the style of most.
-// ok is false if that changes little or nothing.
-func ofOneStyle(samples []Sample) (_ []Sample, ok bool) {
+// ofOneStyle returns samples in which either all lines are JSON, or all are pairs, or none is. That is the style of most,
+// except in a log of messages, since only its own reader joins the lines of an entry. ok is false if that changes little or nothing.
+func ofOneStyle(samples []Sample, isLog bool) (_ []Sample, ok bool) {
 	const other, object, pair = "", "{", "="
 	styleOf := func(text []byte) string {
 		switch {
@@ -34,6 +34,9 @@ func ofOneStyle(samples []Sample) (_ []Sample, ok bool) {
 	style, n := commonest(styles)
 	if 10*n >= 9*len(styles) {
 		return nil, false
+	}
+	if isLog && slices.Contains(styles, other) {
+		style = other
 	}
 	return mapParts(samples, func(part []byte, _ bool) (kept []byte) {
 		for l := range bytes.Lines(part) {
@@ -71,11 +74,11 @@ func declaredBy(infer func([]Sample) *Guess, samples []Sample, o Options) *Guess
 		return g
 	}
 	if g == nil || g.delimited || g.isVague() || g.isLayout() {
-		if some, ok := ofOneStyle(samples); ok {
+		if some, ok := ofOneStyle(samples, g != nil && g.isLayout()); ok {
 			some = slices.DeleteFunc(some, func(s Sample) bool { return len(bytes.TrimSpace(s.Text)) == 0 })
 			if narrow := infer(some); narrow != nil && narrow.CanDetectFormats() {
 				g, samples = narrow, some
-				g.Enriched, g.narrowed = true, true
+				g.Enriched, g.hasStrays = true, true
 			}
 		}
 	}

@@ -53,7 +53,7 @@ type Guess struct {
 	matched   []line            // the entries, if all have the usual form of that format
 	formats   LineFormats       // of a log in which several mix
 	voted     bool              // the layout of a log is that of most entries only
-	narrowed  bool              // lines of other formats were set aside
+	hasStrays bool              // some sampled lines may have other formats
 	delimited bool              // the records are fields between delimiters
 	spaced    bool              // they are words between spaces, without a header
 }
@@ -135,7 +135,7 @@ func judgeAll(samples []Sample, o Options) (g *Guess, note string) {
 	if g == nil {
 		g = judge(alike, o)
 	}
-	isUniform := g.misfits == nil && !g.narrowed && len(alike) == len(samples)
+	isUniform := g.misfits == nil && !g.hasStrays && len(alike) == len(samples)
 	mayGainColumns := o.AllFields || o.Corrects || !isUniform
 	if o.DetectsFormats() && g.detectFormats(alike) && mayGainColumns {
 		g.addOtherFormats(samples, o)
@@ -167,7 +167,7 @@ func (g *Guess) Kind() string {
 const kindBytes = 16 << 10
 
 // commonKind returns the samples with the format that the table declares, which is the most common one that can read
-// the others. The note is about samples that it cannot read.
+// the others. If none can, the note is about those.
 func commonKind(samples []Sample, o Options) (alike []Sample, note string) {
 	mayDiffer := func(s Sample) bool { return !s.familiar }
 	if !slices.ContainsFunc(samples[1:], mayDiffer) || !slices.ContainsFunc(samples, mayBeOther) && showTables(samples, o) {
@@ -190,25 +190,19 @@ func commonKind(samples []Sample, o Options) (alike []Sample, note string) {
 		groups[k] = append(groups[k], s)
 	}
 	slices.SortStableFunc(kinds, func(a, b string) int { return len(groups[b]) - len(groups[a]) })
-	main, unread := kinds[0], kinds[1:]
 	readsOthers := func(k string) bool {
 		mayBeRows := first[k].isLayout() && (first[k].voted || csvform.HintsOf(groups[k][0].Path).Tabular)
-		isCertain := k == main || (!mayBeRows && !first[main].isVague())
+		isCertain := k == kinds[0] || (!mayBeRows && !first[kinds[0]].isVague())
 		return o.DetectsFormats() && isCertain && first[k].CanDetectFormats()
 	}
-	if at := slices.IndexFunc(kinds, readsOthers); at >= 0 {
-		main = kinds[at]
-		unread = slices.DeleteFunc(kinds, func(k string) bool { return !first[k].isVague() })
+	if at := slices.IndexFunc(kinds, readsOthers); at >= 0 { // a scan reports the text that has no format
+		return groups[kinds[at]], ""
 	}
-	differing := 0
-	for _, k := range unread {
-		differing += len(groups[k])
-	}
-	if differing > 0 {
+	if alike = groups[kinds[0]]; len(kinds) > 1 {
 		note = fmt.Sprintf("unsure: %d of %d sampled files differ: %s is %s",
-			differing, len(samples), groups[unread[0]][0].Path, first[unread[0]].What)
+			len(samples)-len(alike), len(samples), groups[kinds[1]][0].Path, first[kinds[1]].What)
 	}
-	return groups[main], note
+	return alike, note
 }
 
 // beginning returns the part of s that determines its kind.

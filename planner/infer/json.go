@@ -76,6 +76,7 @@ func (g *Guess) jsonForm(files []jsonFile) {
 		g.Notes = append(g.Notes, warning.Inferred.New("lines that begin with "+comment+" are skipped"))
 	}
 	if bad > 0 {
+		g.hasStrays = true
 		g.Notes = append(g.Notes, warning.Unsure.Newf(notAllJSON+": each malformed record is a row of NULLs, and the sample has %d", bad))
 	}
 }

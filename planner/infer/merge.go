@@ -98,7 +98,7 @@ func (c *Column) widen(other Column) {
 	switch {
 	case other.Note == noValue:
 		return
-	case c.Note == noValue:
+	case c.Note == noValue, other.Type == "timestamp" && isPlainNumber(c.Type) && c.allExamples(isInstant):
 		*c = other
 		return
 	case c.place != nil && other.place != nil, c.hasContainers(), other.hasContainers():

@@ -298,7 +298,10 @@ func (m *mixture) table(s Sample, all []line) *Guess {
 	g.addSearched(searched, unknown)
 	g.place(Column{Name: "message", Type: "string", Sure: 100})
 	formatOf := forScans{}.OfLines()
-	unknown, _ = divide(unknown, func(l line) bool { return formatOf([]byte(l.text)) == nil })
+	unknown, _ = divide(unknown, func(l line) bool {
+		in := formatOf([]byte(l.text))
+		return in == nil || in.Layout
+	})
 	if len(unknown) > 0 && !main.hasMessage() {
 		g.Notes = append(g.Notes, warning.Unsure.Newf("unsure: %d sampled lines are in no known format, such as %q: "+
 			"their text is in the column message", len(unknown), shorten(unknown[0].text)))

@@ -130,14 +130,14 @@ func (f *otherFormat) table() *Guess {
 	case f.Inferred == pairsLine:
 		g = pairsTable(s, linesOf(s.Text))
 	case f.Layout:
-		g = layoutTable(s)
+		return entriesTable(f.Inferred, linesOf(s.Text))
 	default:
 		at := slices.IndexFunc(lineLogs(), func(l lineLog) bool { return l.inferred() == f.Inferred })
 		g = lineLogs()[at].table(linesOf(s.Text))
 	}
 	g = cmp.Or(g, &Guess{})
 	for _, c := range f.Columns { // more text may suggest other names than the start, by which scans go
-		if c.Name != "" && g.index(c.Name) < 0 {
+		if g.index(c.Name) < 0 {
 			g.Columns = append(g.Columns, Column{Name: c.Name, Type: datatype.Name(c.Type), Sure: 100})
 		}
 	}

@@ -1,7 +1,6 @@
 package infer
 
 import (
-	"bytes"
 	"cmp"
 	"slices"
 	"sync"
@@ -43,32 +42,6 @@ func fileTable(samples []Sample) *Guess {
 	return g
 }
 
-// OfLayout implements serde.Inference.
-func (forScans) OfLayout(lines []byte) *serde.Inferred {
-	known, s := forScans{}.OfLines(), Sample{Whole: true}
-	for l := range bytes.Lines(bytes.ToValidUTF8(lines, []byte("?"))) {
-		if l[0] != '{' && known(bytes.TrimSuffix(l, []byte("\n"))) == nil {
-			s.Text = append(s.Text, l...)
-		}
-	}
-	if g := layoutTable(s); g != nil {
-		return g.inferred()
-	}
-	return nil
-}
-
-// layoutTable returns the table of an application's log, or nil.
-func layoutTable(s Sample) *Guess {
-	lines := linesOf(s.Text)
-	l := s.findLayout(lines)
-	if l == nil {
-		return nil
-	}
-	g := l.guess(s, l.keyless && arePairs(lines))
-	g.detectEvents()
-	return g.finish(Options{})
-}
-
 // The definitions of lines that name their own fields.
 var (
 	objectLine = &serde.Inferred{Format: "json", What: "JSON"}
@@ -100,6 +73,7 @@ var lineLogs = sync.OnceValue(func() (all []lineLog) {
 func (forScans) OfLines() func([]byte) *serde.Inferred {
 	logs := lineLogs()
 	usual, unlike := make([]*javaregex.Searcher, len(logs)), make([]func(line) bool, len(logs))
+	var entries *javaregex.Searcher
 	var w serde.JSONWalker
 	isWholeObject := func(text []byte) bool {
 		w.Reset(text)
@@ -123,6 +97,12 @@ func (forScans) OfLines() func([]byte) *serde.Inferred {
 			if matches(usual[i], e.text) && !unlike[i](e) {
 				return l.inferred()
 			}
+		}
+		if entries == nil {
+			entries = entryPattern().Searcher()
+		}
+		if matches(entries, e.text) {
+			return entryOf(text)
 		}
 		return nil
 	}

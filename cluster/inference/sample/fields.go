@@ -43,12 +43,12 @@ func (t *guessed) findField(ctx context.Context, name string, limit int64) (chan
 
 // appendWithField appends a chunk if any of its records has a value in the last column.
 func (s *searcher) appendWithField(dst, chunk []byte) ([]byte, error) {
-	out, err := s.table.DecodeColumn(chunk, len(s.table.Types)-1)
+	values, err := s.table.LastColumn(chunk)
 	if err != nil {
 		return dst, err
 	}
-	for row := range out.Rows() {
-		if !out.Cols[0].IsNull(row) {
+	for row := range values.N {
+		if !values.IsNull(row) {
 			s.left = 0 // a scan corrects the type
 			return append(append(dst, chunk...), '\n'), nil
 		}

@@ -45,7 +45,8 @@ const digests = "CloudTrail's digests"
 
 // look describes the format of a file, as judged from its first bytes.
 type look struct {
-	err error // why the file cannot be read
+	file connectors.Object
+	err  error // why the file cannot be read
 
 	class   string // "": nothing, because the file cannot be read
 	what    string
@@ -290,6 +291,21 @@ func (s *sorter) shareFormat(a, b *kind) bool {
 	})
 }
 
+func (k *kind) differs() bool { return k.mixed != "" || k.others != nil }
+
+// toSample is like spread, with a file of each format that was seen.
+func (k *kind) toSample(files []connectors.Object) []connectors.Object {
+	some, seen := spread(files), map[string]bool{}
+	for _, l := range k.looks() {
+		isIt := func(o connectors.Object) bool { return o.Path == l.file.Path }
+		if k.others != nil && !seen[l.class] && !slices.ContainsFunc(some, isIt) {
+			some = append(some, l.file)
+		}
+		seen[l.class] = true
+	}
+	return some
+}
+
 func (k *kind) looks() []look { return append([]look{k.look}, k.others...) }
 
 // alike reports whether files with the formats a and b can belong to the same table.
@@ -387,7 +403,7 @@ func (s *sorter) lookAtGroups(
 	}
 	files = nil
 	for _, g := range groups {
-		if len(g) > s.few && len(g) <= mostDivided && s.kindOf(g, looks).mixed != "" {
+		if len(g) > s.few && len(g) <= mostDivided && s.kindOf(g, looks).differs() {
 			files = append(files, g[1:len(g)-1]...)
 		}
 	}
@@ -410,6 +426,7 @@ func (s *sorter) lookAtAll(ctx context.Context, files []connectors.Object, byPat
 	}
 	err := all.Wait()
 	for i, f := range files {
+		looks[i].file = f
 		byPath[f.Path] = looks[i]
 	}
 	return err

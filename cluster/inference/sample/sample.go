@@ -121,7 +121,11 @@ func (c Cache) inferOnce(
 		t.Name = baseName(location)
 		return t, nil
 	}
-	if err := (&sorter{store: store, options: o, most: 32, few: 6}).sort(ctx, found); err != nil {
+	s := &sorter{store: store, options: o, most: 32, few: 6}
+	if e == thorough && o.DetectsFormats() { // its table gets no columns later
+		s.few = 32
+	}
+	if err := s.sort(ctx, found); err != nil {
 		return nil, err
 	}
 	t, err := tableOf(ctx, set, store, found, o, e)
@@ -158,7 +162,7 @@ func tableOf(
 			t.below = append(t.below, rest)
 		}
 	}
-	g, err := t.guess(ctx, files, head, e)
+	g, err := t.guess(ctx, files, found.first().toSample(files), head, e)
 	if err != nil {
 		return nil, err
 	}
@@ -275,14 +279,14 @@ func headOf(ctx context.Context, store connectors.Store, files []connectors.Obje
 }
 
 // guess samples some of the files and infers a table definition from the samples.
-func (t *Table) guess(ctx context.Context, files []connectors.Object, head []byte, e effort) (*infer.Guess, error) {
+func (t *Table) guess(ctx context.Context, files, some []connectors.Object, head []byte, e effort) (*infer.Guess, error) {
 	if format := serde.Recognize(head); format != nil {
 		g, footers, err := guessColumnar(ctx, format, t.store, files)
 		t.footers = footers
 		return g, err
 	}
 	var refused error
-	t.samples, refused = t.sampleFiles(ctx, spread(files), e)
+	t.samples, refused = t.sampleFiles(ctx, some, e)
 	if len(t.samples) == 0 && refused != nil {
 		return nil, refused
 	}

@@ -59,8 +59,8 @@ func randomLogs(r *rand.Rand) (files []changingFile) {
 		}
 		if f.format == "csv" {
 			f.text = f.timeKey + ",level,status,path\n"
-		} else if isLine := f.format != "python" && f.format != "logback"; isLine && r.IntN(12) == 0 {
-			f.then = oneOf(r, "json", "logfmt", "nginx")
+		} else if r.IntN(12) == 0 {
+			f.then = oneOf(r, "json", "logfmt", "nginx", "python")
 		}
 		f.write(r, firstDay.AddDate(0, 0, day))
 		files = append(files, f)

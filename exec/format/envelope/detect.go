@@ -14,6 +14,9 @@ func OfJSON(text []byte) *Format {
 	if isDocker(text) {
 		return Docker
 	}
+	if bytes.IndexByte(text, '[') < 0 {
+		return nil
+	}
 	values := items(text)
 	if values.rest == nil {
 		values.rest = text
@@ -82,13 +85,14 @@ func (f *Format) Wraps(line []byte) bool {
 		_, ok := f.part(line)
 		return ok && (f != Docker || hasDockerKeys(line))
 	}
-	_, ok := f.CutPrefix(line)
-	return ok
+	f.compile.Do(func() { f.prefix = regexp.MustCompile(`^` + f.Prefix) })
+	return f.prefix.Match(line)
 }
 
-// CutPrefix returns line without the prefix of f, and reports whether it had one.
-func (f *Format) CutPrefix(line []byte) (payload []byte, found bool) {
-	f.compile.Do(func() { f.prefix = regexp.MustCompile(`^` + f.Prefix) })
-	n := len(f.prefix.Find(line))
-	return line[n:], n > 0
+// WithoutCRI returns the payload of a line of a container's log, and any other line as it is.
+func WithoutCRI(line []byte) []byte {
+	if p, ok := criPart(line); ok {
+		return line[p.from:p.to]
+	}
+	return line
 }

@@ -26,9 +26,6 @@ type Format struct {
 	prefix  *regexp.Regexp
 }
 
-// LineKeys are the keys under which log shippers put a line into a JSON record.
-var LineKeys = []string{"log", "message"}
-
 // Time is the regular expression of the time in a prefix.
 const Time = `\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-][\d:]{2,5})?`
 

@@ -7,18 +7,17 @@ import (
 	"io"
 	"maps"
 	"slices"
-	"sync"
+	"strings"
+	"unicode"
 
 	"github.com/winnowdb/winnow/exec/format/csvform"
-	"github.com/winnowdb/winnow/exec/format/envelope"
 	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // This file chooses the reader for each file of a table with property.DetectFormat. Nearly all files have the declared
-// format, and their first record shows it. Only for the others is a definition inferred, from the same bytes whichever
-// task reads them.
+// format, and their first record shows it. Only for the others is a definition inferred, and kept for the next files.
 
 // StartBytes is the length of the text from which the format of a file is inferred.
 const StartBytes = 16 << 10
@@ -30,8 +29,6 @@ const mostReaders = 64
 type fileChoice struct {
 	inferred []*reader
 	start    []byte // of the file opened last, if it was needed
-	// layout returns the application log among the payloads in start, or nil. The decoders of a file share it.
-	layout func() *Inferred
 }
 
 // DetectsFormats reports whether tables of f can have property.DetectFormat. Any line resembles delimited text, so
@@ -42,23 +39,14 @@ func (f *Format) DetectsFormats() bool {
 
 // chooseReader sets the reader for a file, and may read the start of its text for that. in.Head must be valid.
 func (t *Table) chooseReader(path string, in *textfile.Input) (err error) {
-	c := t.choice
-	if c == nil {
+	if t.choice == nil {
 		return nil
 	}
-	r, whole := t.knownReader(in.Head), false
-	if r == nil || r.hasPayloads() {
-		if whole, err = c.readStart(in); err != nil {
-			return err
-		}
-	}
+	r := t.knownReader(path, in.Head)
 	if r == nil {
-		if r, err = t.inferReader(path, whole); err != nil {
+		if r, err = t.inferReader(path, in); err != nil {
 			return err
 		}
-	}
-	if r.hasPayloads() {
-		c.layout = sync.OnceValue(func() *Inferred { return inference.OfLayout(r.payloadsOf(c.start)) })
 	}
 	if r != t.reader {
 		t.reader = r
@@ -68,12 +56,12 @@ func (t *Table) chooseReader(path string, in *textfile.Input) (err error) {
 }
 
 // knownReader returns a reader that fits the head of a file, or nil.
-func (t *Table) knownReader(head []byte) *reader {
+func (t *Table) knownReader(path string, head []byte) *reader {
 	if len(head) == 0 || t.own.fits(head) {
 		return t.own
 	}
 	for _, r := range t.choice.inferred {
-		if !r.inferred.Layout && r.fits(head) {
+		if mayServe := !r.inferred.Layout || r.series == seriesOf(path); mayServe && r.fits(head) {
 			return r
 		}
 	}
@@ -99,7 +87,11 @@ func (c *fileChoice) readStart(in *textfile.Input) (whole bool, _ error) {
 
 // inferReader returns the reader for the start of a file. That is the declared one unless another is better, so that
 // it reports the records of a damaged file.
-func (t *Table) inferReader(path string, whole bool) (*reader, error) {
+func (t *Table) inferReader(path string, text *textfile.Input) (*reader, error) {
+	whole, err := t.choice.readStart(text)
+	if err != nil {
+		return nil, err
+	}
 	start := t.choice.start
 	in := inference.OfFile(path, bytes.Clone(start), whole)
 	if in == nil {
@@ -112,7 +104,13 @@ func (t *Table) inferReader(path string, whole bool) (*reader, error) {
 	if t.own.isAsGoodAs(r, start) {
 		return t.own, nil
 	}
+	r.series = seriesOf(path)
 	return r, nil
+}
+
+// seriesOf returns a path without its numbers. Files that differ in more may be those of different programs.
+func seriesOf(path string) string {
+	return strings.Join(strings.FieldsFunc(textfile.UncompressedName(path), unicode.IsDigit), "")
 }
 
 // readerFor returns a reader of the table's columns from files with the given definition.
@@ -183,42 +181,28 @@ func (r *reader) hasPayloads() bool {
 	return r.Envelope != nil && r.Envelope.Payload != "" || r.spec.props.detects(property.DetectPayload)
 }
 
-// payloadsOf returns the payloads of the records in text, as lines.
-func (r *reader) payloadsOf(text []byte) (lines []byte) {
-	e, keys := r.Envelope, envelope.LineKeys
-	if e != nil {
-		keys = []string{e.Payload}
-	}
-	var w JSONWalker
-	for rec := range bytes.Lines(e.Events(text)) {
-		if e != nil && e.Prefix != "" {
-			rec, _ = e.CutPrefix(rec)
-		} else {
-			rec = w.lineIn(rec, keys)
-		}
-		lines = append(append(lines, withoutLineEnd(rec)...), '\n')
-	}
-	return lines
-}
-
 // EachStray calls found for each line that a scan of text would read in a format other than that of its file. The text
 // consists of whole records of the file opened last. kept says that a column has the text of the line.
 func (t *Table) EachStray(text []byte, found func(in *Inferred, line []byte, kept bool)) error {
 	t.spec.strays.found = found
 	defer func() { t.spec.strays.found = nil }()
-	_, err := t.DecodeColumn(text, len(t.Types)-1)
+	_, err := t.LastColumn(text)
 	return err
 }
 
-// DecodeColumn returns one column of text, which consists of whole records of the file opened last.
-func (t *Table) DecodeColumn(text []byte, column int) (*colbuf.Columns, error) {
-	need := Need{Columns: []int{column}, Named: true}
-	d, err := t.NewDecoder(need)
-	if err != nil {
-		return nil, err
+// LastColumn returns the last column of text, which consists of whole records of the file opened last. It is valid
+// until the next call.
+func (t *Table) LastColumn(text []byte) (*colbuf.Column, error) {
+	if t.last == nil || t.form != nil { // each file may have another form
+		need := Need{Columns: []int{len(t.Types) - 1}, Named: true}
+		d, err := t.NewDecoder(need)
+		if err != nil {
+			return nil, err
+		}
+		t.last = &probe{decoder: d, out: t.NewColumns(need)}
 	}
-	out := t.NewColumns(need)
-	return out, decodeEach(d, t.Framing, text, out)
+	t.last.out.Truncate(0)
+	return t.last.out.Cols[0], decodeEach(t.last.decoder, t.Framing, text, t.last.out)
 }
 
 // decodeEach decodes the whole records of b one by one.

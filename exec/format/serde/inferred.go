@@ -21,7 +21,7 @@ type Inferred struct {
 	Spec
 	Format string
 	What   string // the format in words
-	// Layout says that its pattern was made for this text. It may also match other logs, and miss their fields.
+	// Layout says that it is no known format. Its pattern may also match other logs, and miss their fields.
 	Layout bool
 }
 
@@ -31,8 +31,6 @@ type Inference interface {
 	OfFile(path string, start []byte, whole bool) *Inferred
 	// OfLines returns a function that judges a line by itself, and returns the same pointer for the same format.
 	OfLines() func(line []byte) *Inferred
-	// OfLayout judges lines as an application's log.
-	OfLayout(lines []byte) *Inferred
 }
 
 var inference Inference
@@ -80,7 +78,7 @@ func (s *spec) match(in *Inferred, names []string) (*matched, error) {
 		m.places = append(m.places, at)
 	}
 	for i, c := range in.Columns {
-		if !slices.Contains(m.places, i) {
+		if c.Name != "" && !slices.Contains(m.places, i) {
 			m.unknown = append(m.unknown, c.Name)
 		}
 	}

@@ -3,6 +3,7 @@ package serde
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -28,6 +29,13 @@ func (t *Table) AddOwnTime() {
 	t.Types = append(slices.Clip(t.Types), datatype.String)
 }
 
+// DateBy names the file that gives own times their year, if they lack one.
+func (t *Table) DateBy(path string, modified time.Time) {
+	if t.hasOwnTime {
+		t.dated = logtime.FileOf([]byte(path), modified.Unix())
+	}
+}
+
 // OwnTimeFields combines the dotted names of the time columns with those of keys that must not stand in for them.
 func OwnTimeFields(sources, refused []string) []string {
 	return slices.Concat(sources, []string{""}, refused)
@@ -40,6 +48,8 @@ type ownTimeDecoder struct {
 	sources  [][]int // the place of a column, followed by those of its nested fields
 	finder   *timeFinder
 	reader   *reader
+	file     *logtime.File
+	dated    []byte                      // buffer
 	formatOf func(line []byte) *Inferred // nil until a line may be a stray
 	saved    colbuf.SavedCounts
 }
@@ -50,7 +60,7 @@ func (t *Table) newOwnTimeDecoder(need Need, place int) (_ Decoder, err error) {
 	if end < 0 {
 		return nil, diag.Errorf(diag.Internal, "plan: the own time of records has the fields %q", names)
 	}
-	d := &ownTimeDecoder{place: place, reader: t.reader, finder: newTimeFinder(names[end+1:])}
+	d := &ownTimeDecoder{place: place, reader: t.reader, file: &t.dated, finder: newTimeFinder(names[end+1:])}
 	d.others.need = need
 	d.others.need.Columns, d.others.need.Fields, d.others.need.Entries = nil, nil, nil
 	for i, column := range need.Columns {
@@ -96,11 +106,21 @@ func (d *ownTimeDecoder) timeOf(rec []byte) []byte {
 	switch {
 	case isOtherText || d.formatOf(rec) != nil:
 		from, to := logtime.Find(firstLineOf(rec))
-		return rec[from:to]
+		return d.withYear(rec[from:to])
 	case r.Format.Name == "logfmt":
 		return d.finder.find(rec)
 	}
 	return nil
+}
+
+func (d *ownTimeDecoder) withYear(text []byte) []byte {
+	stamp, ok := logtime.Parse(text)
+	if !ok || !stamp.NoYear {
+		return text
+	}
+	sec, _ := d.file.Date(stamp.Sec)
+	d.dated = time.Unix(sec, int64(stamp.Nano)).UTC().AppendFormat(d.dated[:0], "2006-01-02 15:04:05.999999999")
+	return d.dated
 }
 
 // DecodeChunk implements ChunkDecoder. Only single records can be matched with their rows, so a chunk in which a time

@@ -19,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/exec/format/envelope"
 	"github.com/winnowdb/winnow/exec/format/logfields"
 	"github.com/winnowdb/winnow/exec/format/textfile"
+	"github.com/winnowdb/winnow/exec/text/logtime"
 	"github.com/winnowdb/winnow/exec/text/textvalue"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 	"github.com/winnowdb/winnow/exec/values/datatype"
@@ -127,6 +128,7 @@ type spec struct {
 
 func (f *Format) spec(in Spec) (*spec, error) {
 	s := &spec{Spec: in, props: newProps(in.Props)}
+	s.logTimes = s.props.has(property.OtherFormats.Key) // a column may have its type from another format
 	for _, c := range in.Columns {
 		s.types = append(s.types, c.Type)
 	}
@@ -202,7 +204,8 @@ type Table struct {
 	own    *reader     // of the declared format
 	choice *fileChoice // nil: all files have that format
 
-	hasOwnTime bool // see AddOwnTime
+	hasOwnTime bool         // see AddOwnTime
+	dated      logtime.File // see DateBy
 }
 
 // reader reads the files of one format.
@@ -232,6 +235,8 @@ type reader struct {
 
 	inferred *Inferred      // nil for the declared format
 	matched  *matched       // likewise
+	series   string         // of the file for which it was last inferred
+	last     *probe         // see LastColumn
 	patterns []eventPattern // see explains
 	walker   JSONWalker
 }
@@ -253,8 +258,7 @@ func (f *Format) Open(in Spec) (*Table, error) {
 	t.files.AnyName = t.Envelope == envelope.CloudWatch || s.props.detects(property.DetectPayload)
 	t.files.Guess = s.props.detects(property.DetectEncoding) && s.props[property.Encoding.Key] == ""
 	if s.props.detects(property.DetectFormat) {
-		t.choice = &fileChoice{layout: func() *Inferred { return nil }}
-		s.strays = &strayRules{choice: t.choice}
+		t.choice, s.strays = &fileChoice{}, &strayRules{}
 	}
 	return t, nil
 }

@@ -3,10 +3,10 @@ package serde
 import (
 	"bytes"
 	"cmp"
-	"slices"
 
 	"github.com/winnowdb/winnow/exec/format/envelope"
 	"github.com/winnowdb/winnow/exec/format/textfile"
+	"github.com/winnowdb/winnow/exec/text/logtime"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 )
 
@@ -42,7 +42,8 @@ func (d *shipped) Decode(rec []byte, out *colbuf.Columns) error {
 	if err := d.records.Decode(rec, out); err != nil || !hasNull(out, row) {
 		return err
 	}
-	line := withoutLineEnd(d.walker.lineIn(rec, envelope.LineKeys))
+	line, _ := d.walker.lineIn(rec)
+	line = envelope.WithoutCRI(withoutLineEnd(line))
 	if f := d.lines.find(line); f != nil {
 		d.lines.fill(f, line, out)
 	}
@@ -76,30 +77,34 @@ func hasNull(out *colbuf.Columns, from int) bool {
 	return false
 }
 
-// lineIn returns the first string that the object rec has under one of the keys, or nil.
-func (w *JSONWalker) lineIn(rec []byte, keys []string) (line []byte) {
+// lineIn returns the first string that the object rec has under log or message, or nil.
+func (w *JSONWalker) lineIn(rec []byte) (line []byte, isLog bool) {
 	w.Reset(rec)
 	if w.Peek() != '{' {
-		return nil
+		return nil, false
 	}
-	w.Members(func(name []byte) bool {
-		isKey := slices.ContainsFunc(keys, func(key string) bool { return bytes.EqualFold(name, []byte(key)) })
-		if !isKey || w.Peek() != '"' {
+	w.Members(func(key []byte) bool {
+		underLog := bytes.EqualFold(key, []byte("log"))
+		if isKey := underLog || bytes.EqualFold(key, []byte("message")); !isKey || w.Peek() != '"' {
 			return w.Skip()
 		}
 		if text, ok := w.Text(); ok {
-			line = text
+			line, isLog = text, underLog
 		}
 		return false
 	})
-	return line
+	return line, isLog
 }
 
 // HoldsLine reports whether a JSON record holds a line of another log. Programs also call their own text a message,
-// so that must be an event itself.
+// so that must be an object, or have a time or a level of its own.
 func (w *JSONWalker) HoldsLine(rec []byte) bool {
-	line := w.lineIn(rec, envelope.LineKeys)
-	return line != nil && (isEvent(firstLineOf(line)) || w.lineIn(rec, envelope.LineKeys[:1]) != nil)
+	line, isLog := w.lineIn(rec)
+	if line = firstLineOf(line); ArePairs(line) && !isLog {
+		_, timeEnd := logtime.Find(line)
+		return timeEnd > 0 || hasLevel(line)
+	}
+	return isLog || isEvent(line)
 }
 
 // HoldLines reports whether at least half of the first JSON records in text hold lines of another log.

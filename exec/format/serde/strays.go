@@ -1,29 +1,20 @@
 package serde
 
 import (
+	"slices"
+
 	"github.com/winnowdb/winnow/exec/text/logtime"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
-	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // This file reads strays: lines that the reader of their file does not explain, but that have a format of their own.
 // They are common where a program's format has changed within a file, and among the payloads of containers. The values
-// of a stray depend only on the line and the start of its file, never on the other records that a scan decodes.
+// of a stray depend only on the line, never on the other records that a scan decodes.
 
 // strayRules is what all decoders of a table with property.DetectFormat share.
 type strayRules struct {
-	choice *fileChoice
-	found  func(in *Inferred, line []byte, kept bool) // see Table.EachStray; usually nil
-}
-
-// anyEvent reads the time and the level of a line in no known format.
-var anyEvent = &Inferred{
-	Format: "regex", What: "a log of messages", Layout: true,
-	Spec: Spec{
-		Columns: []Column{{"", datatype.String}, {"level", datatype.String}},
-		Props:   map[string]string{property.Regex.Key: "(.*)", property.Detect.Key: property.DetectEvents},
-	},
+	found func(in *Inferred, line []byte, kept bool) // see Table.EachStray; usually nil
 }
 
 // strays decodes strays for another decoder. A nil *strays decodes none.
@@ -38,13 +29,14 @@ type strays struct {
 	own    Decoder
 	spare  *colbuf.Columns // take the values for the columns that have one already
 	view   colbuf.Columns
+	walker JSONWalker
 	err    error
 }
 
 type strayFormat struct {
 	Decoder
-	layout *eventPattern // nil for a known format
-	hides  bool          // the scan reads all columns, and this format has more
+	fills bool // it may have a value for a needed column
+	hides bool // the scan reads all columns, and this format has more
 }
 
 // newStrays returns nil unless the table detects formats.
@@ -136,16 +128,26 @@ func (d *strays) find(line []byte) *strayFormat {
 		d.prepare()
 	}
 	in := d.formatOf(line)
-	if in == nil && d.spec.inPayload {
-		in = d.layoutOf(line)
-	}
-	if in == nil {
+	if in == nil || (!d.spec.inPayload && !d.standsAlone(in, line)) {
 		return nil
 	}
 	if found := d.spec.strays.found; found != nil {
 		found(in, line, d.keepsText())
 	}
-	return d.format(in)
+	f := d.format(in)
+	if f != nil && !f.fills && d.keepsText() { // the declared format gives the same row
+		return nil
+	}
+	return f
+}
+
+// standsAlone reports whether a line outside an envelope is a stray. Without a time, an entry may continue another,
+// and a pattern with a message reads it already. A record that holds a line needs the reader of a file.
+func (d *strays) standsAlone(in *Inferred, line []byte) bool {
+	if in.Layout {
+		return !d.spec.props.hasEvents() && logtime.BeginsEvent(line)
+	}
+	return d.keepsText() || !d.walker.HoldsLine(line)
 }
 
 // prepare waits for the first line that may be a stray, since most scans meet none.
@@ -165,31 +167,11 @@ func (d *strays) prepare() {
 	}
 }
 
-// layoutOf returns the definition of a payload that is an entry of an application's log, or nil.
-func (d *strays) layoutOf(line []byte) *Inferred {
-	hasTime := logtime.BeginsEvent(firstLineOf(line))
-	if line[0] == '{' || !hasTime && !hasLevel(line) {
-		return nil
-	}
-	if in := d.spec.strays.choice.layout(); in != nil {
-		if f := d.format(in); f != nil && f.layout.understands(line) {
-			return in
-		}
-	}
-	if hasTime {
-		return anyEvent
-	}
-	return nil
-}
-
 // format returns the decoder for a definition, or nil after an error.
 func (d *strays) format(in *Inferred) *strayFormat {
 	f, ok := d.formats[in]
 	if ok {
 		return f
-	}
-	if len(d.formats) >= mostReaders {
-		clear(d.formats)
 	}
 	f, err := d.newFormat(in)
 	d.check(err)
@@ -209,10 +191,13 @@ func (d *strays) newFormat(in *Inferred) (*strayFormat, error) {
 		return nil, err
 	}
 	m.inPayload = d.spec.inPayload
-	f := &strayFormat{hides: !d.need.Named && len(m.unknown) > 0}
-	if in.Layout {
-		f.layout = &patternsOf(m.spec)[0]
+	lacks := len(m.unknown) > 0
+	if in.Layout { // an entry need not have its other fields
+		lacks = slices.Contains(m.unknown, "message")
 	}
+	f := &strayFormat{hides: !d.need.Named && lacks}
+	isOwn := func(column int) bool { return m.places[column] < m.own }
+	f.fills = m.format.ByName || m.props.has(property.RegexFurther.Key) || slices.ContainsFunc(d.need.Columns, isOwn)
 	if f.Decoder, err = m.format.decoder(m.spec, m.need(d.need)); err != nil {
 		return nil, err
 	}

@@ -33,9 +33,11 @@ func ReadingProperties(name string, properties map[string]string) map[string]str
 		return map[string]string{}
 	}
 	out := newProps(properties)
+	readsJSON := property.DetectsFormat(out)
 	maps.DeleteFunc(out, func(key, value string) bool {
 		off := value == "" && key != property.NullFormat.Key || value == "0" && (key == property.Header.Key || key == property.Footer.Key)
-		return off || slices.Contains(neutral, key) || key == EscapeLineEndsProperty || !Heeds(name, key)
+		isHeeded := Heeds(name, key) || (readsJSON && Heeds("json", key))
+		return off || slices.Contains(neutral, key) || key == EscapeLineEndsProperty || !isHeeded
 	})
 	return out
 }

@@ -40,15 +40,14 @@ func (s *scan) checkHeader(f *openFile, unknown []string) error {
 	all := readsAllColumns(s.spec)
 	f.partial = true
 	in := s.table.Inferred()
-	needsYear := in != nil && in.HasTextTime() && slices.ContainsFunc(s.spec.Columns, isOwnTime) // which only a column gets
-	if s.spec.Guessed && (all || needsYear || !s.table.MatchesByName()) {
+	if s.spec.Guessed && (all || !s.table.MatchesByName()) {
 		return s.misfit(f, nil, fmt.Sprintf("has the column %s, which the sample lacked", unknown[0]), "name the columns that you need, or "+beginsAgain)
 	}
 	lacked := slices.IndexFunc(s.columns.need.Columns, s.misses)
 	switch {
 	case !s.table.MatchesByName():
 	case s.spec.Guessed && in != nil: // as if the file had been sampled
-	case lacked >= 0 && s.spec.Path != "": // the column may have been renamed
+	case lacked >= 0 && (s.spec.Path != "" || in != nil): // the column may have been renamed
 		f.warn(warning.MissingColumn.Newf("%s has no column %s, which is NULL there, but has %s",
 			f.rng.Path, s.columns.names[lacked], strings.Join(unknown, ", ")).OfColumn(s.columns.names[lacked]))
 	case lacked >= 0:
