@@ -92,3 +92,13 @@ func declaredBy(infer func([]Sample) *Guess, samples []Sample, o Options) *Guess
 }
 
 func (g *Guess) isLayout() bool { return g.log == nil && propOf(g.Props, property.Regex.Key) != "" }
+
+// nameRareFields is for a statement that names a missing column. A field that is rare in the sample may be usual in
+// other files.
+func (g *Guess) nameRareFields() {
+	for i, c := range g.Columns {
+		if c.meant != "" && g.index(c.meant) < 0 {
+			g.Columns[i].Name = c.meant
+		}
+	}
+}

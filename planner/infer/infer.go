@@ -81,6 +81,7 @@ type Column struct {
 	damaged    bool       // some values are not of the type, and no other type is wanted for them
 	unseen     []string   // the places in it for which the sample of JSON has no value
 	mostly     *Column    // for a string column: the column inferred from most of its values
+	meant      string     // the name that a field of a layout would have if it were not rare
 	patterned  bool       // Formats begins with a pattern that the user has stated
 }
 
@@ -134,6 +135,9 @@ func judgeAll(samples []Sample, o Options) (g *Guess, note string) {
 	}
 	if g == nil {
 		g = judge(alike, o)
+	}
+	if o.AllFields && o.Corrects {
+		g.nameRareFields()
 	}
 	isUniform := g.misfits == nil && !g.hasStrays && len(alike) == len(samples)
 	mayGainColumns := o.AllFields || o.Corrects || !isUniform

@@ -479,6 +479,9 @@ func (l *entryLayout) guess(s Sample, pairs bool) *Guess {
 		default:
 			g.Columns = append(g.Columns, typed(name, groups[i]))
 		}
+		if i < len(elements) && elements[i].rare {
+			g.Columns[i].meant = elementName(elements, i, groups[i][:min(len(groups[i]), notedValues)])
+		}
 	}
 	g.withLogTimes(s)
 	g.withRegion(entries)

@@ -19,7 +19,7 @@ func (t *guessed) findField(ctx context.Context, name string, limit int64) (chan
 		return false, nil
 	}
 	all := *t.Table
-	all.options.AllFields = true
+	all.options.AllFields, all.options.Corrects = true, true
 	if err := all.setGuess(infer.Infer(all.samples, all.options).AllowFractions()); err != nil {
 		return false, err
 	}
