@@ -41,7 +41,7 @@ func (p process) counts(table string, all, distinct int) {
 	p.t.Helper()
 	query := "(select concat(count(a), ' ', count(distinct a)) a from " + table + ") counted"
 	for warning := range strings.Lines(p.has(query, fmt.Sprint(all, distinct))) {
-		if !strings.Contains(warning, " is read as ") {
+		if !strings.Contains(warning, " is read as ") && !strings.Contains(warning, " is skipped as a copy ") {
 			p.t.Errorf("%s: %s", table, warning)
 		}
 	}
@@ -65,13 +65,16 @@ func TestTwins(t *testing.T) {
 		"no_trailer":     {files{"a.gz": gz(old)[:len(gz(old))-4], "a.zst": zst}, 200, 200},
 		"shorter_plain":  {files{"a.log": half(old), "a.log.gz": gz(more)}, 300, 300},
 		"half_copy":      {files{"a.log": old, "a.log.1": half(old), "a.log.2.gz": gz(other)}, 300, 300},
-		"copies":         {files{"a.log": more, "a.log-20250102": old, "a.log-20250101.gz": gz(half(old))}, 300, 300},
+		"whole_copy":     {files{"a.log": old, "a.log-20250102": old, "a.log-20250101.gz": gz(other)}, 300, 300},
+		"renamecopy":     {files{"a.log.tmp": old, "a.log.1": half(old)}, 200, 200},
 		"infix":          {files{"a.log": more, "a.1.log": old}, 300, 300},
 		"folder_between": {files{"a.log": old, "a.log.d/a.log": other, "a.log.gz": gz(old)}, 300, 300},
 
 		"same_start":      {files{"a.log": more, "a.log.gz": gz(old + events(300, 301))}, 501, 301},
 		"longer_rotation": {files{"a.log": old, "a.log.1.gz": gz(more)}, 500, 300},
 		"same_header":     {files{"a.csv": "a,b\n1,x\n2,y\n", "a.csv.1": "a,b\n3,x\n"}, 3, 3},
+		"repeated":        {files{"a.log": old, "a.log.1": old, "a.log.2": old, "a.log.3": old}, 800, 200},
+		"export":          {files{"a.json": old, "a-2025-01-01.json": old}, 400, 200},
 		"parts":           {files{"part-1": old, "part-2": old}, 400, 200},
 		"folders":         {files{"x/a.log": old, "y/a.log.gz": gz(old)}, 400, 200},
 
@@ -97,6 +100,13 @@ func TestTwins(t *testing.T) {
 				p.counts(path, c.all, c.distinct)
 			}
 		}
+		p.do("create external table repeated like file '" + shared + "/repeated'")
+		if rows := enginetest.SortedRows(t, p.conn, "tail 1000 select a from repeated"); len(strings.Fields(rows)) != 800 {
+			t.Errorf("TAIL has %d repeated rows", len(strings.Fields(rows)))
+		}
+		if notes := p.has("(select count(*) a from '"+shared+"/infix') t", "300"); !strings.Contains(notes, "a.1.log is skipped") {
+			t.Errorf("a skipped copy has the notes %q", notes)
+		}
 		both := "'" + shared + "/both'"
 		p.counts(both+" where `$path` = '"+shared+"/both/a.log.1.gz'", 200, 200)
 		p.do("create external table inferred like file " + both)
@@ -118,6 +128,15 @@ func TestTwinsInLongListing(t *testing.T) {
 	}
 	p.deliver(dir+"/f511.json.gz", gz(events(511, 512)))
 	p.counts("'"+dir+"'", 512, 512)
+}
+
+func TestTwinAmongManyRotations(t *testing.T) {
+	p, dir := processIn(t, t.TempDir()), t.TempDir()
+	for n := 1; n < 60; n++ {
+		p.deliver(fmt.Sprintf("%s/a.%d.log", dir, n), events(n, n+1))
+	}
+	p.deliver(dir+"/a.log", events(1, 2)+events(0, 1))
+	p.counts("'"+dir+"'", 60, 60)
 }
 
 func TestRotationsCostFewRequests(t *testing.T) {

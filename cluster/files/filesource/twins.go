@@ -8,6 +8,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/files/rotation"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/format/serde"
+	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -40,6 +41,7 @@ func (s *Source) WithoutTwins(
 		return files, err
 	}
 	if StandsForPath(s.Table) || property.Exact.Get(s.Table.Props) {
+		s.noteSkipped(files, twins)
 		return slices.DeleteFunc(files, func(o connectors.Object) bool { return twins[o.Path].Of != "" }), nil
 	}
 	for _, o := range files {
@@ -49,6 +51,20 @@ func (s *Source) WithoutTwins(
 		}
 	}
 	return files, nil
+}
+
+// noteSkipped names the twins that could be files in their own right: those of another name, and those whose bytes
+// could not be compared.
+func (s *Source) noteSkipped(files []connectors.Object, twins map[string]rotation.Twin) {
+	for _, o := range files {
+		twin, ok := twins[o.Path]
+		if !ok || o.Size == 0 {
+			continue
+		}
+		if twin.Blank || textfile.UncompressedName(o.Path) != textfile.UncompressedName(twin.Of) {
+			s.warn(warning.Inferred.Newf("%s is skipped as a copy of %s", o.Path, twin.Of).InFile(o.Path))
+		}
+	}
 }
 
 // seeksTwins is false for TAIL, which compares only the files that it gets to.

@@ -30,11 +30,7 @@ func (t *Table) Old(ctx context.Context, emit Emit, enough func() bool) (done bo
 		return again || f.outside || f.Size == 0
 	})
 	slices.SortStableFunc(files, func(a, b *file) int { return byAge(b, a) })
-	forms := map[string][]connectors.Object{} // by uncompressed name
-	for _, f := range files {
-		name := textfile.UncompressedName(f.Path)
-		forms[name] = append(forms[name], f.Object)
-	}
+	related := relatives(files)
 	for _, f := range files {
 		if t.oldFiles == mostOldFiles {
 			t.warnGivenUp()
@@ -42,7 +38,7 @@ func (t *Table) Old(ctx context.Context, emit Emit, enough func() bool) (done bo
 		}
 		t.oldFiles++
 		var failed error
-		err := t.old(ctx, f, forms, func(r *winnowpb.FileRange) error {
+		err := t.old(ctx, f, related[textfile.UncompressedName(f.Path)], func(r *winnowpb.FileRange) error {
 			t.oldBytes += r.Length
 			failed = emit(r)
 			return failed
@@ -80,23 +76,44 @@ func (t *Table) Behind() *Table {
 	return behind
 }
 
-// isTwin reports whether a query would leave out f, because another file has its records.
-func (t *Table) isTwin(ctx context.Context, f *file, forms map[string][]connectors.Object) (bool, error) {
-	name := textfile.UncompressedName(f.Path)
-	related := slices.Clone(forms[name])
-	if f.family != name {
-		related = append(related, forms[f.family]...)
+// relatives returns, by uncompressed name, the files that decide whether one of that name is a twin: its other forms,
+// and for a log and its two newest rotations, each other. files are sorted from the newest to the oldest.
+func relatives(files []*file) map[string][]connectors.Object {
+	related := map[string][]connectors.Object{}
+	newest := map[string][]string{} // by family
+	for _, f := range files {
+		name := textfile.UncompressedName(f.Path)
+		isRotation := name != f.family && related[name] == nil
+		if isRotation && len(newest[f.family]) < 2 {
+			newest[f.family] = append(newest[f.family], name)
+		}
+		related[name] = append(related[name], f.Object)
 	}
+	for log, names := range newest {
+		if related[log] == nil {
+			continue
+		}
+		for _, name := range names {
+			related[log] = slices.Concat(related[log], related[name])
+		}
+		for _, name := range names {
+			related[name] = related[log]
+		}
+	}
+	return related
+}
+
+// isTwin reports whether a query would leave out f, because another file has its records.
+func (t *Table) isTwin(ctx context.Context, f *file, related []connectors.Object) (bool, error) {
+	related = slices.Clone(related)
 	slices.SortFunc(related, func(a, b connectors.Object) int { return strings.Compare(a.Path, b.Path) })
 	read, err := t.source.WithoutTwins(ctx, f.store, related)
 	return !slices.ContainsFunc(read, func(o connectors.Object) bool { return o.Path == f.Path }), err
 }
 
 // old implements Old for a single file.
-func (t *Table) old(
-	ctx context.Context, f *file, forms map[string][]connectors.Object, emit Emit, enough func() bool,
-) error {
-	if isTwin, err := t.isTwin(ctx, f, forms); isTwin || err != nil {
+func (t *Table) old(ctx context.Context, f *file, related []connectors.Object, emit Emit, enough func() bool) error {
+	if isTwin, err := t.isTwin(ctx, f, related); isTwin || err != nil {
 		return err
 	}
 	text, err := t.open(ctx, f)

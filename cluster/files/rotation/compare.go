@@ -11,10 +11,11 @@ import (
 	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
-// outcome says how the decoded bytes of a file relate to those of another. A damaged file ends at its damage, and is
-// shorter than an intact one with the same bytes.
+// outcome says how the decoded bytes of a file relate to those of another. A half-written file is shorter than an
+// intact one with the same bytes. Any other damage leaves it undecided.
 type outcome byte
 
 const (
@@ -29,39 +30,69 @@ const (
 const (
 	firstBytes = 16 << 10 // show the difference of most files
 	blockBytes = 256 << 10
+
+	frameBytes   = 20 // what gzip adds to a text that it cannot shrink
+	trailerBytes = 64 // the most that follows the last compressed byte
 )
 
 // compare reads a and b until they differ or one ends. It gives up after about limit bytes.
 func compare(ctx context.Context, store connectors.Store, a, b connectors.Object, limit int64) (outcome, error) {
-	x, y := openContent(ctx, store, a), openContent(ctx, store, b)
+	x, y := openContent(ctx, store, a, a.Size), openContent(ctx, store, b, b.Size)
 	defer x.close()
 	defer y.close()
-	for done, size := int64(0), firstBytes; done < limit; done, size = done+int64(size), blockBytes {
+	for size := firstBytes; x.length < limit; size = blockBytes {
 		p, q := x.next(size), y.next(size)
 		if err := cmp.Or(x.failure(), y.failure()); err != nil {
 			return undecided, unlessOfFile(err)
 		}
-		switch n := min(len(p), len(q)); {
-		case !bytes.Equal(p[:n], q[:n]):
+		n := min(len(p), len(q))
+		if !bytes.Equal(p[:n], q[:n]) {
 			return different, nil
-		case n == size:
-		case len(p) > n:
-			return longer, nil
-		case len(q) == n && isDamage(y.end) && !isDamage(x.end):
-			return longer, nil
-		case done == 0 && n == 0:
-			return blank, nil
-		case len(q) > n || isDamage(x.end):
-			return shorter, nil
-		default:
-			return equal, nil
 		}
+		if n == size {
+			continue
+		}
+		is, part, whole := shorter, x, y
+		switch {
+		case len(p) > n, len(q) == n && y.endsEarly() && !x.endsEarly():
+			is, part, whole = longer, y, x
+		case x.length == 0:
+			is = blank
+		case len(q) == n && !x.endsEarly():
+			is = equal
+		}
+		if part.endsEarly() {
+			if fits, err := restFits(ctx, store, part, whole); err != nil {
+				return undecided, unlessOfFile(err)
+			} else if !fits {
+				return different, nil
+			}
+		}
+		return is, nil
 	}
 	return undecided, nil
 }
 
+// restFits reports whether the bytes of part that did not decode can stem from whole. Most codecs decode only whole
+// blocks, so these bytes may hold many records.
+func restFits(ctx context.Context, store connectors.Store, part, whole *content) (bool, error) {
+	if !whole.reaches(part.file.Size - frameBytes) {
+		return false, whole.failure()
+	}
+	if whole.length > part.length || part.file.Size <= trailerBytes {
+		return true, nil
+	}
+	// All of whole was decoded, so no more than a trailer may have followed.
+	start := openContent(ctx, store, part.file, part.file.Size-trailerBytes)
+	defer start.close()
+	return !start.reaches(part.length), start.failure()
+}
+
 // unlessOfFile drops the errors that a scan of the file meets again, and treats as its table says.
 func unlessOfFile(err error) error {
+	if errors.As(err, new(*textfile.DamagedError)) {
+		return nil
+	}
 	switch diag.KindOf(err) {
 	case diag.BadFile, diag.Unsupported, diag.Denied:
 		return nil
@@ -69,22 +100,25 @@ func unlessOfFile(err error) error {
 	return err
 }
 
-func isDamage(err error) bool {
-	_, ok := errors.AsType[*textfile.DamagedError](err)
-	return ok
-}
-
 // content reads the decoded bytes of a file in blocks.
 type content struct {
+	file    connectors.Object
 	raw     io.ReadCloser
 	decoded io.ReadCloser
 	block   []byte
+	length  int64 // of the blocks so far
 	end     error // why there are no more
+	excess  error // other bytes follow the compressed ones
 }
 
-func openContent(ctx context.Context, store connectors.Store, o connectors.Object) *content {
-	c := &content{raw: connectors.ReadInSteps(ctx, store, o, 4*firstBytes)}
-	c.decoded, c.end = Rules{}.Decompress(ctx, o.Path, c.raw)
+// openContent decodes the first size bytes of o.
+func openContent(ctx context.Context, store connectors.Store, o connectors.Object, size int64) *content {
+	c := &content{file: o, raw: connectors.ReadInSteps(ctx, store, o, 4*firstBytes)}
+	c.decoded, c.end = decompress(ctx, o.Path, io.LimitReader(c.raw, size), func(w warning.Warning) {
+		if w.Code == warning.TrailingBytes {
+			c.excess = &textfile.DamagedError{What: w.Text}
+		}
+	})
 	return c
 }
 
@@ -99,12 +133,26 @@ func (c *content) next(size int) []byte {
 		n, c.end = c.decoded.Read(c.block[filled:size])
 		filled += n
 	}
+	c.length += int64(filled)
 	return c.block[:filled]
 }
 
+// reaches reads on, and reports whether there are at least length bytes in all.
+func (c *content) reaches(length int64) bool {
+	for c.length < length && c.end == nil {
+		c.next(firstBytes)
+	}
+	return c.length >= length
+}
+
+func (c *content) endsEarly() bool {
+	damage, ok := errors.AsType[*textfile.DamagedError](c.end)
+	return ok && damage.EndsEarly()
+}
+
 func (c *content) failure() error {
-	if c.end == io.EOF || isDamage(c.end) {
-		return nil
+	if c.end == io.EOF || c.endsEarly() {
+		return c.excess
 	}
 	return c.end
 }
@@ -118,8 +166,12 @@ func (c *content) close() {
 
 // Decompress implements local.Rotations.
 func (Rules) Decompress(ctx context.Context, name string, raw io.Reader) (io.ReadCloser, error) {
+	return decompress(ctx, name, raw, warning.Discard)
+}
+
+func decompress(ctx context.Context, name string, raw io.Reader, warn warning.Func) (io.ReadCloser, error) {
 	memory := budget.NewBuffers(ctx, budget.Reading)
-	in, err := (&textfile.Opener{Memory: memory}).Decompress(name, raw)
+	in, err := (&textfile.Opener{Memory: memory}).Decompress(name, raw, warn)
 	if err != nil {
 		memory.Release()
 		return nil, err

@@ -21,6 +21,9 @@ import (
 // Of returns what the path of a file, compressed or not, says about its rotation.
 func Of(file string) layout.Rotation { return layout.RotationOf(textfile.UncompressedName(file)) }
 
+// movedSuffix ends the name of a log while logrotate's renamecopy copies it.
+const movedSuffix = ".tmp"
+
 // Rules implements local.Rotations.
 type Rules struct{}
 
@@ -32,14 +35,17 @@ func (Rules) IsCompressed(name string) bool { return textfile.HasCompressedName(
 
 // Logs implements local.Rotations.
 func (Rules) Logs(names []string) (logs []string) {
-	if len(names) > 1 && !anyRelated(names, func(name string) string { return name }) {
+	isFirst := func(name string) bool { return strings.HasSuffix(stem(name), ".1") } // its log may be in another folder
+	mayHaveLogs := len(names) == 1 || anyRelated(names, func(name string) string { return name }) ||
+		slices.ContainsFunc(names, isFirst)
+	if !mayHaveLogs {
 		return nil
 	}
 	for _, name := range names {
 		r := Of(name)
 		if _, exists := slices.BinarySearch(names, r.Origin); exists && r.Origin != name {
 			logs = append(logs, name, r.Origin)
-		} else if r.Certain {
+		} else if r.Certain || strings.HasSuffix(name, "log"+movedSuffix) {
 			logs = append(logs, name)
 		}
 	}

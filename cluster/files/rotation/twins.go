@@ -5,8 +5,10 @@ import (
 	"context"
 	"maps"
 	"math"
+	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -42,17 +44,42 @@ func SomeTwins(ctx context.Context, store connectors.Store, files []connectors.O
 
 // Decided returns how many of the sorted files have no twin or original among the paths that sort after next.
 func Decided(files []connectors.Object, next string) int {
-	const infixed = 32 // rotations such as app.1.log, which sort before their log
-	origin := Of(next).Origin
-	for i, o := range files {
-		if o.Path == next || extends(next, stem(o.Path)) && extends(next, textfile.UncompressedName(o.Path)) {
-			return i
-		}
-		if i >= len(files)-infixed && origin >= next && Of(o.Path).Origin == origin {
-			return i
+	n := len(files)
+	if next == "" {
+		return n
+	}
+	for i, o := range slices.Backward(files) {
+		if precedesRotation(o.Path, next) || precedesLog(o.Path, next, len(files)-i) {
+			n, next = i, min(next, o.Path)
 		}
 	}
-	return len(files)
+	return n
+}
+
+// precedesRotation reports whether a later name of file may be next, or sort after it.
+func precedesRotation(file, next string) bool {
+	if !extends(next, stem(file)) {
+		return file == next
+	}
+	return file == next || extends(next, textfile.UncompressedName(file)) || next == stem(file)+movedSuffix
+}
+
+// precedesLog reports whether file may be a new rotation of a log that sorts after it, and not before next. distance is
+// the number of files up to next, which is bounded so that the listing of an archive is passed on while it runs.
+func precedesLog(file, next string, distance int) bool {
+	const (
+		dated    = 32   // of names such as app-20240501.log, the newest come last
+		numbered = 2000 // app.1.log comes first, and 999 rotations may have two forms each
+	)
+	hasNumber := func(mark string) bool {
+		return strings.Contains(file, mark) && extends(next, file[:strings.LastIndex(file, mark)])
+	}
+	mayBeNew := distance <= dated || distance <= numbered && (hasNumber(".1.") || hasNumber(".0."))
+	if !mayBeNew {
+		return false
+	}
+	origin := Of(file).Origin
+	return origin > file && extends(next, stem(origin)) && origin >= textfile.UncompressedName(next)
 }
 
 // group is the files that are compared for one name.
@@ -74,9 +101,16 @@ func groupsOf(files []connectors.Object) (groups []group) {
 		}
 		groups[index[name]].forms = append(groups[index[name]].forms, o)
 	}
-	for i, g := range groups {
-		if origin, exists := index[Of(g.forms[0].Path).Origin]; exists && origin != i {
-			groups[origin].rotated = append(groups[origin].rotated, g.forms...)
+	for _, g := range groups {
+		file := g.forms[0].Path
+		origin := Of(file).Origin
+		if origin == textfile.UncompressedName(file) {
+			continue
+		}
+		for _, name := range []string{origin, origin + movedSuffix} {
+			if log, exists := index[name]; exists {
+				groups[log].rotated = append(groups[log].rotated, g.forms...)
+			}
 		}
 	}
 	return slices.DeleteFunc(groups, func(g group) bool { return len(g.forms)+len(g.rotated) < 2 })
@@ -140,30 +174,58 @@ func (p prover) amongForms(ctx context.Context, g group, found map[string]Twin) 
 	return nil
 }
 
-// amongRotated finds the copies of a log that has not been truncated since. These are its newest rotations, so the
-// search ends at the first one that is no copy. Names and times can each mislead about which are the newest.
+// amongRotated finds the one twin that a log and its newest rotation can have between them. Names and times can each
+// mislead about which is the newest.
 func (p prover) amongRotated(ctx context.Context, g group, found map[string]Twin) error {
 	log := g.forms[0]
+	rotated := slices.DeleteFunc(g.rotated, func(o connectors.Object) bool { return o.Size == 0 })
+	if log.Size == 0 || len(rotated) == 0 {
+		return nil
+	}
 	for _, byAge := range []func(a, b connectors.Object) int{byName, byTime} {
-		rest := slices.DeleteFunc(slices.Clone(g.rotated), func(o connectors.Object) bool { return o.Size == 0 })
-		for len(rest) > 0 && log.Size > 0 {
-			newest := slices.MaxFunc(rest, byAge)
-			arePlain := !textfile.HasCompressedName(newest.Path) && !textfile.HasCompressedName(log.Path)
-			if arePlain && newest.Size > log.Size {
-				break
-			}
-			is, err := p.compare(ctx, newest, log)
-			if err != nil {
+		newest := slices.MaxFunc(rotated, byAge)
+		file, twin, err := p.between(ctx, newest, log)
+		if err != nil {
+			return err
+		}
+		if file == "" {
+			continue
+		}
+		older := slices.DeleteFunc(rotated, func(o connectors.Object) bool { return o.Path == newest.Path })
+		if len(older) > 0 {
+			is, err := p.compare(ctx, slices.MaxFunc(older, byAge), log)
+			repeats := is == equal || is == shorter || is == longer // the program writes the same each time
+			if repeats || err != nil {
 				return err
 			}
-			if is != equal && is != shorter { // without a byte, nothing shows that a damaged file was a copy
-				break
-			}
-			found[newest.Path] = Twin{Of: log.Path, Whole: is == equal}
-			rest = slices.DeleteFunc(rest, func(o connectors.Object) bool { return o.Path == newest.Path })
 		}
+		found[file] = twin
+		return nil
 	}
 	return nil
+}
+
+// between returns the path of the twin among a log and its newest rotation, or "". That is the rotation if it is a
+// copy and the log has not been truncated yet. It is the log if that was uploaded before it grew and was rotated.
+func (p prover) between(ctx context.Context, newest, log connectors.Object) (string, Twin, error) {
+	const together = time.Minute // files are copied or uploaded in any order within such a time
+	name, lead := Of(newest.Path), newest.ModTime.Sub(log.ModTime)
+	isStale, isRewritten := lead > together, lead < -together
+	arePlain := !textfile.HasCompressedName(newest.Path) && !textfile.HasCompressedName(log.Path)
+	isTooLong := arePlain && newest.Size > log.Size && !isStale
+	if name.Number > 1 || isTooLong {
+		return "", Twin{}, nil
+	}
+	ext := path.Ext(name.Origin)
+	isExport := !name.Certain && name.Number == 0 && ext != "" && ext != ".log" // such as stock-2024-05-01.csv
+	switch is, err := p.compare(ctx, newest, log); {
+	case is == shorter, is == equal && !isRewritten && !isExport:
+		return newest.Path, Twin{Of: log.Path, Whole: is == equal}, err
+	case is == longer && isStale && !isExport:
+		return log.Path, Twin{Of: newest.Path}, err
+	default:
+		return "", Twin{}, err
+	}
 }
 
 func (p prover) compare(ctx context.Context, a, b connectors.Object) (outcome, error) {

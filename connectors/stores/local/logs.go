@@ -67,6 +67,7 @@ type look struct {
 }
 
 func (w *walk) look(dir folder, prefix string, names, logs []string) (l look, err error) {
+	l.entries, l.logs = make([]connectors.Object, 0, len(names)), make([]int, 0, len(logs))
 	for _, name := range names {
 		if strings.HasSuffix(name, "/") {
 			l.entries = append(l.entries, connectors.Object{Path: prefix + name})

@@ -176,6 +176,11 @@ func (e *DamagedError) Error() string { return fmt.Sprintf("%s at byte %d", e.Wh
 // Unwrap returns the codec's own error.
 func (e *DamagedError) Unwrap() error { return e.Err }
 
+// EndsEarly reports whether the file only lacks its end, as it does while it is written.
+func (e *DamagedError) EndsEarly() bool {
+	return errors.Is(e.Err, io.ErrUnexpectedEOF) || errors.Is(e.Err, inflate.ErrTruncated)
+}
+
 // decompressor reads the text of a compressed file. Its errors are DamagedErrors, or those of the store.
 type decompressor interface {
 	io.Reader

@@ -93,7 +93,7 @@ func (o *Opener) Open(path string, raw io.Reader, warn warning.Func) (*Input, er
 }
 
 // Decompress is like Open, but returns the bytes that were compressed, whether or not they are text.
-func (o *Opener) Decompress(path string, raw io.Reader) (*Input, error) {
+func (o *Opener) Decompress(path string, raw io.Reader, warn warning.Func) (*Input, error) {
 	head, rest, err := o.peek(raw)
 	if err != nil {
 		return nil, err
@@ -102,7 +102,7 @@ func (o *Opener) Decompress(path string, raw io.Reader) (*Input, error) {
 		return nil, &DamagedError{What: c.name + " ends early", Offset: int64(len(head)), Err: io.ErrUnexpectedEOF}
 	}
 	in := &Input{Reader: rest}
-	_, err = o.decompress(in, path, head, warning.Discard)
+	_, err = o.decompress(in, path, head, warn)
 	return in, err
 }
 
