@@ -139,3 +139,17 @@ func TestLogsThatAreKeptOpen(t *testing.T) {
 		}
 	}
 }
+
+func TestBzip2CutInItsChecksum(t *testing.T) {
+	const packed = "\x42\x5a\x68\x39\x31\x41\x59\x26\x53\x59\x63\x3e\xd6\xe2\x00\x00\x00\xc1\x00\x00" +
+		"\x10\x20\x00\x20\x00\x21\x00\x82\xb1\x77\x24\x53\x85\x09\x06\x33\xed\x6e\x20"
+	text := strings.Repeat("a\n", 100)
+	for size := len(packed) - 10; size < len(packed); size++ {
+		twins, err := Twins(t.Context(), &countingStore{}, []connectors.Object{
+			{Path: "a", Size: int64(len(text)), ETag: text}, {Path: "a.bz2", Size: int64(size), ETag: packed},
+		})
+		if twins["a.bz2"].Of != "a" || err != nil {
+			t.Errorf("%d bytes: got %v, %v", size, twins, err)
+		}
+	}
+}

@@ -74,8 +74,14 @@ func (s *bzip2Splitter) next() (*block, error) {
 			}
 			s.level, s.sum, s.joined, s.bit = s.buf[3], 0, false, 32
 		}
-		if !s.has(s.bit+80) || s.bits48(s.bit) != bzip2End {
+		if !s.has(s.bit+48) || s.bits48(s.bit) != bzip2End {
 			break
+		}
+		if !s.has(s.bit + 80) {
+			if s.srcErr == io.EOF {
+				return nil, io.ErrUnexpectedEOF
+			}
+			return nil, s.srcErr
 		}
 		sum := uint32(s.bits48(s.bit+48) >> 16)
 		s.buf, s.bit, s.level, s.ended = s.buf[(s.bit+80+7)/8:], 0, 0, true
