@@ -23,6 +23,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/proto/warning"
+	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // extent holds the earliest and latest event time in the first rows of a file.
@@ -87,7 +88,7 @@ func (r *extentReader) read(ctx context.Context, o connectors.Object) (extent, e
 		return e, nil
 	}
 	rows := 0
-	err := r.times(ctx, o, 0, sampledRows, func(times, field arrow.Array) {
+	err := r.times(ctx, o, fileRange(o, nil), sampledRows, func(times, field arrow.Array) {
 		rows += times.Len()
 		e.add(times.(*array.Decimal128), field)
 	})
@@ -98,8 +99,10 @@ func (r *extentReader) read(ctx context.Context, o connectors.Object) (extent, e
 	return e, err
 }
 
-// times passes the event times of the first rows after an offset in o to the callback, with their first field.
-func (r *extentReader) times(ctx context.Context, o connectors.Object, offset, limit int64, each func(times, field arrow.Array)) error {
+// times passes the event times of the first rows in a part of o to the callback, with their first field.
+func (r *extentReader) times(
+	ctx context.Context, o connectors.Object, part *winnowpb.FileRange, limit int64, each func(times, field arrow.Array),
+) error {
 	value, columns, err := r.expression(o)
 	if err != nil {
 		return err
@@ -108,9 +111,7 @@ func (r *extentReader) times(ctx context.Context, o connectors.Object, offset, l
 	// The query that reads the file warns about its values.
 	eval := &funcs.Ctx{Context: ctx, Mem: memory.DefaultAllocator, Session: session, Warn: warning.Discard}
 	var failed error
-	rest := fileRange(o, nil)
-	rest.Offset, rest.Length = offset, o.Size-offset
-	err = readColumns(ctx, r.set, r.t, columns, rest, limit, func(rec arrow.Record) {
+	err = readColumns(ctx, r.set, r.t, columns, part, limit, func(rec arrow.Record) {
 		times, err := expr.EvalArray(eval, value, rec)
 		if err != nil {
 			failed = err

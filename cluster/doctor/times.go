@@ -140,7 +140,7 @@ func readTimes(
 	if err != nil {
 		return err
 	}
-	return r.times(ctx, o, 0, limit, func(times, _ arrow.Array) { each(times) })
+	return r.times(ctx, o, fileRange(o, nil), limit, func(times, _ arrow.Array) { each(times) })
 }
 
 // rawRecord stands for $raw among the columns of readColumns.

@@ -1,22 +1,26 @@
 package doctor
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"io"
 	"maps"
 	"path"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
+	"github.com/winnowdb/winnow/cluster/files/rotation"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/format/textfile"
+	"github.com/winnowdb/winnow/exec/text/logtime"
 	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -45,6 +49,9 @@ func CheckZone(
 	if err != nil || r.time.Zone != "" || !serde.HasRecords(scan.Table.Format.Reader()) {
 		return
 	}
+	if logtime.IsOtherTime(r.time.Fields()[0]) {
+		return
+	}
 	r.zone = zone
 	for _, o := range newestLogs(splits) {
 		if !scan.Divides(time.Unix(0, 0).UTC(), o.ModTime.UTC().Add(eastmost)) {
@@ -57,6 +64,9 @@ func CheckZone(
 	}
 }
 
+// serialPart matches the time or serial number in the name of a file, unlike the number of a host in web2.log.
+var serialPart = lazyregexp.New(`(?:^\d|\d{4}).*`)
+
 // newestLogs returns a few files, the newest first. It leaves out rotated ones, which may be later copies.
 func newestLogs(splits []*winnowpb.Split) (logs []connectors.Object) {
 	newestFirst := func(a, b *winnowpb.FileRange) int {
@@ -65,10 +75,8 @@ func newestLogs(splits []*winnowpb.Split) (logs []connectors.Object) {
 	byStem := map[string]*winnowpb.FileRange{}
 	for _, split := range splits {
 		for _, f := range split.Files {
-			stem, name := f.Path, path.Base(f.Path)
-			if end := strings.IndexAny(name, ".0123456789"); end >= 0 {
-				stem = strings.TrimSuffix(stem, name[end:])
-			}
+			folder, name := path.Split(rotation.Of(f.Path).Origin)
+			stem := folder + serialPart().ReplaceAllString(name, "")
 			if byStem[stem] == nil || newestFirst(f, byStem[stem]) < 0 {
 				byStem[stem] = f
 			}
@@ -90,7 +98,8 @@ func (r *extentReader) otherZone(
 	last := r.lastTime(ctx, o)
 	_, seconds := o.ModTime.In(r.zone).Zone()
 	session := time.Duration(seconds) * time.Second
-	offset, ok := writtenOffset(last, o.ModTime, session)
+	mayBePlanned := logtime.Rank(r.time.Fields()[0]) == logtime.NoRank
+	offset, ok := writtenOffset(last, o.ModTime, session, mayBePlanned)
 	if !ok {
 		return warning.Warning{}, false
 	}
@@ -103,13 +112,10 @@ func (r *extentReader) otherZone(
 	if head, err := r.read(ctx, o); err != nil || !divides(head.first.Add(min(shift, 0)), last.Add(max(shift, 0))) {
 		return warning.Warning{}, false
 	}
-	code := warning.UnknownZone
-	if shift > 0 { // unlike an entry from the future, this may be chance, and must not fail a strict query
-		code = warning.TimeColumn
-	}
 	name := o.ModTime.In(time.FixedZone("", int(offset.Seconds()))).Format("-07:00")
-	return code.Newf("the times in %s are read in the time zone %s, but seem to be in %s, because the file was "+
-		"modified at %s and ends at %s: a range that counts from now needs --time-zone, SET TIME ZONE, "+
+	// This may be chance, so it must not fail a strict query.
+	return warning.TimeColumn.Newf("the times in %s are read in the time zone %s, but seem to be in %s, because the "+
+		"file was modified at %s and ends at %s: a range that counts from now needs --time-zone, SET TIME ZONE, "+
 		"or the zone in the table property %s", o.Path, r.zone, name,
 		o.ModTime.In(r.zone).Format("15:04"), last.Format("15:04"), property.EventTime.Key), true
 }
@@ -124,18 +130,43 @@ func (r *extentReader) lastTime(ctx context.Context, o connectors.Object) time.T
 		from = 0
 	}
 	var e extent
-	if r.times(ctx, o, from, 0, func(times, _ arrow.Array) { e.add(times.(*array.Decimal128), nil) }) != nil {
+	add := func(times, _ arrow.Array) { e.add(times.(*array.Decimal128), nil) }
+	end := fileRange(o, nil)
+	end.Offset, end.Length = from, o.Size-from
+	err := r.times(ctx, o, end, 0, add)
+	if mayHaveHole := err == nil && !e.timed && from > 0; mayHaveHole { // a scan reads such a file only from its start
+		if end.Excerpt, err = r.linesAfter(ctx, o, from); err == nil {
+			err = r.times(ctx, o, end, 0, add)
+		}
+	}
+	if err != nil {
 		return time.Time{}
 	}
 	return e.last
+}
+
+// linesAfter returns the lines of o that begin after an offset.
+func (r *extentReader) linesAfter(ctx context.Context, o connectors.Object, from int64) (*winnowpb.Excerpt, error) {
+	store, err := r.set.Store(o.Path)
+	if err != nil {
+		return nil, err
+	}
+	in, err := store.OpenRange(ctx, o, from, o.Size-from)
+	if err != nil {
+		return nil, err
+	}
+	defer in.Close()
+	text, err := io.ReadAll(in)
+	text = text[bytes.IndexAny(text, "\x00\n")+1:]
+	return &winnowpb.Excerpt{Records: bytes.TrimLeft(text, "\x00")}, err
 }
 
 // oddOffsets are those of the zones that are not whole hours from UTC, in minutes.
 var oddOffsets = []float64{-570, -210, -150, 210, 270, 330, 345, 390, 525, 570, 630, 765, 825}
 
 // writtenOffset returns the offset from UTC of a clock that showed last at about the instant modified. ok is false if
-// no zone explains the difference, or if the offset of the session does.
-func writtenOffset(last, modified time.Time, session time.Duration) (offset time.Duration, ok bool) {
+// no zone explains the difference, or if the offset of the session does. mayBePlanned says that last may lie ahead.
+func writtenOffset(last, modified time.Time, session time.Duration, mayBePlanned bool) (offset time.Duration, ok bool) {
 	if isPeriod := last.Equal(last.Truncate(time.Hour)); isPeriod { // such as a date
 		return 0, false
 	}
@@ -144,6 +175,9 @@ func writtenOffset(last, modified time.Time, session time.Duration) (offset time
 		isZone := offset%time.Hour == 0 || slices.Contains(oddOffsets, offset.Minutes())
 		if isZone && offset+clockSkew >= lead {
 			fits, isFuture := lead >= offset-writeDelay, lead > session+leastShift
+			if isFuture && mayBePlanned {
+				return offset, fits && last.Second() != 0
+			}
 			return offset, offset != session && (fits || isFuture)
 		}
 	}

@@ -72,6 +72,7 @@ var lastMinutes = map[string][]string{
 		"time > AGO", `"$time" > AGO`, "time between date_add('minute', -20, current_timestamp) and now()",
 		"date_diff('minute', time, now()) < 20", "to_unixtime(time) > to_unixtime(now()) - 1200",
 		"time > localtimestamp - interval '20' minute", "time > (AGO) at time zone 'UTC'",
+		"from_iso8601_timestamp(time) > AGO",
 	},
 }
 
@@ -151,6 +152,33 @@ func TestLastMinutesOfOtherColumns(t *testing.T) {
 	}
 }
 
+func TestUnconvertedTimesWarn(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	conn := enginetest.Connect(t, dir)
+	writeRecent(t, dir, "t/app.log", time.Minute, writtenIn(0, `{"time":"%s"}`, time.RFC3339))
+	wantAnswer(t, conn, "create external table t like file '"+dir+"/t'", "")
+	absolute := "timestamp '" + time.Now().UTC().Add(-20*time.Minute).Format(time.DateTime) + "'"
+	const count = "select count(*) from "
+	const matches = count + "t match_recognize (order by time measures a.time as x pattern (a) define a as "
+	for _, c := range []struct{ sql, inTheWest string }{
+		{"time > greatest(now() - interval 1 day, " + absolute + ")", "2"},
+		{"time > case when year(now()) > 2000 then " + absolute + " else now() end", "2"},
+		{"time > (select max(x) from (select AGO x union all select " + absolute + ") s)", "2"},
+		{count + "(select time from t intersect select time from t) s where time > AGO", "32"},
+		{count + "(select time from t except select timestamp '2020-01-01 00:00:00') s where time > AGO", "32"},
+		{count + "t lateral view explode(array(time)) e as x where x > AGO", "32"},
+		{count + "(select collect_list(time) l from t) s lateral view explode(l) e as x where x > AGO", "32"},
+		{matches + "time > AGO)", "32"},
+		{matches + "true) where x > AGO", "32"},
+	} {
+		for zone, want := range map[string]string{"UTC": "2", "-05:00": c.inTheWest + " TIME_COLUMN"} {
+			wantAnswer(t, conn, "set time zone '"+zone+"'", "")
+			wantAnswer(t, conn, countRecent(c.sql), want)
+		}
+	}
+}
+
 func TestLogInAnotherZone(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -161,15 +189,32 @@ func TestLogInAnotherZone(t *testing.T) {
 	writeRecent(t, dir, "quiet/app.log", 140*time.Minute, unmarked)
 	writeRecent(t, dir, "copied/app.log", 72*time.Hour, unmarked)
 	writeRecent(t, dir, "marked/app.log", 301*time.Minute, writtenIn(0, `{"time":"%s"}`, time.RFC3339))
+	west := writtenIn(-5, "%s,000 ERROR failed", time.DateTime)
+	writeRecent(t, dir, "hosts/web1.log", time.Minute, west)
+	writeRecent(t, dir, "hosts/web2.log", time.Minute, unmarked)
+	hole := strings.Repeat("\x00", 100_000)
+	writeRecent(t, dir, "hole/app.log", time.Minute, func(at time.Time) (line string) {
+		line, hole = hole+west(at), ""
+		return line
+	})
+	writeRecent(t, dir, "tokens/a.json", -59*time.Minute, writtenIn(0, `{"expires_at":"%s"}`, time.DateTime))
+	writeRecent(t, dir, "visits/a.json", -39*time.Minute, writtenIn(0, `{"start_time":"%s"}`, time.DateTime))
 	for _, c := range []struct{ zone, log, condition, want string }{
 		{"UTC", "utc", "time > AGO", "2"},
 		{"Asia/Tokyo", "utc", "time > AGO", "0 TIME_COLUMN"},
 		{"Asia/Kolkata", "syslog", "`$time` > AGO", "0 TIME_COLUMN"},
-		{"-05:00", "utc", "`$time` > AGO", "32 UNKNOWN_ZONE"},
-		{"-05:00", "utc", "time between AGO and now()", "2 UNKNOWN_ZONE"},
+		{"-05:00", "utc", "`$time` > AGO", "32 TIME_COLUMN"},
+		{"-05:00", "utc", "time between AGO and now()", "2 TIME_COLUMN"},
 		{"-05:00", "utc", "time > now() - interval 7 days", "120"},
 		{"-05:00", "utc", "time > '2020-01-01'", "120"},
 		{"-05:00", "utc", "time > to_utc_timestamp(AGO, 'EST')", "2"},
+		{"UTC", "hosts", "time > AGO", "2 TIME_COLUMN"},
+		{"UTC", "hole", "time > AGO", "0 TIME_COLUMN"},
+		{"UTC", "tokens", "expires_at > now()", "6"},
+		{"UTC", "tokens", "expires_at > AGO", "8"},
+		{"UTC", "visits", "start_time > now()", "4"},
+		{"UTC", "visits", "start_time > AGO", "6"},
+		{"-05:00", "utc", "time > now()", "30"},
 		{"UTC", "quiet", "time > AGO", "0"},
 		{"UTC", "copied", "time > AGO", "0"},
 		{"UTC", "marked", "time > AGO", "0"},
@@ -181,7 +226,7 @@ func TestLogInAnotherZone(t *testing.T) {
 	}
 	wantAnswer(t, conn, "set time zone '-05:00'", "")
 	wantAnswer(t, conn, "create external table t like file '"+dir+"/utc'", "")
-	wantAnswer(t, conn, "tail 1 "+countRecent("select level from t where time > AGO"), "ERROR UNKNOWN_ZONE")
+	wantAnswer(t, conn, "tail 1 "+countRecent("select level from t where time > AGO"), "ERROR TIME_COLUMN")
 	wantAnswer(t, conn, "alter table t set tblproperties ('winnow.time.event'='time; zone=UTC')", "")
 	wantAnswer(t, conn, countRecent("time > AGO"), "2")
 }
@@ -198,6 +243,8 @@ func TestTimelessRowsInRepeatedQueries(t *testing.T) {
 	enginetest.Write(t, dir, txtar.File{Name: "t/b.json", Data: []byte(usual + others + usual)})
 	for range 3 {
 		wantAnswer(t, conn, "select max(`$time`) from t", "2025-06-15 15:06:40")
+		const newest = "select `$time`, level, msg from t order by 1 desc nulls last limit 1"
+		wantAnswer(t, conn, "select level from ("+newest+") s where msg is null", "error UNKNOWN_COLUMNS")
 	}
 	for _, day := range []string{"01", "01", "02", "03", "04"} {
 		sql := "select count(*) from t where level = 'error' and `$time` > '2025-04-" + day + "'"

@@ -113,9 +113,9 @@ func (s Search) DoubtsZone(ctx context.Context, c client.Client, t *Table) (bool
 		return false, nil
 	}
 	res, err := run(ctx, c, "select count(*) from "+t.From+" where `$file_size` < 0 and "+t.fromNow(s.Since, s.Until))
-	if kind, ok := warning.Refused(err); ok {
-		return kind.Code == warning.UnknownZone, nil
+	if _, ok := warning.Refused(err); ok { // the search itself reports it
+		return false, nil
 	}
-	doubts := res.Stats.WarningList().WithCode(warning.UnknownZone, warning.TimeColumn)
+	doubts := res.Stats.WarningList().WithCode(warning.TimeColumn)
 	return slices.ContainsFunc(doubts, func(w warning.Warning) bool { return w.Column == eventtime.Name }), err
 }

@@ -203,6 +203,9 @@ func computeCall(c *funcs.Ctx, e *Call, in *input) (funcs.Vec, error) {
 		if err != nil {
 			return funcs.Vec{}, err
 		}
+		if decides := len(args) == 0 && e.Name == "coalesce" && !v.Const && v.NullN() == 0; decides {
+			return v, nil
+		}
 		args = append(args, v)
 		constant = constant && v.Const
 	}

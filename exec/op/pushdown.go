@@ -5,6 +5,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
+	"github.com/winnowdb/winnow/exec/values/datatype"
 )
 
 // DynamicFilter holds the values that one join key has on the build side. Probe-side rows with any other value cannot be in the result, so they can be
@@ -72,11 +73,30 @@ type TopKeyTarget interface {
 
 // PushTopKey passes f, which filters the values of e, to o. Nothing happens if e is not a column or o is not a TopKeyTarget.
 func PushTopKey(o Operator, e expr.Expr, f TopKeyFilter, every bool) {
+	if call, ok := e.(*expr.Call); ok && call.Name == "coalesce" && datatype.IsTimestamp(call.T) { // such as $time
+		e, f = call.Args[0], nullsReplaced{f}
+	}
 	if column, ok := e.(*expr.Column); ok {
 		if t, ok := As[TopKeyTarget](o); ok {
 			t.PushTopKey(column.Index, f, every)
 		}
 	}
+}
+
+// nullsReplaced is the filter for keys whose NULLs get other values before they reach the sort.
+type nullsReplaced struct{ TopKeyFilter }
+
+func (nullsReplaced) Bounded() bool { return false }
+
+func (f nullsReplaced) Contenders(keys arrow.Array) []int32 {
+	if keys.NullN() == 0 {
+		return f.TopKeyFilter.Contenders(keys)
+	}
+	all := make([]int32, keys.Len())
+	for i := range all {
+		all[i] = int32(i)
+	}
+	return all
 }
 
 // partitioned is implemented by operators that can return batches whose rows all belong to one output partition.

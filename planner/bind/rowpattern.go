@@ -172,7 +172,7 @@ func (r *rowPattern) detach(e expr.Expr, f func(expr.Expr) expr.Expr) expr.Expr 
 		}
 		return mapChildren(e, part)
 	}
-	e, _ = part(expr.FoldAndWarn(e, r.b.env.Session, r.b.warn)) // part has no errors
+	e, _ = part(r.b.foldArgument(e)) // part has no errors
 	return e
 }
 

@@ -44,13 +44,3 @@ func (e *Time) Own(b *expr.Builder, column expr.Expr, inUTC bool) expr.Expr {
 	return b.Call(funcs.EventTime, column, expr.String(e.Zone), expr.Bool(inUTC),
 		expr.Null(datatype.String), expr.Null(datatype.Timestamp))
 }
-
-// OrOwn returns the time of the columns, or else the own time. coalesce would compute both for every row.
-func OrOwn(b *expr.Builder, ofColumns, own expr.Expr) expr.Expr {
-	known := expr.When{Cond: b.Call("isnotnull", ofColumns), Then: ofColumns}
-	var either expr.Expr
-	if b.Err == nil {
-		either, b.Err = expr.NewCase([]expr.When{known}, own, ofColumns.Span())
-	}
-	return either
-}

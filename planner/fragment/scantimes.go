@@ -33,13 +33,6 @@ func (c *cutter) addTimes(n *logical.Scan, spec *winnowpb.Scan) error {
 		if !eventtime.IsUTC(zone) || !expr.Equal(local, inUTC) {
 			times = append(times, local)
 		}
-		if own := hiddenColumn(n, logical.OwnTime, datatype.String); own != nil && len(n.Filters) == 0 {
-			var b expr.Builder // the newest and oldest rows are found by all of $time
-			times = append(times, eventtime.OrOwn(&b, local, event.Own(&b, own, false)))
-			if b.Err != nil {
-				return b.Err
-			}
-		}
 	}
 	if !eventtime.IsUTC(zone) {
 		if instant := c.timeIn(n, event, (*eventtime.Time).UTCExpr, zone); instant != nil && filtersUse(n, instant) {

@@ -114,7 +114,7 @@ func (x *timeExpander) findValues() {
 	for i, c := range times {
 		inUTC := c.Source == logical.EventTimeUTC && !eventtime.IsUTC(x.env.Session.Zone)
 		x.own = append(x.own, e.Own(&x.Builder, text, inUTC))
-		x.whole[i] = eventtime.OrOwn(&x.Builder, c.Value, x.own[i])
+		x.whole[i] = x.Call("coalesce", c.Value, x.own[i])
 	}
 }
 
@@ -134,7 +134,7 @@ func (x *timeExpander) addCondition(cond expr.Expr) (known expr.Expr) {
 	switch {
 	case !x.counts:
 	case expr.IsNull(timeless):
-		known, keepsAllNulls = x.Call("isnotnull", time), true
+		known, keepsAllNulls = x.hasTime(at), true
 		kept = x.or(cond, x.Call("isnull", time))
 	case slices.ContainsFunc(expr.Conjuncts(expr.Disjuncts(timeless)...), expr.IsNull): // other columns may decide
 		known = cond
@@ -151,6 +151,15 @@ func (x *timeExpander) addCondition(cond expr.Expr) (known expr.Expr) {
 		x.addFilter(x.value(kept), nil)
 	}
 	return known
+}
+
+// hasTime returns the test that x.fields[i] is not NULL, which is cheaper than its value.
+func (x *timeExpander) hasTime(i int) expr.Expr {
+	has := x.Call("isnotnull", x.ofColumns[i])
+	if x.own == nil {
+		return has
+	}
+	return x.Call("or", has, x.Call("isnotnull", x.own[i]))
 }
 
 // addFilter adds cond and its storedBound. Both keep the rows in which unlessNull is NULL, if that is not nil.

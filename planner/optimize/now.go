@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // compareWithNow puts timestamps on the clock of the session where they meet the current time. Readers convert a time
@@ -23,7 +24,7 @@ func compareWithNow(_ context.Context, env *Env, n logical.Node) (logical.Node, 
 	}
 	flow := &nowFlow{
 		columns: map[uint32]clocks{}, exprs: map[expr.Expr]clocks{}, values: map[uint32][]expr.Expr{},
-		meeting: map[*expr.Call]bool{}, met: set{},
+		meeting: map[*expr.Call]bool{}, met: set{}, zone: env.Session.Zone,
 	}
 	if _, err := rewriteUses(n, flow.visit); err != nil || len(flow.meeting) == 0 {
 		return n, err
@@ -35,6 +36,11 @@ func compareWithNow(_ context.Context, env *Env, n logical.Node) (logical.Node, 
 	})
 	if err != nil {
 		return nil, err
+	}
+	if flow.unsure && env.WarnValues != nil {
+		env.WarnValues(warning.TimeColumn.Newf("a timestamp is compared with the current time in the time zone %s "+
+			"without being converted, so the result is shifted if it was written with an offset or in another zone: "+
+			"use `$time`, or compare the column with the current time alone, directly on its table", flow.zone))
 	}
 	return t.arranged(n, nil), nil
 }
@@ -92,7 +98,7 @@ func (t *twinner) node(n logical.Node) logical.Node {
 }
 
 func (t *twinner) needsTwin(f logical.Field) bool {
-	return t.met[f.ID] && t.columns[f.ID]&ofStored != 0
+	return t.met[f.ID] && t.columns[f.ID]&(ofStored|untraced) == ofStored
 }
 
 func (t *twinner) twin(f logical.Field) logical.Field {
@@ -109,9 +115,12 @@ func (t *twinner) twin(f logical.Field) logical.Field {
 
 // twinValue returns the value of the twin of the column f, whose own value is e, or nil if it gets none.
 func (t *twinner) twinValue(f logical.Field, e expr.Expr) expr.Expr {
+	if !t.needsTwin(f) {
+		return nil
+	}
 	_, isColumn := e.(*expr.Column)
-	mayBeMask := !isColumn && t.env.hidesData() // its values in several zones would reveal the time
-	if !t.needsTwin(f) || mayBeMask {
+	if mayBeMask := !isColumn && t.env.hidesData(); mayBeMask { // its values in several zones would reveal the time
+		t.unsure = t.unsure || t.of(e)&offClock != 0
 		return nil
 	}
 	if datatype.IsNested(f.T) {
@@ -172,15 +181,19 @@ func (t *twinner) onSessionClock(x expr.Expr, zone string, text expr.Expr) expr.
 	return converted
 }
 
+func hasRecords(s *logical.Scan) bool {
+	return s.Table.Handler == "" && s.Table.Version == nil && serde.HasRecords(s.Table.Format.Reader())
+}
+
 func (t *twinner) scan(s *logical.Scan) logical.Node {
-	event, table := eventtime.Of(s.Table), s.Table
+	event := eventtime.Of(s.Table)
 	if t.meetsEventTime(s, event) {
 		s = new(*s)
 		s.Divides = divider(s, t.env.Session)
 	}
 	wider := new(*s)
 	var record expr.Expr
-	if table.Handler == "" && table.Version == nil && serde.HasRecords(table.Format.Reader()) {
+	if hasRecords(s) {
 		record = addColumn(t.env, wider, offsetSource, logical.Line)
 	}
 	n := t.extended(s, s.Fields(), func(i int, column expr.Expr) expr.Expr {

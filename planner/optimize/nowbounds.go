@@ -45,11 +45,16 @@ func onEitherClock(cond expr.Expr, session *time.Location) expr.Expr {
 	}))
 }
 
-// divider returns logical.Scan.Divides for the filters of s.
+// divider returns logical.Scan.Divides for the filters of s. Filters that treat all of the past alike are about
+// times to come, of which the age of a file tells nothing.
 func divider(s *logical.Scan, session *funcs.Session) func(first, last time.Time) bool {
-	return func(first, last time.Time) bool {
+	divides := func(first, last time.Time) bool {
 		before, after := outcomesAt(s, first, session), outcomesAt(s, last, session)
 		return len(before) == 0 || !slices.Equal(before, after)
+	}
+	justNow := session.Now.In(session.Zone).Add(-time.Second)
+	return func(first, last time.Time) bool {
+		return divides(time.Unix(0, 0).UTC(), justNow) && divides(first, last)
 	}
 }
 

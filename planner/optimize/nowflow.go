@@ -3,6 +3,7 @@ package optimize
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -17,7 +18,7 @@ import (
 // This file finds the places of a plan where values from files meet the current time.
 
 // clocks says which times a value is computed from.
-type clocks uint8
+type clocks uint16
 
 const (
 	ofRow     clocks = 1 << iota // any value of a record
@@ -27,6 +28,8 @@ const (
 	zoneShown                    // an instant that is shown in another zone, which matters once it loses that zone
 	rowAsUTC                     // a number for which the time of a row was taken to be in UTC
 	nowAsUTC                     // likewise for the current time
+	offClock                     // it is from a column whose timestamps may be on another clock than the session's
+	untraced                     // no twin can follow it, or it may be an absolute time, whose meaning a twin would change
 )
 
 // in returns the clocks of a column or field of type t, within something that has the clocks c.
@@ -39,11 +42,13 @@ func (c clocks) in(t arrow.DataType) clocks {
 
 // nowFlow follows times through a plan.
 type nowFlow struct {
+	zone    *time.Location // of the session
 	columns map[uint32]clocks
 	exprs   map[expr.Expr]clocks
 	values  map[uint32][]expr.Expr // what each column is computed from
-	meeting map[*expr.Call]bool    // the comparisons and differences of a time of a row and the current time
+	meeting map[*expr.Call]bool    // where a time of a row meets the current time; true if it is converted there
 	met     set                    // the columns that these depend on
+	unsure  bool                   // a timestamp that may need a conversion meets the current time without one
 }
 
 func usesNow(n logical.Node) (found bool) {
@@ -59,6 +64,16 @@ func eachExpr(n logical.Node, f func(expr.Expr)) {
 		f(e)
 		return e
 	})
+	if w, ok := n.(*logical.Window); ok && w.Pattern != nil {
+		for _, v := range slices.Concat(w.Pattern.Operands, w.Pattern.Measures) {
+			for _, e := range v.Args {
+				f(e)
+			}
+		}
+		for _, e := range w.Pattern.Defines {
+			f(e)
+		}
+	}
 }
 
 // visit must get the inputs of a node first.
@@ -68,9 +83,23 @@ func (f *nowFlow) visit(n logical.Node) (logical.Node, error) {
 		f.visitScan(n)
 	case *logical.Project:
 		f.define(n.Out, n.Exprs)
+	case *logical.Values:
+		for _, row := range n.Rows {
+			f.define(n.Fields(), row)
+		}
+		f.noteAlternatives(n.Fields())
 	case *logical.Union, *logical.Shared:
 		for _, in := range n.Inputs() {
 			f.define(n.Fields(), logical.Columns(in.Fields()))
+		}
+		f.noteAlternatives(n.Fields())
+	case *logical.SetOp:
+		for i, column := range logical.Columns(n.Left.Fields()) {
+			f.defineUntraced(n.Out[i], column)
+		}
+	case *logical.Transform:
+		for _, out := range n.Out {
+			f.defineUntraced(out, n.Args...)
 		}
 	case *logical.Aggregate:
 		f.define(n.Out, n.Keys)
@@ -88,6 +117,14 @@ func (f *nowFlow) visit(n logical.Node) (logical.Node, error) {
 		for _, call := range n.Calls {
 			f.defineChoice(call.Out, call.Args)
 		}
+		if p := n.Pattern; p != nil {
+			for i, c := range p.Columns {
+				f.defineUntraced(c, p.Inputs[i])
+			}
+			for _, v := range slices.Concat(p.Operands, p.Measures) {
+				f.defineUntraced(v.Out, v.Args...)
+			}
+		}
 	}
 	eachExpr(n, func(e expr.Expr) { f.of(e) })
 	return n, nil
@@ -101,10 +138,14 @@ func groupingKeys(n *logical.GroupingSets) (keys []expr.Expr) {
 }
 
 func (f *nowFlow) visitScan(s *logical.Scan) {
+	event, mayHaveOffsets := eventtime.Of(s.Table), hasRecords(s) && !eventtime.IsUTC(f.zone)
 	for _, c := range s.Columns {
 		switch c.Source {
 		case logical.Data, logical.EventTimeUTC, logical.Line:
 			f.columns[c.Field.ID] = (ofRow | ofStored).in(c.Field.T)
+			if zone := event.ZoneOf(c.Field.Name); mayHaveOffsets || zone != "" && zone != f.zone.String() {
+				f.columns[c.Field.ID] |= offClock
+			}
 		case logical.EventTime:
 			f.columns[c.Field.ID] = ofRow
 		}
@@ -119,12 +160,54 @@ func (f *nowFlow) define(out []logical.Field, values []expr.Expr) {
 	}
 }
 
-// defineChoice is define for aggregates and window functions that return one of their values, such as max and lag.
+// defineUntraced is define for a column that gets no twin.
+func (f *nowFlow) defineUntraced(out logical.Field, from ...expr.Expr) {
+	f.define(slices.Repeat([]logical.Field{out}, len(from)), from)
+	if f.columns[out.ID]&ofStored != 0 {
+		f.columns[out.ID] |= untraced
+	}
+}
+
+// defineChoice is define for aggregates and window functions. Those like max and lag get twins.
 func (f *nowFlow) defineChoice(out logical.Field, args []expr.Expr) {
 	if len(args) > 0 && datatype.Equal(out.T, args[0].Type()) && !datatype.IsNested(out.T) {
 		f.define([]logical.Field{out}, args[:1])
+	} else if isCount := datatype.IsInteger(out.T); !isCount {
+		f.defineUntraced(out, args...)
 	}
 }
+
+// noteAlternatives is for columns that have one of their values in each row.
+func (f *nowFlow) noteAlternatives(out []logical.Field) {
+	for _, c := range out {
+		if f.mixesAbsolute(f.values[c.ID]) {
+			f.columns[c.ID] |= untraced
+		}
+	}
+}
+
+// mixesAbsolute reports whether one of the values counts from now, and another is an absolute time.
+func (f *nowFlow) mixesAbsolute(values []expr.Expr) bool {
+	isRelative := func(e expr.Expr) bool { return f.of(e)&ofNow != 0 }
+	isAbsolute := func(e expr.Expr) bool {
+		return f.of(e) == 0 && !expr.IsNull(e) && !datatype.Equal(e.Type(), datatype.Bool)
+	}
+	return slices.ContainsFunc(values, isRelative) && slices.ContainsFunc(values, isAbsolute)
+}
+
+// losesTrace reports whether e chooses between a relative and an absolute time, or nests a stored one.
+func (f *nowFlow) losesTrace(e expr.Expr) bool {
+	parts := expr.Children(e)
+	isStored := func(e expr.Expr) bool { return f.of(e)&ofStored != 0 && !datatype.IsNested(e.Type()) }
+	if datatype.IsNested(e.Type()) && slices.ContainsFunc(parts, isStored) {
+		return true
+	}
+	call, isCall := e.(*expr.Call)
+	chooses := !isCall || slices.Contains(choosers, dialect.PlainName(call.Name))
+	return chooses && f.mixesAbsolute(parts)
+}
+
+var choosers = []string{"greatest", "least", "coalesce", "nvl", "nvl2", "ifnull", "if", "in", "array"}
 
 func (f *nowFlow) of(e expr.Expr) clocks {
 	if col, ok := e.(*expr.Column); ok {
@@ -140,10 +223,15 @@ func (f *nowFlow) of(e expr.Expr) clocks {
 		meet = meet || c&ofRow != 0 && all&ofNow != 0 || c&ofNow != 0 && all&ofRow != 0
 		all |= c
 	}
+	if f.losesTrace(e) {
+		all |= untraced
+	}
 	if call, ok := e.(*expr.Call); ok && meet && relates(call) {
 		onOneClock := (all&rowAsUTC == 0) == (all&nowAsUTC == 0)
 		if onOneClock && all&zoneNamed == 0 {
-			f.meeting[call] = true
+			const doubtful = ofStored | offClock | untraced
+			f.meeting[call] = all&untraced == 0
+			f.unsure = f.unsure || all&doubtful == doubtful
 			f.noteMet(call)
 		}
 		all = 0

@@ -18,10 +18,11 @@ import (
 // statistics show that enough rows sort at or before some value, a file range whose rows all sort after that value can
 // be skipped.
 type firstRows struct {
-	column                 *column // the first key
-	count                  int64
-	descending, nullsFirst bool
-	last                   bound // no row after it is among the first; unknown until Foresee finds one
+	column     *column // the first key
+	count      int64
+	descending bool
+	nullsFirst bool  // rows in which the column is NULL may come first
+	last       bound // no row after it is among the first; unknown until Foresee finds one
 }
 
 // bound refers to one value in an Arrow array. The zero value means that the bound is unknown.
@@ -42,7 +43,7 @@ func (s *Scan) findFirstRows(n *winnowpb.Node) error {
 	keys, count := firstKeys(n)
 	var all []*firstRows
 	for _, key := range keys {
-		c, err := s.columnBelow(n, key.Expr)
+		c, replacesNulls, err := s.columnBelow(n, key.Expr)
 		if c == nil {
 			return err
 		}
@@ -50,7 +51,8 @@ func (s *Scan) findFirstRows(n *winnowpb.Node) error {
 		if isOtherAggregate || s.use(c, bounds.Range) == 0 {
 			return nil
 		}
-		all = append(all, &firstRows{column: c, count: count, descending: key.Descending, nullsFirst: key.NullsFirst})
+		nullsFirst := key.NullsFirst || replacesNulls
+		all = append(all, &firstRows{column: c, count: count, descending: key.Descending, nullsFirst: nullsFirst})
 	}
 	s.first = append(s.first, all...)
 	return nil
@@ -73,25 +75,30 @@ func firstKeys(n *winnowpb.Node) (keys []*winnowpb.SortKey, count int64) {
 }
 
 // columnBelow returns the column of the scan that an expression of n reads, if only projections lie between them.
-func (s *Scan) columnBelow(n *winnowpb.Node, key *winnowpb.Expr) (*column, error) {
+// replacesNulls is set for a time that has another value where the column is NULL.
+func (s *Scan) columnBelow(n *winnowpb.Node, key *winnowpb.Expr) (_ *column, replacesNulls bool, _ error) {
 	for n = n.Inputs[0]; n.GetProject() != nil; n = n.Inputs[0] {
 		col, ok := key.Kind.(*winnowpb.Expr_Column)
 		if !ok {
-			return nil, nil
+			return nil, false, nil
 		}
 		key = n.GetProject().Exprs[col.Column]
 	}
 	if n.GetScan() != s.spec {
-		return nil, nil
+		return nil, false, nil
 	}
 	e, err := expr.FromProto(key)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
-	if col, ok := s.overColumns(e).(*expr.Column); ok {
-		return s.columns[col.Index], nil
+	e = s.overColumns(e)
+	if call, ok := e.(*expr.Call); ok && call.Name == "coalesce" {
+		e, replacesNulls = call.Args[0], true
 	}
-	return nil, nil
+	if col, ok := e.(*expr.Column); ok && (!replacesNulls || s.columns[col.Index].ofTime) {
+		return s.columns[col.Index], replacesNulls, nil
+	}
+	return nil, false, nil
 }
 
 // excludeBeyondFirst marks the file ranges that have none of the first rows in any of the orders.

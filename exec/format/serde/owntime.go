@@ -52,6 +52,8 @@ type ownTimeDecoder struct {
 	dated    []byte                      // buffer
 	formatOf func(line []byte) *Inferred // nil until a line may be a stray
 	saved    colbuf.SavedCounts
+
+	waryBytes int // how much is still to be decoded in small pieces
 }
 
 func (t *Table) newOwnTimeDecoder(need Need, place int) (_ Decoder, err error) {
@@ -123,18 +125,40 @@ func (d *ownTimeDecoder) withYear(text []byte) []byte {
 	return d.dated
 }
 
-// DecodeChunk implements ChunkDecoder. Only single records can be matched with their rows, so a chunk in which a time
-// is missing is decoded again.
+// DecodeChunk implements ChunkDecoder. Only single records can be matched with their rows, so a piece in which a time
+// is missing is decoded again. More such records are likely to follow, so the next pieces are small.
 func (d *ownTimeDecoder) DecodeChunk(b []byte, out *colbuf.Columns) error {
-	if chunks, ok := d.others.Decoder.(ChunkDecoder); ok {
+	const smallPiece, wariness = 1 << 10, 1 << 20
+	framing := d.reader.Framing
+	chunks, ok := d.others.Decoder.(ChunkDecoder)
+	if !ok {
+		return decodeEach(d, framing, b, out)
+	}
+	for len(b) > 0 {
+		n, isSmall := len(b), d.waryBytes > 0
+		if isSmall && n > smallPiece {
+			if n = framing.Last(b[:smallPiece]); n == 0 {
+				_, n = framing.Next(b, true)
+			}
+		}
 		d.saved.Save(out)
-		if err := chunks.DecodeChunk(b, d.begin(out)); err != nil || !d.lacksTime(out) {
+		err := chunks.DecodeChunk(b[:n], d.begin(out))
+		if err != nil || !d.lacksTime(out) {
 			d.end(out)
+			d.waryBytes -= n
+		} else {
+			d.saved.Undo(out, out.Rows())
+			if d.waryBytes = wariness; !isSmall {
+				continue
+			}
+			err = decodeEach(d, framing, b[:n], out)
+		}
+		if err != nil {
 			return err
 		}
-		d.saved.Undo(out, out.Rows())
+		b = b[n:]
 	}
-	return decodeEach(d, d.reader.Framing, b, out)
+	return nil
 }
 
 func (d *ownTimeDecoder) begin(out *colbuf.Columns) *colbuf.Columns {

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/winnowdb/winnow/exec/format/logfields"
 	"github.com/winnowdb/winnow/exec/text/logtime"
@@ -71,15 +72,17 @@ func (f *timeFinder) find(rec []byte) []byte {
 	return nil
 }
 
-// isEventTime reports whether text is a time. A number must be a recent one, since it may be a duration.
+// isEventTime reports whether text is a time, and no mere date. A number must be recent, since it may be a duration.
 func isEventTime(text []byte) bool {
 	const year2001, year2050 = 978307200, 2524608000
 	if len(text) == 0 {
 		return false
 	}
 	s, ok := logtime.Parse(text)
-	isNumber := len(bytes.TrimLeft(text, "0123456789.")) == 0
-	return ok && (!isNumber || s.Sec >= year2001 && s.Sec < year2050)
+	if isNumber := len(bytes.TrimLeft(text, "0123456789.")) == 0; isNumber {
+		return ok && s.Sec >= year2001 && s.Sec < year2050
+	}
+	return ok && len(text) > len(time.DateOnly)
 }
 
 // completed returns a date with its clock, or seconds with their nanoseconds, or nil.

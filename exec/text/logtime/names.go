@@ -65,25 +65,16 @@ var SecondParts = [][2]string{
 	{"epochsecond", "nanoofsecond"}, {"seconds", "nanos"},
 }
 
-// NoRank is the Rank of a name that does not suggest the time of an event.
+// NoRank is the Rank of a name that may stand for something else than the time of the event, such as created_at.
 const NoRank = 1000
 
 // Rank returns the lower a number, the more likely a field with this name holds the time of its event.
 func Rank(name string) int {
-	usual := slices.Index(UsualNames, Key(name))
-	switch last := name[strings.LastIndexByte(name, '.')+1:]; {
-	case IsOtherTime(name):
-		return NoRank
-	case usual >= 0:
+	if usual := slices.Index(UsualNames, Key(name)); usual >= 0 {
 		return usual
-	case name == "t":
+	}
+	if name == "t" {
 		return len(UsualNames)
-	case HasStampWord(name) && last == name:
-		return len(UsualNames) + 1
-	case HasStampWord(name), slices.Contains(UsualNames, Key(last)):
-		return len(UsualNames) + 2
-	case HasTimeWord(name):
-		return len(UsualNames) + 3
 	}
 	return NoRank
 }
