@@ -47,10 +47,11 @@ func (d *doctor) extendByFooter(t *catalog.Table, f columnar.File) {
 	}
 	for _, c := range columnar.StoredColumns(f) {
 		if at := slices.IndexFunc(t.Columns, func(old catalog.Column) bool { return old.Name == c.Name }); at >= 0 {
-			t.Columns[at].Type = columnar.Widened(t.Columns[at].Type, c.Type)
-			if at < len(d.t.Columns) { // declared types stay
-				t.Columns[at].Type = columnar.Extended(d.t.Columns[at].Type, t.Columns[at].Type)
+			combine := columnar.Widened
+			if at < len(d.t.Columns) { // declared types stay, if they can
+				combine = columnar.Extended
 			}
+			t.Columns[at].Type = combine(t.Columns[at].Type, c.Type)
 		} else if !t.Has(c.Name) && c.Name != columnar.RowNumbers {
 			t.Columns = append(t.Columns, catalog.Column{Name: c.Name, Type: c.Type})
 		}

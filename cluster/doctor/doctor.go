@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -212,6 +213,9 @@ func (d *doctor) hasOwnFinding(e Fault) bool {
 // what the table lacks for the others.
 func (d *doctor) footers(ctx context.Context, files []File) (readable bool, err error) {
 	failed, first, extended := 0, "", d.t.Clone()
+	for i, c := range d.t.Columns {
+		extended.Columns[i].Type = meaning.SeenType(d.t.Table, c)
+	}
 	for _, f := range files {
 		own := d.t
 		if own.Table, err = f.spec.Defined(d.t.Table); err != nil {

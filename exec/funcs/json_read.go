@@ -2,6 +2,7 @@ package funcs
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -15,13 +16,10 @@ import (
 // ParseJSONAs is the name of a function that only plans use. Given a string and a type name, it computes Athena's CAST(json_parse(text) AS type).
 const ParseJSONAs = "json_parse as"
 
-// JSONAs is the name of a function that only plans use. It is like json_read for a container of strings, but keeps the
-// text of numbers, objects and arrays, and allows no text after the value.
-const JSONAs = "json as"
-
 var parseJSONAs = []Scalar{
 	{Name: ParseJSONAs, Bind: bindJSONRead(ParseJSONAs, func(t arrow.DataType) Kernel { return readJSON(t, afterJSONParse) })},
-	{Name: JSONAs, Bind: bindJSONRead(JSONAs, func(t arrow.DataType) Kernel { return readJSON(t, verbatimJSON) })},
+	{Name: JSONAs, Bind: bindInferredJSON(JSONAs)},
+	{Name: JSONDeclared, Bind: bindInferredJSON(JSONDeclared)},
 }
 
 // jsonRules says how JSON text is read as a type.
@@ -29,7 +27,6 @@ type jsonRules uint8
 
 const (
 	lenientJSON    jsonRules = iota // what does not fit is NULL
-	verbatimJSON                    // see JSONAs
 	trinoJSON                       // text that is not JSON or does not fit the type is an error
 	afterJSONParse                  // likewise, and members are sorted, and no text may follow the value
 )
@@ -61,7 +58,7 @@ func FromJSON(t arrow.DataType) Kernel { return readJSON(t, trinoJSON) }
 
 // readJSON parses JSON text as type t.
 func readJSON(t arrow.DataType, rules jsonRules) Kernel {
-	trino, parse, verbatim := rules >= trinoJSON, rules == afterJSONParse, rules == verbatimJSON
+	trino, parse := rules >= trinoJSON, rules == afterJSONParse
 	if asWritten := withTextKeys(t); trino && !datatype.Equal(asWritten, t) {
 		return then(readJSON(asWritten, rules), athenaCast(asWritten, t)) // "1" and "01" must not both become keys
 	}
@@ -70,7 +67,7 @@ func readJSON(t arrow.DataType, rules jsonRules) Kernel {
 		b := datatype.NewBuilder(c.Mem, t)
 		defer b.Release()
 		b.Reserve(n)
-		column, r := newJSONColumn(b, t), jsonReader{trino: trino, verbatim: verbatim, jsonWriter: jsonWriter{sorted: parse}}
+		column, r := newJSONColumn(b, t), jsonReader{trino: trino, jsonWriter: jsonWriter{sorted: parse}}
 		counted := 0 // of the capacity of the tree, as scratch
 		for i := range n {
 			c.everyFewRows(i)
@@ -87,7 +84,7 @@ func readJSON(t arrow.DataType, rules jsonRules) Kernel {
 				return nil, diag.Errorf(diag.BadValue, `"%s" is not JSON`, doc).WithHint("TRY(…) returns NULL instead")
 			case !ok && trino:
 				return nil, diag.Errorf(diag.BadValue, "%q is not valid JSON, so it cannot be cast to %s", doc, athenaName(t))
-			case !ok, verbatim && !r.tree.isAll():
+			case !ok:
 				b.AppendNull()
 				continue
 			}
@@ -145,7 +142,8 @@ type jsonReader struct {
 	trino  bool    // values are read as Trino reads them: numbers are rounded, structs may be given as arrays
 	misfit bool    // a value has not fitted its type
 
-	verbatim bool // see JSONAs
+	verbatim   bool // see JSONAs
+	unknownKey bool // a member had no field
 }
 
 // read appends node k to c.
@@ -200,13 +198,19 @@ func (r *jsonReader) fields(c *jsonColumn, k int32) {
 	} else {
 		first := r.pushMembers(k, r.sorted)
 		for _, m := range r.members[first:] {
-			name := asString(r.name(m))
+			name, isKnown := asString(r.name(m)), false
 			for f, field := range c.names {
-				yields := r.verbatim && r.found[base+f] != 0 && field != name // as in tables, p is not read from P too
-				if strings.EqualFold(field, name) && !yields {
+				if !strings.EqualFold(field, name) {
+					continue
+				}
+				isKnown = true
+				// As in tables, p is not read from P too.
+				yields := r.verbatim && field != name && (r.found[base+f] != 0 || slices.Contains(c.names, name))
+				if !yields {
 					r.found[base+f] = m.value
 				}
 			}
+			r.unknownKey = r.unknownKey || !isKnown
 		}
 		r.members = r.members[:first]
 	}
@@ -259,6 +263,8 @@ func (r *jsonReader) scalar(c *jsonColumn, k int32, kind byte) bool {
 		r.text = r.node(r.text[:0], k)
 	}
 	switch {
+	case r.verbatim:
+		return r.verbatimScalar(c)
 	case !r.trino, c.json:
 	case c.integer && kind == '"':
 		if _, err := strconv.ParseInt(asString(r.text), 10, 64); err != nil {

@@ -101,6 +101,12 @@ func (f field) evidence(like, unlike field) (weight int) {
 	return weight
 }
 
+// isDefault reports whether f is one character throughout, such as 0. Unrelated fields often are, above all new ones.
+func (f field) isDefault() bool {
+	values := f[len(f)-1]
+	return len(values) > 1 && len(values[0]) == 1 && among(values, values[:1]) == len(values)
+}
+
 // movedField returns the positions in both files of a field that has moved. They are equal if none has, or if the first
 // read fields have stayed.
 func movedField(narrow, wide []field, read int) (from, to int) {
@@ -108,7 +114,11 @@ func movedField(narrow, wide []field, read int) (from, to int) {
 		weight, i := 0, len(narrow)-1
 		// An insertion moves all later fields, so the last one that has stayed ends the search.
 		for ; i >= 0 && narrow[i].evidence(wide[i], wide[i+by]) == 0; i-- {
-			if moved := narrow[i].evidence(wide[i+by], wide[i]); moved > 0 {
+			f := narrow[i]
+			if f.isDefault() {
+				f = f[:1] // only its kind counts
+			}
+			if moved := f.evidence(wide[i+by], wide[i]); moved > 0 {
 				weight += moved
 				from = i
 			}

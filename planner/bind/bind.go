@@ -94,6 +94,8 @@ type Env struct {
 	MayExist func(name string) bool
 	// Searched is like MayExist, but also reports a search that was complete.
 	Searched func(name string) bool
+	// KeptStrings is filled with the empty columns of guessed tables that are used as text. It must outlast restarts.
+	KeptStrings map[string]bool
 	// Expanded is called when * or a pattern is expanded to columns. It may be nil.
 	Expanded func()
 	// Incomparable is called with each string that is compared with a value of a type that cannot hold it. It may be nil.
@@ -206,7 +208,7 @@ func newBinder(env *Env) *binder {
 		fractions: newFractions(), growth: newGrowth(env.Context), levels: newLevels(env),
 		conversions: conversions{inspected: map[expr.Expr]bool{}},
 		compared:    map[*ast.Literal]bool{}, warned: map[warning.Warning]bool{},
-		session: env.Session, decimalParams: map[*ast.Param]bool{}, tracing: tracing{asText: textPlaces{}},
+		session: env.Session, decimalParams: map[*ast.Param]bool{}, tracing: newTracing(),
 		sources: map[uint32]source{}}
 }
 

@@ -339,7 +339,7 @@ func (p *exprContext) binary(e *ast.Binary) (expr.Expr, error) {
 	for i := len(chain) - 1; i >= 0 && err == nil; i-- {
 		var y expr.Expr
 		c, isCall := x.(*expr.Call)
-		beginsChain := isCall && c.Name == "concat" && c.At.Start == chain[i].Span().Start
+		beginsChain := isCall && c.Name == "concat" && !p.b.isJSON(c) && c.At.Start == chain[i].Span().Start
 		if beginsChain && chain[i].Op == ast.OpConcat {
 			// a || b || c is one call, however long the chain.
 			operands := []ast.Expr{chain[i].R}
@@ -380,8 +380,12 @@ func (b *binder) operator(op ast.Op, x, y expr.Expr, at diag.Span) (expr.Expr, e
 	var e expr.Expr
 	switch op {
 	case ast.OpConcat:
-		if e = b.textOverload(m, b.own("concat"), []expr.Expr{x, y}); e == nil {
-			e = m.Call(b.own("concat"), x, y)
+		both, err := b.withArrays(b.own("concat"), []expr.Expr{x, y})
+		if err != nil {
+			return nil, err
+		}
+		if e = b.textOverload(m, b.own("concat"), both); e == nil {
+			e = m.Call(b.own("concat"), both...)
 		}
 	case ast.OpDistinct:
 		e = m.Call("not", m.Call("<=>", b.comparedFractions(m.unpadded(x, y), m.unpadded(y, x))...))

@@ -110,6 +110,7 @@ func (g *grouping) rewrite(e expr.Expr) (expr.Expr, error) {
 		return g.keys[i].out.Column(e.Span()), nil
 	}
 	if c, ok := e.(*expr.Column); ok && g.source[c.ID] {
+		g.wantKeysAsText(c)
 		return nil, diag.At(c.At, diag.Type, "expression not in GROUP BY key: %s", c.Name).
 			WithHint("add it to GROUP BY, or take one value of the group: max(%s)", c.Name)
 	}

@@ -121,7 +121,7 @@ func (p *exprContext) tableFunction(input logical.Node, call *ast.Call, names []
 	if args, err = p.b.withDocument(f.Name, args); err != nil {
 		return nil, err
 	}
-	return withContainers(p.b, args, names, func(args []expr.Expr) (*logical.Generate, error) {
+	return withContainers(p.b, args, names, meaning.WarnOfWords, func(args []expr.Expr) (*logical.Generate, error) {
 		return p.tableCall(input, call, args, names)
 	})
 }

@@ -22,29 +22,38 @@ import (
 
 // The types of an inferred table come from a sample, which must not decide whether a statement is valid. This file
 // traces expressions to their places in such tables. If a use does not fit the type of a place, the statement is bound
-// again with a table that reads the place as text. sampled.go binds the uses.
+// again with a table that reads its column as text. sampled.go binds such uses, and restored.go the others.
 
 // place is a column of an inferred table, or a part of one.
 type place struct {
 	table *sampledTable
 	steps []string // as for meaning.ShapeAt
+
+	restoredAt reference // where the value last got its declared type back
+	staysText  bool      // the declared type does not describe the value
 }
+
+func (p place) name() string { return strings.Join(p.steps, ".") }
 
 type sampledTable struct {
 	*catalog.Table
-	key     string // in textPlaces
-	hasJSON bool
+	key      string // the same in each binding
+	hasJSON  bool
+	declared map[string]arrow.DataType // the types of the columns that are read as text
 }
-
-// textPlaces has the steps of the places that a statement reads as text, by table.
-type textPlaces map[string][][]string
 
 // tracing is the state of this file.
 type tracing struct {
-	places    [][]place // by expr.Origin.Places - 1
-	asText    textPlaces
-	bindAgain bool        // asText has grown
-	operands  []expr.Expr // of the expressions that are being bound; nil for one that has failed
+	places    [][]place           // by expr.Origin.Places - 1
+	asText    map[string][]string // the columns that are read as text, by the key of their table
+	keepsText map[reference]bool
+	readWhole map[reference][]place // the objects and arrays that are restored
+	bindAgain bool                  // more text is wanted
+	operands  []expr.Expr           // of the expressions that are being bound; nil for one that has failed
+}
+
+func newTracing() tracing {
+	return tracing{asText: map[string][]string{}, keepsText: map[reference]bool{}, readWhole: map[reference][]place{}}
 }
 
 // bindFitting calls bind with new binders until the tables fit the statement.
@@ -60,10 +69,11 @@ func bindFitting[T any](env *Env, bind func(*binder) (T, error)) (T, error) {
 			err = refusals[d.Span] // the first names the types that DESCRIBE shows
 		}
 		if !b.bindAgain {
+			b.closeShapes()
 			return bound, err
 		}
 		next := newBinder(env)
-		next.asText, next.warned = b.asText, b.warned
+		next.asText, next.keepsText, next.warned = b.asText, b.keepsText, b.warned
 		b = next
 	}
 }
@@ -75,20 +85,35 @@ func (b *binder) scan(t *catalog.Table, alias string, at diag.Span) relation {
 		return b.scanAsDeclared(t, alias, at)
 	}
 	key := fmt.Sprintln(t.FullName(), t.Location, b.views, b.foreignText) // no user may change what a rule reads
-	if b.asText[key] != nil {
-		t = t.Clone()
-	}
-	for _, steps := range b.asText[key] {
-		meaning.ReadAsText(t, steps)
-	}
-	table := &sampledTable{t, key, serde.MayMeetJSON(t.Format.Reader(), props)}
+	table := &sampledTable{key: key, hasJSON: serde.MayMeetJSON(t.Format.Reader(), props)}
+	t, kept := b.withStringsKept(t)
+	t, table.declared = withText(t, b.asText[key])
 	n, stated := b.scanAsDeclared(t, alias, at).node.(*logical.Scan), property.Stated.Get(props)
+	table.Table = n.Table
+	for _, name := range kept { // the scan does not wait for their values
+		delete(n.Table.Props, property.Mostly.For(name).Key)
+	}
 	for i, c := range n.Columns {
 		if c.Source == logical.Data && !slices.Contains(stated, c.Field.Name) {
-			n.Columns[i].Field.Places = b.numbered([]place{{table, []string{c.Field.Name}}})
+			n.Columns[i].Field.Places = b.numbered([]place{{table: table, steps: []string{c.Field.Name}}})
 		}
 	}
 	return relation{node: n, cols: columnsOf(n, alias)}
+}
+
+// withText returns t with the named columns as strings, and their former types.
+func withText(t *catalog.Table, columns []string) (*catalog.Table, map[string]arrow.DataType) {
+	if columns == nil {
+		return t, nil
+	}
+	out, typeOf, declared := t.Clone(), meaning.ColumnTypes(t), map[string]arrow.DataType{}
+	for i, c := range t.Columns {
+		if slices.Contains(columns, c.Name) && !datatype.IsText(c.Type) {
+			declared[c.Name] = typeOf(c)
+			meaning.ReadAsText(out, i)
+		}
+	}
+	return out, declared
 }
 
 // numbered returns the value of expr.Origin.Places for places.
@@ -102,7 +127,18 @@ func (b *binder) numbered(places []place) int32 {
 
 func below(places []place, step string) (parts []place) {
 	for _, p := range places {
-		parts = append(parts, place{p.table, append(slices.Clip(p.steps), strings.ToLower(step))})
+		p.steps = append(slices.Clip(p.steps), strings.ToLower(step))
+		parts = append(parts, p)
+	}
+	return parts
+}
+
+// members is below for a.key, or else for a['key']. Only one of them has a type to restore.
+func members(places []place, key string, byDot bool) []place {
+	parts := below(places, key)
+	for i, p := range places {
+		isMap := p.declaredType().ID() == arrow.MAP
+		parts[i].staysText = p.staysText || (isMap == byDot && p.declaredType().ID() != arrow.NULL)
 	}
 	return parts
 }
@@ -133,13 +169,19 @@ func (b *binder) placesOf(x expr.Expr) []place {
 
 func (b *binder) placesOfCall(x *expr.Call) []place {
 	switch name := dialect.PlainName(x.Name); {
-	case name == funcs.JSONAs, name == funcs.WrittenValue:
+	case name == funcs.JSONDeclared, name == funcs.WrittenValue:
+		places := slices.Clone(b.placesOf(beforeText(x.Args[0])))
+		for i, p := range places {
+			places[i].restoredAt = p.referenceAt(x.At)
+		}
+		return places
+	case name == funcs.JSONAs:
 		return b.placesOf(beforeText(x.Args[0]))
 	case name == "getfield" && x.Args[0].Type().ID() == arrow.LIST:
 		return nil
 	case name == "getfield", name == "index", name == "element_at":
 		if key, isKey := expr.LiteralText(x.Args[1]); isKey {
-			return below(b.placesOf(x.Args[0]), key)
+			return members(b.placesOf(x.Args[0]), key, name == "getfield")
 		}
 		return b.placesWithin(x.Args[0])
 	case datatype.IsNested(x.T), name == expr.CastName, slices.Contains(choosers, name):
@@ -150,20 +192,28 @@ func (b *binder) placesOfCall(x *expr.Call) []place {
 
 // placesAmong returns the places of those sources that have the type t, each once.
 func (b *binder) placesAmong(t arrow.DataType, sources []expr.Expr) (all []place) {
+	hasOthers := false
 	for _, x := range sources {
 		if len(b.places) == 0 || x == nil || !datatype.Equal(x.Type(), t) {
 			continue
 		}
-		for _, p := range b.placesOf(x) {
-			if !slices.ContainsFunc(all, func(o place) bool { return o.table == p.table && p.hasSteps(o.steps) }) {
+		places := b.placesOf(x)
+		hasOthers = hasOthers || places == nil
+		for _, p := range places {
+			if !slices.ContainsFunc(all, p.equals) {
 				all = append(all, p)
 			}
 		}
 	}
+	for i := range all {
+		all[i].staysText = all[i].staysText || (hasOthers && datatype.IsText(t))
+	}
 	return all
 }
 
-func (p place) hasSteps(steps []string) bool { return slices.Equal(p.steps, steps) }
+func (p place) equals(o place) bool {
+	return p.table == o.table && slices.Equal(p.steps, o.steps) && p.restoredAt == o.restoredAt && p.staysText == o.staysText
+}
 
 // placesWithin returns the places of the items of an array, or of the values of a map.
 func (b *binder) placesWithin(x expr.Expr) []place {
@@ -209,15 +259,16 @@ func (b *binder) traceParams(args []expr.Expr, lambdas []expr.LambdaSource) []ex
 // wantText asks for a binding in which places are text.
 func (b *binder) wantText(places []place) {
 	for _, p := range places {
-		if !b.wantsText(p) {
-			b.asText[p.table.key] = append(b.asText[p.table.key], p.steps)
-			b.bindAgain = true
+		switch columns := b.asText[p.table.key]; {
+		case !slices.Contains(columns, p.steps[0]):
+			b.asText[p.table.key] = append(columns, p.steps[0])
+		case p.restoredAt != reference{} && !b.keepsText[p.restoredAt]:
+			b.keepsText[p.restoredAt] = true
+		default:
+			continue
 		}
+		b.bindAgain = true
 	}
-}
-
-func (b *binder) wantsText(p place) bool {
-	return slices.ContainsFunc(b.asText[p.table.key], p.hasSteps)
 }
 
 // areCorrected reports whether a value of another type at any of the places would restart the statement.

@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -27,7 +28,7 @@ func (b *binder) isJSON(x expr.Expr) bool {
 
 // textAt returns the text of x. If its type cannot give that, it asks for another binding and fails.
 func (b *binder) textAt(x expr.Expr) (expr.Expr, error) {
-	if datatype.IsText(x.Type()) {
+	if x = b.unrestored(x); datatype.IsText(x.Type()) {
 		return x, nil
 	}
 	places := b.placesOf(x)
@@ -42,8 +43,7 @@ func (b *binder) textAt(x expr.Expr) (expr.Expr, error) {
 func (b *binder) shapeAt(places []place) arrow.DataType {
 	shape := meaning.ShapeAt(places[0].table.Table, places[0].steps)
 	differs := func(p place) bool { return !datatype.Equal(shape, meaning.ShapeAt(p.table.Table, p.steps)) }
-	isMisused := !datatype.IsNested(shape) && slices.ContainsFunc(places, b.wantsText)
-	if isMisused || slices.ContainsFunc(places[1:], differs) {
+	if slices.ContainsFunc(places[1:], differs) {
 		return datatype.Void
 	}
 	return shape
@@ -51,7 +51,7 @@ func (b *binder) shapeAt(places []place) arrow.DataType {
 
 // textType returns the type for the text of the values at places.
 func (b *binder) textType(places []place) arrow.DataType {
-	return meaning.TextOf(b.shapeAt(places), strings.Join(places[0].steps, "."))
+	return meaning.TextOf(b.shapeAt(places), places[0].name())
 }
 
 // textStruct returns the type for the named members of the objects at places.
@@ -72,14 +72,18 @@ func fieldNames(shape arrow.DataType) (names []string) {
 	return names
 }
 
-// parsedAs returns the JSON value x as t, which is a container of strings. It is NULL where x is of another kind.
-func (b *binder) parsedAs(x expr.Expr, t arrow.DataType) (expr.Expr, error) {
+// parsedAs returns the JSON value x as the container t. It is NULL where x is of another kind.
+func (b *binder) parsedAs(x expr.Expr, t arrow.DataType, rule meaning.WordRule) (expr.Expr, error) {
 	text, err := b.textAt(x)
 	if err != nil {
 		return nil, err
 	}
 	b.meanings = true
-	parsed, err := meaning.NewCall(funcs.JSONAs, []expr.Expr{text, expr.String(datatype.Name(t))}, x.Span())
+	args := []expr.Expr{text, expr.String(datatype.Name(t))}
+	if rule == meaning.WarnOfWords {
+		args = append(args, expr.String(b.placesOf(x)[0].name()))
+	}
+	parsed, err := meaning.NewCall(funcs.JSONAs, args, x.Span())
 	if err != nil {
 		return nil, err
 	}
@@ -90,6 +94,10 @@ func (b *binder) parsedAs(x expr.Expr, t arrow.DataType) (expr.Expr, error) {
 func (b *binder) member(x expr.Expr, name ast.Ident) (expr.Expr, error) {
 	of := func(x expr.Expr) (expr.Expr, error) {
 		return meaning.NewCall("getfield", []expr.Expr{x, expr.String(name.Name)}, x.Span().Join(name.Span()))
+	}
+	x, err := b.holderOf(x, name)
+	if err != nil {
+		return nil, err
 	}
 	field, err := of(x)
 	refusal, isRefused := errors.AsType[*diag.Error](err)
@@ -121,7 +129,7 @@ func (b *binder) member(x expr.Expr, name ast.Ident) (expr.Expr, error) {
 	if ofItems {
 		t = datatype.Array(t)
 	}
-	if x, err = b.parsedAs(x, t); err != nil {
+	if x, err = b.parsedAs(x, t, meaning.AllowWords); err != nil {
 		return nil, err
 	}
 	if field, err = of(x); err != nil {
@@ -139,9 +147,11 @@ func (b *binder) noteKey(places []place, shape arrow.DataType, key string) {
 	if areCorrected(places) {
 		b.env.Unseen(key)
 	}
-	if hint := diag.DidYouMean(key, known); hint != "" && b.ownText() {
-		b.warn(warning.SuspiciousSQL.Newf("the sample of %s has no field %q: %s",
-			strings.Join(places[0].steps, "."), key, hint))
+	hint := diag.DidYouMean(key, known)
+	isUndeclared := !areCorrected(places) && shape.ID() != arrow.NULL
+	if (isUndeclared || hint != "") && b.ownText() {
+		b.warn(warning.SuspiciousSQL.Newf("the type of %s has no field %q: %s", places[0].name(), key,
+			cmp.Or(hint, "it is NULL unless the files have such a key")))
 	}
 }
 
@@ -167,6 +177,9 @@ func (b *binder) containersFor(x expr.Expr, isAlone bool, aliases []ast.Ident) [
 	places := b.placesOf(x)
 	shape, items := b.shapeAt(places), below(places, datatype.ItemStep)
 	list := datatype.Array(b.textType(items))
+	if t := b.shapeAt(items); areCorrected(places) && (datatype.IsNumeric(t) || t.ID() == arrow.BOOL) {
+		list = datatype.Array(t)
+	}
 	object := datatype.Map(datatype.String, b.textType(below(places, anyKey)))
 	if names := fieldNames(b.shapeAt(items)); names != nil {
 		return []arrow.DataType{list, datatype.Array(b.textStruct(items, names...)), object}
@@ -184,8 +197,10 @@ func (b *binder) containersFor(x expr.Expr, isAlone bool, aliases []ast.Ident) [
 }
 
 // withContainers calls bind with args. If that refuses their types, it tries JSON values as arrays and maps: each one
-// alone, and then all.
-func withContainers[T any](b *binder, args []expr.Expr, aliases []ast.Ident, bind func([]expr.Expr) (T, error)) (T, error) {
+// alone, and then all. rule applies to the values that are no arrays.
+func withContainers[T any](
+	b *binder, args []expr.Expr, aliases []ast.Ident, rule meaning.WordRule, bind func([]expr.Expr) (T, error),
+) (T, error) {
 	bound, refusal := bind(args)
 	if refusal == nil || diag.KindOf(refusal) != diag.Type || b.bindAgain {
 		return bound, refusal
@@ -197,7 +212,8 @@ func withContainers[T any](b *binder, args []expr.Expr, aliases []ast.Ident, bin
 			choices, types[i] = append(choices, []int{i}), b.containersFor(x, len(args) == 1, aliases)
 		}
 	}
-	if len(choices) > 1 {
+	isNested := func(x expr.Expr) bool { return datatype.IsNested(x.Type()) && b.isJSON(x) }
+	if len(choices) > 1 && !slices.ContainsFunc(args, isNested) { // else their text is tried first
 		choices = append(choices, slices.Concat(choices...))
 	}
 	for _, chosen := range choices {
@@ -212,7 +228,8 @@ func withContainers[T any](b *binder, args []expr.Expr, aliases []ast.Ident, bin
 				continue
 			}
 			for _, i := range chosen {
-				if tried[i], err = b.parsedAs(args[i], types[i][k]); err != nil {
+				t := types[i][k]
+				if tried[i], err = b.parsedAs(args[i], t, rule && t.ID() == arrow.LIST); err != nil {
 					return bound, refusal
 				}
 			}
@@ -239,7 +256,11 @@ func (b *binder) callOnSampled(name string, args []expr.Expr, bind func([]expr.E
 	if err != nil {
 		return nil, err
 	}
-	x, err := withContainers(b, args, nil, bind)
+	if args, err = b.withArrays(name, args); err != nil {
+		return nil, err
+	}
+	isLookup := slices.Contains([]string{"index", "element_at"}, dialect.PlainName(name)) // as a.b, it may find nothing
+	x, err := withContainers(b, args, nil, meaning.WordRule(!isLookup), bind)
 	if err != nil || !b.isJSON(args[0]) {
 		return x, err
 	}
@@ -257,17 +278,45 @@ func (b *binder) callOnSampled(name string, args []expr.Expr, bind func([]expr.E
 	return x, nil
 }
 
+// withArrays returns args with JSON text parsed, if it has the shape of arrays and the function takes both.
+func (b *binder) withArrays(function string, args []expr.Expr) ([]expr.Expr, error) {
+	hasArrays := func(x expr.Expr) bool {
+		return datatype.IsText(x.Type()) && b.isJSON(x) && b.shapeAt(b.placesOf(x)).ID() == arrow.LIST
+	}
+	if !slices.ContainsFunc(args, hasArrays) {
+		return args, nil
+	}
+	isScalar := func(x expr.Expr) bool { return !datatype.IsNested(x.Type()) && !hasArrays(x) }
+	name := b.usualName(function)
+	takesBoth := b.d.Functions != "" && (name == "concat" || name == "reverse")
+	givesArray := takesBoth && !slices.ContainsFunc(args, isScalar)
+	args = slices.Clone(args)
+	for i, x := range args {
+		m := build(x.Span())
+		switch {
+		case !hasArrays(x):
+		case givesArray:
+			args[i], m.Err = b.parsedAs(x, b.containersFor(x, false, nil)[0], meaning.WarnOfWords)
+		case name == "concat_ws" && i > 0:
+			args[i], m.Err = b.parsedAs(x, datatype.Array(datatype.String), meaning.AllowWords)
+			args[i] = m.Call("coalesce", args[i], m.Call("array", x))
+		}
+		if m.Err != nil {
+			return nil, m.Err
+		}
+	}
+	return args, nil
+}
+
 // sizeOfText calls the function that counts items or members, whichever each value of x has.
 func (b *binder) sizeOfText(function string, x expr.Expr) (expr.Expr, error) {
-	list, err := b.parsedAs(x, datatype.Array(datatype.String))
-	if err != nil {
-		return nil, err
-	}
-	object, err := b.parsedAs(x, datatype.Map(datatype.String, datatype.String))
+	list, err := b.parsedAs(x, datatype.Array(datatype.String), meaning.AllowWords)
 	if err != nil {
 		return nil, err
 	}
 	m := build(x.Span())
+	other := m.When(m.Call("isnull", list), x, expr.Null(datatype.Void))
+	object := m.Call(funcs.JSONAs, other, expr.String("map<string,string>"), expr.String(b.placesOf(x)[0].name()))
 	size := m.When(m.Call("isnull", list), m.Call(function, object), m.Call(function, list))
 	return size, m.Err
 }
@@ -277,6 +326,10 @@ func (b *binder) sizeOfText(function string, x expr.Expr) (expr.Expr, error) {
 func (p *exprContext) tracingOperands(e ast.Expr) (expr.Expr, error) {
 	b, first := p.b, len(p.b.operands)
 	x, err := p.checkingConversions(e)
+	if err == nil {
+		b.keepStrings(e, x, b.operands[first:])
+		x, err = b.typedAsWritten(e, x)
+	}
 	if err != nil {
 		x = nil
 		if operands := b.operands[first:]; diag.KindOf(err) == diag.Type && !slices.Contains(operands, nil) {
@@ -321,7 +374,7 @@ func (b *binder) equatedWithWords(m *exprBuilder, op ast.Op, args []expr.Expr) [
 		b.wantText(places)
 	}
 	b.meanings = true
-	mixed := m.Cast(args[at], &datatype.Mixed{Value: t, Column: strings.Join(places[0].steps, ".")})
+	mixed := m.Cast(args[at], &datatype.Mixed{Value: t, Column: places[0].name()})
 	if m.Err != nil {
 		return args
 	}

@@ -34,6 +34,11 @@ func (p *exprContext) expandStar(e *ast.Star) ([]starColumn, error) {
 	if err != nil {
 		return nil, err
 	}
+	for i, c := range all {
+		if all[i].bound, err = p.b.restored(c.bound, e.Span()); err != nil {
+			return nil, err
+		}
+	}
 	if all, err = p.modified(e, all); err != nil || !e.Each {
 		return all, err
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -31,7 +32,7 @@ func (b *binder) unnest(u *ast.Unnest, c fromCtx) (relation, error) {
 	if err != nil {
 		return relation{}, err
 	}
-	gen, err := withContainers(b, args, u.Columns, func(args []expr.Expr) (*unnesting, error) {
+	gen, err := withContainers(b, args, u.Columns, meaning.WarnOfWords, func(args []expr.Expr) (*unnesting, error) {
 		gen := &unnesting{b: b, left: left, ref: u}
 		if err := gen.elements(args); err != nil {
 			return nil, err

@@ -127,16 +127,23 @@ func isPlainNumber(mostly string) bool { return mostly == "bigint" || mostly == 
 // AllowFractions is for a sample that is only a part of the data. A scan does not check the numbers in a string column,
 // so it cannot correct the guess that all of them are integers. Where the sample has no value, any may appear.
 func (g *Guess) AllowFractions() *Guess {
-	for k, c := range g.Columns {
-		empty := c.unseen
-		if c.Type == "string" && c.Note == noValue {
-			empty = []string{""}
-		}
+	for _, c := range g.Columns {
 		areIDs := c.mostly != nil && !all(c.mostly.values, fitsDouble)
 		for i, m := range c.Mostly {
 			if m.Value == "bigint" && !areIDs {
 				c.Mostly[i].Value = "double"
 			}
+		}
+	}
+	return g.AwaitValues()
+}
+
+// AwaitValues marks the strings for which the sample has no value, as other files may have values of any type.
+func (g *Guess) AwaitValues() *Guess {
+	for k, c := range g.Columns {
+		empty := c.unseen
+		if c.Type == "string" && c.Note == noValue {
+			empty = []string{""}
 		}
 		for _, path := range empty {
 			g.Columns[k].Mostly = append(g.Columns[k].Mostly, Prop{path, property.AnyType})

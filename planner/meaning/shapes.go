@@ -1,13 +1,18 @@
 package meaning
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
@@ -42,6 +47,27 @@ func shapeOf(props map[string]string, t arrow.DataType, path string) arrow.DataT
 	})
 }
 
+// VoidPaths returns the paths below a column at which its type t is Void.
+func VoidPaths(t arrow.DataType) (paths []string) {
+	mapPaths(t, "", func(leaf arrow.DataType, path string) arrow.DataType {
+		if leaf.ID() == arrow.NULL {
+			paths = append(paths, path)
+		}
+		return leaf
+	})
+	return paths
+}
+
+// SeenType returns the type of the column c of t, with Void for the strings that had no value in its sample.
+func SeenType(t *catalog.Table, c catalog.Column) arrow.DataType {
+	return mapPaths(c.Type, c.Name, func(leaf arrow.DataType, path string) arrow.DataType {
+		if datatype.IsUntyped(declared(t.Props, leaf, path)) {
+			return datatype.Void
+		}
+		return leaf
+	})
+}
+
 // TextOf returns the type of strings that hold values of a shape. name says where they come from.
 func TextOf(shape arrow.DataType, name string) arrow.DataType {
 	switch {
@@ -53,43 +79,46 @@ func TextOf(shape arrow.DataType, name string) arrow.DataType {
 	return datatype.Untyped(name)
 }
 
-// ReadAsText changes t so that the values to which steps lead are strings, and records their former type in its
-// properties. It adds a field that a struct lacks.
-func ReadAsText(t *catalog.Table, steps []string) {
+// ReadAsText makes column i of t a string, and records its former type in the properties.
+func ReadAsText(t *catalog.Table, i int) {
 	if t.Props == nil {
 		t.Props = map[string]string{}
 	}
-	if i := t.ColumnIndex(steps[0]); i >= 0 {
-		t.Columns[i].Type = withText(t, t.Columns[i].Type, steps[0], steps[1:])
+	c := &t.Columns[i]
+	if datatype.IsNested(c.Type) {
+		t.Props[property.Shape.For(c.Name).Key] = datatype.Name(shapeOf(t.Properties(), c.Type, c.Name))
+		delete(t.Props, property.Mostly.For(c.Name).Key) // it described the items
+	} else {
+		t.Props[property.Mostly.For(c.Name).Key] = mostlyName(c.Type)
 	}
+	c.Type = datatype.String
 }
 
-func withText(t *catalog.Table, typ arrow.DataType, path string, steps []string) arrow.DataType {
+// Restored undoes ReadAsText for x, the column or a part of it. Its table has the properties props, and declares the
+// type t for it. name is for warnings.
+func Restored(x expr.Expr, t arrow.DataType, name string, props map[string]string, at diag.Span) (expr.Expr, error) {
+	var b builder
 	switch {
-	case datatype.IsText(typ):
-		return typ
-	case !datatype.IsNested(typ):
-		t.Props[property.Mostly.For(path).Key] = mostlyName(typ)
-		return datatype.String
-	case len(steps) == 0:
-		t.Props[property.Shape.For(path).Key] = datatype.Name(shapeOf(t.Properties(), typ, path))
-		delete(t.Props, property.Mostly.For(path).Key) // it described the items
-		return datatype.String
+	case datatype.Equal(t, datatype.String) && !datatype.HasMeaning(t):
+		return x, nil
+	case datatype.IsText(t):
+		return Labelled(x, t)
+	case datatype.IsNested(t):
+		args := []expr.Expr{x, expr.String(datatype.Name(t)), expr.String(name)}
+		for _, key := range slices.Sorted(maps.Keys(props)) {
+			if field, ok := strings.CutPrefix(key, property.Mapping.For("").Key); ok {
+				args = append(args, expr.String(field), expr.String(props[key]))
+			}
+		}
+		x = b.call(funcs.JSONDeclared, args...)
+	default:
+		x = b.parse(x, cmp.Or(asMixed(x.Type()), datatype.Untyped(name)), t, WarnOfWords)
 	}
-	switch typ := typ.(type) {
-	case *arrow.MapType:
-		return datatype.Map(typ.KeyType(), withText(t, typ.ItemType(), path, steps[1:]))
-	case *arrow.ListType:
-		return datatype.Array(withText(t, typ.Elem(), path, steps[1:]))
+	if b.err != nil {
+		return nil, b.err
 	}
-	fields := typ.(*arrow.StructType).Fields()
-	i := slices.IndexFunc(fields, func(f arrow.Field) bool { return strings.EqualFold(f.Name, steps[0]) })
-	if i < 0 {
-		i = len(fields)
-		fields = append(fields, arrow.Field{Name: steps[0], Type: datatype.Void})
-	}
-	fields[i].Type = withText(t, fields[i].Type, path+"."+steps[0], steps[1:])
-	return datatype.Struct(fields...)
+	x.(*expr.Call).At = at
+	return Labelled(x, t)
 }
 
 // mostlyName returns the value of property.Mostly for values of the type t.

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/format/columnar"
@@ -19,6 +21,7 @@ import (
 	"github.com/winnowdb/winnow/exec/text/textvalue"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -34,6 +37,7 @@ func (t *Table) Extend(ctx context.Context, stored *catalog.Table, files []conne
 	if err != nil {
 		return nil, err
 	}
+	stored = stored.Clone()
 	for rounds := 0; len(files) > 0 && rounds < maxRounds; {
 		found, err := t.unknownIn(ctx, extended, files[0])
 		if err != nil && !isDamage(err) {
@@ -42,7 +46,10 @@ func (t *Table) Extend(ctx context.Context, stored *catalog.Table, files []conne
 		before := extended
 		if found != nil {
 			rounds++
-			if _, err := t.add(ctx, []evidence{*found}); err != nil {
+			for i, values := range found.values[:min(len(found.values), len(stored.Columns))] {
+				stored.Columns[i].Type = withFractions(stored.Columns[i].Type, values)
+			}
+			if _, err := t.add(ctx, []evidence{found.evidence}); err != nil {
 				return nil, err
 			}
 			if extended, err = t.extended(stored); err != nil {
@@ -71,9 +78,19 @@ func (t *Table) hasRowsOf(stored *catalog.Table) bool {
 	return t.samples != nil && sharesColumn && (envelope == property.Envelope.Get(props) || property.DetectsFormat(props))
 }
 
+// unknown is data that a table does not describe.
+type unknown struct {
+	evidence
+	values []*colbuf.Column // of the records, with doubles for integers
+}
+
 // unknownIn returns the header or the first records of o that show something which def lacks, or nil.
-func (t *Table) unknownIn(ctx context.Context, def *catalog.Table, o connectors.Object) (*evidence, error) {
+func (t *Table) unknownIn(ctx context.Context, def *catalog.Table, o connectors.Object) (*unknown, error) {
+	columns := def.Columns
 	def = def.Clone()
+	for i, c := range columns {
+		def.Columns[i].Type = withDoubles(c.Type)
+	}
 	def.Format.Props = def.Properties()
 	def.Format.Props[property.Exact.Key] = "true" // only such tables count unknown keys
 	table, err := openTable(def)
@@ -91,7 +108,7 @@ func (t *Table) unknownIn(ctx context.Context, def *catalog.Table, o connectors.
 	}
 	defer in.Close()
 	if len(in.Unknown) > 0 && table.MatchesByName() {
-		return &evidence{path: o.Path}, nil
+		return &unknown{evidence: evidence{path: o.Path}}, nil
 	}
 	var untyped []int
 	for i, c := range def.Columns {
@@ -104,11 +121,7 @@ func (t *Table) unknownIn(ctx context.Context, def *catalog.Table, o connectors.
 	}
 	r := table.NewReader()
 	r.Reset(in, textfile.Range{End: math.MaxInt64, Header: table.Header})
-	records, err := firstUnknown(table, r, untyped)
-	if records == nil {
-		return nil, err
-	}
-	return &evidence{path: o.Path, records: records}, nil
+	return firstUnknown(table, columns, o.Path, r, untyped)
 }
 
 // awaitsType reports whether c is a string only because the sample of t had no value for it.
@@ -126,9 +139,11 @@ func hasValue(c *colbuf.Column) bool {
 	return false
 }
 
-// firstUnknown returns the first chunk of r that has a key without a column or field, or a value in one of the untyped
-// columns. It returns nil if there is none.
-func firstUnknown(table *serde.Table, r *textfile.Reader, untyped []int) ([]byte, error) {
+// firstUnknown returns the first chunk of r that has a key without a column or field, a fraction among
+// integers, or a value in one of the untyped columns. It returns nil if there is none.
+func firstUnknown(
+	table *serde.Table, declared []catalog.Column, path string, r *textfile.Reader, untyped []int,
+) (*unknown, error) {
 	var need serde.Need
 	for i := range table.Types {
 		need.Columns = append(need.Columns, i)
@@ -152,8 +167,13 @@ func firstUnknown(table *serde.Table, r *textfile.Reader, untyped []int) ([]byte
 		if err != nil {
 			return nil, err
 		}
-		if cols.Counts.UnknownKeys > 0 || slices.ContainsFunc(untyped, func(i int) bool { return hasValue(cols.Cols[i]) }) {
-			return bytes.Clone(c.Data), nil
+		losesFraction := false
+		for i, c := range declared {
+			losesFraction = losesFraction || !datatype.Equal(c.Type, withFractions(c.Type, cols.Cols[i]))
+		}
+		showsType := slices.ContainsFunc(untyped, func(i int) bool { return hasValue(cols.Cols[i]) })
+		if cols.Counts.UnknownKeys > 0 || losesFraction || showsType {
+			return &unknown{evidence{path: path, records: bytes.Clone(c.Data)}, cols.Cols}, nil
 		}
 	}
 }
@@ -182,11 +202,45 @@ func (t *Table) extended(stored *catalog.Table) (*catalog.Table, error) {
 			delete(out.Props, property.Mostly.For(c.Name).Key)
 			t.AddPropsOf(c, out.Format.Props, out.Props)
 		case at >= 0:
-			out.Columns[at].Type = columnar.Extended(out.Columns[at].Type, typ)
+			wider := columnar.Extended(meaning.SeenType(stored, stored.Columns[at]), typ)
+			out.Columns[at].Type = columnar.Declared(wider)
 		case !stored.Has(c.Name) && !stored.Has(c.Header):
 			out.Columns = append(out.Columns, catalog.Column{Name: c.Name, Type: typ})
 			t.AddPropsOf(c, out.Format.Props, out.Props)
 		}
 	}
 	return out, nil
+}
+
+func withDoubles(t arrow.DataType) arrow.DataType {
+	return datatype.MapLeaves(t, func(leaf arrow.DataType) arrow.DataType {
+		if datatype.IsInteger(leaf) {
+			return datatype.Double
+		}
+		return leaf
+	})
+}
+
+// withFractions returns t with double for the integers that have fractions in values, which has at least its fields.
+func withFractions(t arrow.DataType, values *colbuf.Column) arrow.DataType {
+	hasFraction := func(x float64) bool { return math.Abs(x-math.Trunc(x)) > 0 }
+	if datatype.IsInteger(t) && slices.ContainsFunc(values.Float64s, hasFraction) {
+		return datatype.Double
+	}
+	if datatype.HasUnion(t) {
+		return t
+	}
+	switch t := t.(type) {
+	case *arrow.MapType:
+		return datatype.Map(t.KeyType(), withFractions(t.ItemType(), values.Children[1]))
+	case *arrow.ListType:
+		return datatype.Array(withFractions(t.Elem(), values.Children[0]))
+	case *arrow.StructType:
+		fields := t.Fields()
+		for i, f := range fields {
+			fields[i].Type = withFractions(f.Type, values.Children[i])
+		}
+		return datatype.Struct(fields...)
+	}
+	return t
 }

@@ -12,7 +12,9 @@ import (
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // searchedFooters is the number of files, from the newest on, whose footers a correction reads.
@@ -25,6 +27,7 @@ type footers struct {
 	read    map[string]bool
 	rows    int64
 	all     bool // every file was read
+	stored  bool // the table is not corrected later
 }
 
 // footer is the schema of a file.
@@ -36,10 +39,10 @@ type footer struct {
 
 // guessColumnar infers a table from the footers of a sample of files.
 func guessColumnar(
-	ctx context.Context, format *columnar.Format, store connectors.Store, files []connectors.Object,
+	ctx context.Context, format *columnar.Format, store connectors.Store, files []connectors.Object, e effort,
 ) (*infer.Guess, *footers, error) {
 	sampled := spread(files)
-	s := &footers{format: format, read: map[string]bool{}, all: len(sampled) == len(files)}
+	s := &footers{format: format, read: map[string]bool{}, all: len(sampled) == len(files), stored: e == thorough}
 	for _, o := range sampled {
 		f, err := format.OpenObject(ctx, store, o)
 		if err != nil {
@@ -86,6 +89,11 @@ func (s *footers) guess() *infer.Guess {
 	}
 	for i, t := range types {
 		g.Columns[i].Type = ast.TypeSQL(columnar.Declared(t))
+		if s.stored {
+			for _, path := range meaning.VoidPaths(t) {
+				g.Columns[i].Mostly = append(g.Columns[i].Mostly, infer.Prop{Key: path, Value: property.AnyType})
+			}
+		}
 	}
 	return g
 }

@@ -27,6 +27,7 @@ type Guesses struct {
 	searched map[string]bool // names and strings that were searched for, and whether in all files
 	starred  bool            // the statement has a * in the place of columns
 	settled  bool            // see Settle
+	kept     map[string]bool // see KeptStrings
 	doubts   []needle        // what would change the meaning of the statement if the files had it
 	unbound  error           // why the statement did not bind before all tables got their plain forms
 	wrapped  string          // a table of the statement that has an envelope and no plain form
@@ -122,6 +123,14 @@ func (g *Guesses) Settle() error {
 	}
 	g.settled = true
 	return errCorrected
+}
+
+// KeptStrings returns the value for bind.Env.KeptStrings.
+func (g *Guesses) KeptStrings() map[string]bool {
+	if g.kept == nil {
+		g.kept = map[string]bool{}
+	}
+	return g.kept
 }
 
 // Starred notes that the statement may select columns that it does not name.

@@ -443,7 +443,7 @@ func (s *sorter) lookAt(ctx context.Context, o connectors.Object) look {
 		return look{err: err}
 	}
 	if format := serde.Recognize(head); format != nil {
-		g, _, err := guessColumnar(ctx, format, s.store, []connectors.Object{o})
+		g, _, err := guessColumnar(ctx, format, s.store, []connectors.Object{o}, quick)
 		if err != nil {
 			return look{err: err}
 		}

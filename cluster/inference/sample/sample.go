@@ -281,7 +281,7 @@ func headOf(ctx context.Context, store connectors.Store, files []connectors.Obje
 // guess samples some of the files and infers a table definition from the samples.
 func (t *Table) guess(ctx context.Context, files, some []connectors.Object, head []byte, e effort) (*infer.Guess, error) {
 	if format := serde.Recognize(head); format != nil {
-		g, footers, err := guessColumnar(ctx, format, t.store, files)
+		g, footers, err := guessColumnar(ctx, format, t.store, files, e)
 		t.footers = footers
 		return g, err
 	}
@@ -301,6 +301,8 @@ func (t *Table) guess(ctx context.Context, files, some []connectors.Object, head
 	isPart := func(s infer.Sample) bool { return !s.Whole }
 	if len(t.samples) < len(files) || slices.ContainsFunc(t.samples, isPart) {
 		g.AllowFractions()
+	} else if e == thorough {
+		g.AwaitValues()
 	}
 	return g, nil
 }

@@ -51,6 +51,15 @@ func (c changing) expectBoth(sql, want string) {
 	c.expect(strings.ReplaceAll(sql, "$T", "t"), want)
 }
 
+// expectWarning runs a query that must give a warning with the text.
+func (c changing) expectWarning(sql, text string) {
+	c.Helper()
+	_, sum, err := enginetest.Rows(c.conn, sql)
+	if got := fmt.Sprint(sum.Stats.GetWarnings()); err != nil || !strings.Contains(got, text) {
+		c.Errorf("%s: got %s, %v; want %q", sql, got, err, text)
+	}
+}
+
 // mend runs what doctor prints, after which it must find nothing.
 func (c changing) mend() {
 	c.Helper()
@@ -101,6 +110,7 @@ func TestStringAmongObjects(t *testing.T) {
 		c.expect("set winnow.strict=true", "")
 		c.expectBoth("select count(err.type), sum(err.code) from $T", "18 | 801")
 		c.expectBoth("select id from $T where err = 'timeout'", "3")
+		c.expectBoth("select max(coalesce(err.type, err)) from $T", "timeout")
 		c.expect("select count(get_json_object(err, '$.type')) from v", "18")
 	}
 }
@@ -118,6 +128,11 @@ func TestStructsAsText(t *testing.T) {
 func TestFractionInJSONText(t *testing.T) {
 	c := newChanging(t, "json", `{"e":"x"}`+"\n"+`{"e":{"ms":1}}`+"\n", `{"e":{"ms":0.5}}`+"\n", unsampledFile)
 	c.expect("select sum(e.ms) from "+c.path, "9.5")
+
+	c = newChanging(t, "json", `{"e":{"ms":1}}`+"\n", `{"e":{"ms":1.5}}`+"\n", unsampledFile)
+	c.expect("select e from t where get_json_object(e, '$.ms') = '1.5'", `{"ms":null}`)
+	c.mend()
+	c.expect("select sum(e.ms) from t", "10.5")
 }
 
 func TestColumnEmptyInSample(t *testing.T) {
@@ -187,6 +202,81 @@ func TestFootersOutsideSample(t *testing.T) {
 	c.expect("select max(n) from "+c.path, "5000000000")
 	c.mend()
 	c.expect("select req, late from t where id = 2", req+" | z")
+
+	usual, odd = parquet("c.parquet", "named_struct('a', 1) s"), parquet("d.parquet", "named_struct('a', 1.5d) s")
+	c = newChanging(t, "parquet", usual, odd, unsampledFile)
+	c.mend()
+	c.expect("select sum(s.a) from t", "10.5")
+}
+
+func TestTextUseLeavesOtherUses(t *testing.T) {
+	const record = `{"id":1,"o":{"aB":9,"p":1,"P":"x","in":{"kK":true}},"tags":[10,9],"items":[{"N":2}]}` + "\n"
+	const asText = " where get_json_object(o, '$.aB') = '9' and json_array_length(tags) > json_array_length(items)" +
+		" and id <> 'none'"
+	c := newChanging(t, "json", record, record, sampledFile)
+	c.expect("set winnow.strict=true", "")
+	for _, uses := range []string{
+		"*", "o.*", "typeof(id), typeof(o), typeof(o.ab), typeof(tags[0]), typeof(items[0].n)", "o.p_2, items.n",
+		"sort_array(tags)", "json_format(o), o.`in`", "transform(items, x -> x.n + 1)",
+	} {
+		want := enginetest.SortedRows(t, c.conn, "select distinct "+uses+" from t")
+		c.expectBoth("select distinct "+uses+" from $T"+asText, strings.TrimSpace(want))
+		c.expectBoth("select distinct "+uses+" from (select * from $T) q"+asText, strings.TrimSpace(want))
+	}
+	c.expectBoth("select tags, json_array_length(tags), typeof(tags) from $T group by tags", "[10,9] | 2 | array<bigint>")
+	c.expectBoth("select distinct x, get_json_object(x, '$.N') from $T lateral view explode(items) e as x", `{"n":2} | 2`)
+	c.expectBoth("select distinct v from (select coalesce(items, 'none') v from $T) q", `[{"N":2}]`)
+	c.expect("create table stored as select * from t"+asText, "")
+	c.expect("select distinct typeof(tags) from stored", "array<bigint>")
+	c.expect("set winnow.dialect=athena", "")
+	c.expectBoth("select distinct reverse(tags), tags || tags, json_array_length(tags) from $T", "[9,10] | [10,9,10,9] | 2")
+}
+
+func TestRestoredTypeIsCorrected(t *testing.T) {
+	c := newChanging(t, "json", `{"o":{"a":1}}`+"\n", `{"o":{"a":2,"B":3}}`+"\n", unsampledFile)
+	const where = " where get_json_object(o, '$.a') = '2'"
+	c.expect("select o from "+c.path+where, `{"a":2,"b":3}`)
+	c.expectWarning("select o from t"+where, "keys that its type lacks")
+	c.expect("select distinct o, o.b from t"+where, `{"a":2} | 3`)
+	c.expectWarning("select o.kind from t", `no field "kind"`)
+}
+
+func TestScalarAmongArrays(t *testing.T) {
+	for _, at := range []int{sampledFile, unsampledFile} {
+		c := newChanging(t, "json", `{"id":1,"s":["x","y"],"n":[10,9]}`+"\n", `{"id":2,"s":"x","n":"none"}`+"\n", at)
+		c.expect("select sort_array(n) from "+c.path+" order by id limit 1", "[9,10]")
+		for _, use := range []string{"explode(s)", "array_contains(s, 'x')", "size(s)"} {
+			c.expectWarning("select "+use+" from "+c.path, "values of s")
+			c.expectWarning("select "+use+" from t", "values")
+		}
+		c.expect("set winnow.dialect=athena", "")
+		c.expectBoth("select concat_ws(',', s), s || array['z'], reverse(s), s[1] from $T order by id limit 1",
+			`x,y | ["x","y","z"] | ["y","x"] | x`)
+	}
+}
+
+func TestEmptyColumnUsedAsText(t *testing.T) {
+	c := newChanging(t, "csv", "id,zip,day,n\n1,,,\n", "id,zip,day,n\n2,12345,31.12.2024,7\n", unsampledFile)
+	c.expectBoth("select day, n from $T where substr(day, 7, 4) = '2024'", "31.12.2024 | 7")
+	c.expectBoth("select id from $T where day = '31.12.2024'", "2")
+	c.expectBoth("select count(*) from $T where zip = ''", "9")
+	c.expectBoth("select count(*) from $T where length(zip) = 0", "9")
+	c.expect("select max(year(day)), typeof(max(abs(n))), max(length(zip)) from "+c.path, "2024 | bigint | 5")
+	c.expect("select id from "+c.path+" where day = '2024-12-31'", "2")
+
+	c = newChanging(t, "json", `{"id":1,"v":null}`+"\n", `{"id":2,"v":"2024-05-01T10:00:00Z"}`+"\n", unsampledFile)
+	c.expectBoth("select v from $T where v like '2024-05-01T%'", "2024-05-01T10:00:00Z")
+}
+
+func TestLaterValuesInStoredTable(t *testing.T) {
+	dir := t.TempDir()
+	c := changing{T: t, conn: enginetest.Connect(t, dir)}
+	enginetest.Write(t, dir, txtar.File{Name: "t/a.json", Data: []byte(`{"n":null,"o":{"a":1}}` + "\n")})
+	c.expect("create table t like file '"+dir+"/t'", "")
+	enginetest.Write(t, dir, txtar.File{Name: "t/b.json", Data: []byte(`{"n":9,"o":{"a":1.5}}` + "\n" + `{"n":100}` + "\n")})
+	c.expect("select max(n) from t", "100")
+	c.mend()
+	c.expect("select sum(n), sum(o.a) from t", "109 | 2.5")
 }
 
 func TestDoctorAddsFields(t *testing.T) {

@@ -42,10 +42,18 @@ func Widened(t, other arrow.DataType) arrow.DataType {
 	return merged(t, other, Widened)
 }
 
-// Extended returns t with the fields that only other has, at any depth.
+// Extended returns t with the fields that only other has, at any depth, and with room for its fractions.
 func Extended(t, other arrow.DataType) arrow.DataType {
 	if isVoid(t) {
 		return other
+	}
+	if _, scale, isExact := digits(other); datatype.IsInteger(t) && datatype.IsNumeric(other) {
+		if !isExact {
+			return datatype.Double
+		}
+		if scale > 0 {
+			return datatype.Decimal(datatype.MaxPrecision, int(scale))
+		}
 	}
 	return merged(t, other, Extended)
 }

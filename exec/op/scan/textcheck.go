@@ -18,10 +18,12 @@ import (
 // textCheck tests what the sample has suggested about the strings in a column, which a decoder accepts whatever they
 // hold: that there are no values, or that JSON text has a shape.
 type textCheck struct {
-	shape  arrow.DataType // of a string; nil: it has no values
-	parts  []*textCheck   // of a container, by child column; nil for those without a check
-	walker serde.JSONWalker
-	key    []byte
+	shape   arrow.DataType // of a string; nil: it has no values
+	parts   []*textCheck   // of a container, by child column; nil for those without a check
+	closed  bool           // see property.ClosedShape
+	renamed []string       // the keys of property.Mapping, in lower case
+	walker  serde.JSONWalker
+	key     []byte
 }
 
 // addTextChecks sets s.textChecks.
@@ -47,7 +49,7 @@ func newTextCheck(props map[string]string, t arrow.DataType, path string) *textC
 	case *arrow.StringType:
 		if name := property.Shape.For(path).Get(props); name != "" {
 			shape, _ := datatype.Parse(name) // inference has written it
-			return &textCheck{shape: shape}
+			return &textCheck{shape: shape, closed: props[property.ClosedShape(path)] != "", renamed: renamedKeys(props)}
 		}
 		if property.Mostly.For(path).Get(props) == property.AnyType {
 			return &textCheck{}
@@ -65,6 +67,15 @@ func newTextCheck(props map[string]string, t arrow.DataType, path string) *textC
 		return nil
 	}
 	return &textCheck{parts: parts}
+}
+
+func renamedKeys(props map[string]string) (keys []string) {
+	for name, key := range props {
+		if strings.HasPrefix(name, property.Mapping.For("").Key) {
+			keys = append(keys, strings.ToLower(key))
+		}
+	}
+	return keys
 }
 
 // passes checks the values of c from the given row on.
@@ -101,10 +112,11 @@ func (k *textCheck) allows(text []byte) bool {
 		return true
 	}
 	k.walker.Reset(text)
-	return !k.walker.Skip() // it is no JSON
+	return !k.closed && !k.walker.Skip() // it is no JSON
 }
 
-// hasShape reads a value. Any value can stand in the place of an object or array, since it only lacks their parts.
+// hasShape reads a value. Unless k is closed, any value can stand in the place of an object or array,
+// since it only lacks their parts.
 func (k *textCheck) hasShape(shape arrow.DataType) bool {
 	w := &k.walker
 	switch first := w.Peek(); {
@@ -114,16 +126,38 @@ func (k *textCheck) hasShape(shape arrow.DataType) bool {
 	case datatype.IsNumeric(shape):
 		number, _, ok := w.Number()
 		return ok && isExactly(number, shape)
+	case k.closed && datatype.IsNested(shape) && first != opening(shape):
+		return false
 	case first == '[' && datatype.IsNested(shape):
 		return w.Items(func() bool { return k.hasShape(datatype.Below(shape, datatype.ItemStep)) })
 	case first == '{' && datatype.IsNested(shape):
 		return w.Members(func(key []byte) bool {
 			k.key = append(k.key[:0], key...)
 			textsearch.Lower(k.key)
+			if k.closed && k.lacks(shape, colbuf.String(k.key)) {
+				return false
+			}
 			return k.hasShape(datatype.Below(shape, colbuf.String(k.key)))
 		})
 	}
 	return w.Skip()
+}
+
+func opening(container arrow.DataType) byte {
+	if container.ID() == arrow.LIST {
+		return '['
+	}
+	return '{'
+}
+
+// lacks reports whether shape is a struct without a field for key.
+func (k *textCheck) lacks(shape arrow.DataType, key string) bool {
+	s, isStruct := shape.(*arrow.StructType)
+	if !isStruct {
+		return false
+	}
+	_, found := s.FieldIdx(key)
+	return !found && !slices.Contains(k.renamed, key)
 }
 
 // isExactly reports whether the type t holds a number without loss.

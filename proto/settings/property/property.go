@@ -98,6 +98,9 @@ func IsAnyType(key, value string) bool {
 	return value == AnyType && strings.HasPrefix(key, Mostly.For("").Key)
 }
 
+// ClosedShape returns a key that only plans have. It says that the Shape of a column must describe its values whole.
+func ClosedShape(column string) string { return "json.closed." + column }
+
 // The values of JSONRecords.
 const (
 	RecordsAreLines  = "lines"

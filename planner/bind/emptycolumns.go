@@ -1,0 +1,108 @@
+package bind
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/format/serde"
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/meaning"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// A column that was empty in the sample of a path is a string until a scan finds values. This file keeps it a string
+// if the statement relies on that.
+
+func emptyColumnKey(t *catalog.Table, column string) string { return fmt.Sprintln(t.Location, column) }
+
+// withStringsKept returns t with the type that such columns had before any correction, and their names.
+func (b *binder) withStringsKept(t *catalog.Table) (_ *catalog.Table, kept []string) {
+	if !t.ByPath || len(b.env.KeptStrings) == 0 {
+		return t, nil
+	}
+	t = t.Clone()
+	for i, c := range t.Columns {
+		isWrittenAsText := datatype.IsText(c.Type) || datatype.IsMoment(c.Type) || !serde.ReadsJSON(t.Format.Reader())
+		if isWrittenAsText && b.env.KeptStrings[emptyColumnKey(t, c.Name)] {
+			t.Columns[i].Type = datatype.String
+			t.Props[property.Mostly.For(c.Name).Key] = property.AnyType
+			kept = append(kept, c.Name)
+		}
+	}
+	return t, kept
+}
+
+// keepStrings notes the empty columns among the operands of e that it uses as text. bound is its result.
+func (b *binder) keepStrings(e ast.Expr, bound expr.Expr, operands []expr.Expr) {
+	for _, x := range operands {
+		if x == nil || !datatype.IsUntyped(x.Type()) || !b.usesAsText(e, bound, x, operands) {
+			continue
+		}
+		for _, p := range b.placesOf(x) {
+			key := emptyColumnKey(p.table.Table, p.steps[0])
+			if p.table.Guessed && len(p.steps) == 1 && !b.env.KeptStrings[key] {
+				b.env.KeptStrings[key] = true
+				b.bindAgain = true
+			}
+		}
+	}
+}
+
+func (b *binder) usesAsText(e ast.Expr, bound, x expr.Expr, operands []expr.Expr) bool {
+	switch e := e.(type) {
+	case *ast.Like, *ast.Trim:
+		return true
+	case *ast.Cast:
+		return datatype.IsText(bound.Type())
+	case *ast.Between:
+		return b.hasText(operands, true)
+	case *ast.Binary:
+		return datatype.IsText(bound.Type()) || b.hasText(operands, e.Op != ast.OpEq && e.Op != ast.OpNe)
+	case *ast.InList, *ast.Case, *ast.Is:
+		return b.hasText(operands, false)
+	case *ast.Call:
+		if slices.Contains(choosers, e.Name.Name()) {
+			return b.hasText(operands, false)
+		}
+		return takesText(bound, x)
+	}
+	return false
+}
+
+// hasText reports whether one of the operands is a plain string. A constant is a value instead if it is a time, or a
+// number in a test of order.
+func (b *binder) hasText(operands []expr.Expr, areOrdered bool) bool {
+	return slices.ContainsFunc(operands, func(x expr.Expr) bool {
+		if x == nil || !datatype.IsText(x.Type()) || meaning.Has(x) {
+			return false
+		}
+		lit, isConstant := x.(*expr.Literal)
+		fits := func(t arrow.DataType) bool { return isConstant && !b.castFails(lit, t) }
+		if fits(datatype.Double) {
+			return !areOrdered
+		}
+		return !fits(datatype.Timestamp)
+	})
+}
+
+// takesText reports whether a function in bound computes with the characters of x.
+func takesText(bound, x expr.Expr) (found bool) {
+	x = meaning.Erased(x)
+	expr.Walk(meaning.Erased(bound), func(e expr.Expr) bool {
+		c, isCall := e.(*expr.Call)
+		if !isCall || isCast(c) || c.Name == funcs.WrittenValue {
+			return true
+		}
+		for i, arg := range c.Args {
+			found = found || (expr.Equal(arg, x) && funcs.UsesOf(c.Name)(expr.Args(c.Args), i) == funcs.AsCast)
+		}
+		return !found
+	})
+	return found
+}
