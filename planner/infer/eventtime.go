@@ -17,25 +17,45 @@ const maxExamples, maxExampleBytes = 24, 1 << 10
 // declareEventTime sets the property for the event time if the names and types of the columns do not lead to the
 // time that the sampled values show.
 func (g *Guess) declareEventTime() {
+	if g.isColumnar() || g.Handler != "" {
+		return
+	}
+	if text := g.timeDeclaration(g.asTable()); text != "" {
+		g.setTable(property.EventTime.Key, text)
+	}
+}
+
+// eventTime returns the time that g would have as a table of its own, or nil.
+func (g *Guess) eventTime() *eventtime.Time {
+	t := g.asTable()
+	t.Props[property.Exact.Key] = "true"
+	if text := g.timeDeclaration(t); text != "" {
+		t.Props[property.EventTime.Key] = text
+	}
+	return eventtime.Of(t)
+}
+
+// asTable returns the columns and the table properties of g.
+func (g *Guess) asTable() *catalog.Table {
 	t := &catalog.Table{Props: map[string]string{}}
 	for _, p := range g.Table {
 		t.Props[p.Key] = p.Value
 	}
-	if g.isColumnar() || g.Handler != "" || g.Records == 0 || eventtime.Declared(t) {
-		return
-	}
-	columns := map[string]*Column{}
-	for i, c := range g.Columns {
-		typ, err := datatype.Parse(c.Type)
-		if err != nil {
-			continue // CREATE TABLE reports it
+	for _, c := range g.Columns {
+		if typ, err := datatype.Parse(c.Type); err == nil { // else CREATE TABLE reports it
+			t.Columns = append(t.Columns, catalog.Column{Name: c.Name, Type: typ})
 		}
-		t.Columns, columns[c.Name] = append(t.Columns, catalog.Column{Name: c.Name, Type: typ}), &g.Columns[i]
 	}
-	values := func(f eventtime.Field) ([]string, int) { return columns[f.Column].examples(f.Path) }
-	if text := (eventtime.Sample{Records: g.Records, Values: values}).Declaration(t); text != "" {
-		g.setTable(property.EventTime.Key, text)
+	return t
+}
+
+// timeDeclaration returns the value of that property which t, a result of asTable, lacks, or "".
+func (g *Guess) timeDeclaration(t *catalog.Table) string {
+	if g.Records == 0 || eventtime.Declared(t) {
+		return ""
 	}
+	values := func(f eventtime.Field) ([]string, int) { return g.Columns[g.index(f.Column)].examples(f.Path) }
+	return eventtime.Sample{Records: g.Records, Values: values}.Declaration(t)
 }
 
 // examples returns some sampled values of c or of a field in it, and how many the sample has.

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -94,23 +93,26 @@ var widerTypes = [][]string{{"int", "bigint", "double"}, {"date", "timestamp"}}
 
 // widen gives c a type that also holds the values of other.
 func (c *Column) widen(other Column) {
-	other.Name, other.Header = c.Name, c.Header
+	name, header := c.Name, c.Header
+	hasUnixTimes := isPlainNumber(c.Type) && c.allExamples(isInstant)
 	switch {
 	case other.Note == noValue:
-		return
-	case c.Note == noValue, other.Type == "timestamp" && isPlainNumber(c.Type) && c.allExamples(isInstant):
+	case c.Note == noValue, hasUnixTimes && other.Type == "timestamp":
 		*c = other
-		return
 	case c.place != nil && other.place != nil, c.hasContainers(), other.hasContainers():
 		both, text := &jsonPlace{}, &jsonPlace{kinds: jsonText}
 		both.merge(cmp.Or(c.place, text))
 		both.merge(cmp.Or(other.place, text))
-		*c = placeColumn(c.Name, both)
-		c.Header = other.Header
-		return
+		*c = (&jsonTyper{g: &Guess{}, top: both}).column(name, both)
+	default:
+		c.widenScalar(other)
+		c.forgetPlace()
 	}
-	defer c.forgetPlace()
-	if c.Type == other.Type || c.Type == "timestamp" && other.allExamples(isInstant) {
+	c.Name, c.Header = name, header
+}
+
+func (c *Column) widenScalar(other Column) {
+	if readsTimes := c.Type == "timestamp" && other.allExamples(isInstant); readsTimes || c.Type == other.Type {
 		return
 	}
 	for _, chain := range widerTypes {
@@ -130,7 +132,7 @@ func (c *Column) hasContainers() bool {
 func (c *Column) becomeText(other Column) {
 	isNumber := func(text string) bool { return isWrittenNumber(text, 0) }
 	isNumeric := func(c Column) bool { return slices.Contains(widerTypes[0], c.Type) }
-	if isNumeric(*c) || isNumeric(other) && c.allExamples(isNumber) {
+	if isNumeric(*c) || (isNumeric(other) && c.allExamples(isNumber)) {
 		c.Mostly = []Prop{{Value: "double"}}
 		if isWhole := wholeNumber().MatchString; c.allExamples(isWhole) && other.allExamples(isWhole) {
 			c.Mostly[0].Value = "bigint"
@@ -155,22 +157,4 @@ func (c *Column) forgetPlace() {
 func (c *Column) allExamples(are func(string) bool) bool {
 	texts, _ := c.examples(nil)
 	return len(texts) > 0 && !slices.ContainsFunc(texts, func(text string) bool { return !are(text) })
-}
-
-// placeColumn returns the column for JSON values from several surveys.
-func placeColumn(name string, p *jsonPlace) Column {
-	return (&jsonTyper{g: &Guess{}, top: p}).column(name, p)
-}
-
-// eventTime returns the time that g would have as a table of its own, or nil.
-func (g *Guess) eventTime() *eventtime.Time {
-	alone := *g
-	alone.Table = slices.Clip(g.Table)
-	alone.declareEventTime()
-	t := &catalog.Table{Props: map[string]string{property.Exact.Key: "true"}}
-	t.Props[property.EventTime.Key] = propOf(alone.Table, property.EventTime.Key)
-	for _, c := range g.inferred().Columns {
-		t.Columns = append(t.Columns, catalog.Column{Name: c.Name, Type: c.Type})
-	}
-	return eventtime.Of(t)
 }

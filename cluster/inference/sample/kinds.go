@@ -273,7 +273,9 @@ func (s *sorter) kindOf(files []connectors.Object, looks map[string]look) *kind 
 }
 
 // joins reports whether one table can read files with the formats l and other.
-func (l look) joins(other look) bool { return l.detects && other.foreign || l.foreign && other.detects }
+func (l look) joins(other look) bool {
+	return (l.detects && other.foreign) || (l.foreign && other.detects)
+}
 
 var datedPath = lazyregexp.New(`(?:19|20)\d\d(?:\D|/month=)?[01]\d\D?`)
 

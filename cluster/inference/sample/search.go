@@ -169,7 +169,7 @@ func (s *searcher) file(ctx context.Context, store connectors.Store, o connector
 		return err
 	}
 	defer in.Close()
-	if s.isName && s.table.HasForms() || s.matches == nil && !s.isField {
+	if readsRecords := s.matches != nil || s.isField; !readsRecords || (s.isName && s.table.HasForms()) {
 		s.left -= csvform.HeadBytes
 		s.header(o.Path, in.Unknown)
 		return nil

@@ -342,7 +342,7 @@ func (d *enveloped) payloads(out *colbuf.Columns) error {
 // payload adds a row to the inner view, or a line to d.lines.
 func (d *enveloped) payload(text []byte) error {
 	text = withoutLineEnd(text)
-	if d.allStrays || d.objects && !MayBeObject(text) {
+	if d.allStrays || (d.objects && !MayBeObject(text)) {
 		if f := d.strays.find(text); f != nil {
 			err := d.decodeLines()
 			d.strays.addAs(f, text, &d.inner.view)

@@ -65,7 +65,7 @@ func (t *Table) OpenInput(path string, raw io.Reader, warn warning.Func) (*Input
 		in.Reader, in.Undivided, in.Verbatim = t.asLines(in.Reader), true, false
 	}
 	if t.matched != nil {
-		in.Unknown, in.Undivided = t.matched.unknown, in.Undivided || !t.spec.isSplittable(t.Format)
+		in.Unknown, in.Undivided = t.matched.unknown, in.Undivided || t.needsWholeFile()
 	}
 	return in, nil
 }
@@ -194,7 +194,7 @@ func (t *Table) JoinFile(path string, start io.Reader) (undivided bool, err erro
 	if err := t.chooseReader(path, text); err != nil {
 		return false, err
 	}
-	if t.needsLines(text.Head) || t.matched != nil && !t.spec.isSplittable(t.Format) {
+	if t.needsLines(text.Head) || t.needsWholeFile() {
 		return true, nil
 	}
 	if t.detector == nil {

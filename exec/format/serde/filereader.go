@@ -141,7 +141,7 @@ func (t *Table) readerFor(in *Inferred) (*reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.inferred, r.matched = in, m
+	r.inferred, r.matched, r.splittable = in, m, m.isSplittable(m.format)
 	if len(c.inferred) < mostReaders {
 		c.inferred = append(c.inferred, r)
 	}
@@ -176,9 +176,12 @@ func (t *Table) EnvelopeColumns() []string {
 	return t.spec.names()[:t.spec.outerColumns(t.Envelope)]
 }
 
+// needsWholeFile reports whether r cannot read the ranges into which files of the declared format are split.
+func (r *reader) needsWholeFile() bool { return r.matched != nil && !r.splittable }
+
 // hasPayloads reports whether the records of r hold lines that another program wrote.
 func (r *reader) hasPayloads() bool {
-	return r.Envelope != nil && r.Envelope.Payload != "" || r.spec.props.detects(property.DetectPayload)
+	return (r.Envelope != nil && r.Envelope.Payload != "") || r.spec.props.detects(property.DetectPayload)
 }
 
 // EachStray calls found for each line that a scan of text would read in a format other than that of its file. The text

@@ -56,7 +56,10 @@ func compileRegex(s *spec, more string) (*javaregex.Regexp, error) {
 // properties.
 func (f *Format) NameDecides(properties map[string]string, column int) bool {
 	s := &spec{props: newProps(properties)}
-	if f.Name != "regex" || property.RegexFurther.Get(s.props) == "" && !s.props.detects(property.DetectFormat) {
+	if s.props.detects(property.DetectFormat) {
+		return true
+	}
+	if f.Name != "regex" || property.RegexFurther.Get(s.props) == "" {
 		return f.ByName || s.props.readsHeaders()
 	}
 	re, err := compileRegex(s, "")

@@ -233,12 +233,13 @@ type reader struct {
 	reorderer *logfields.Reorderer // nil until a file needs it
 	events    *envelope.Reader     // nil until a file needs it
 
-	inferred *Inferred      // nil for the declared format
-	matched  *matched       // likewise
-	series   string         // of the file for which it was last inferred
-	last     *probe         // see LastColumn
-	patterns []eventPattern // see explains
-	walker   JSONWalker
+	inferred   *Inferred      // nil for the declared format
+	matched    *matched       // likewise
+	splittable bool           // see needsWholeFile
+	series     string         // of the file for which it was last inferred
+	last       *probe         // see LastColumn
+	patterns   []eventPattern // see explains
+	walker     JSONWalker
 }
 
 // Open validates the table definition and returns a Table for it.
