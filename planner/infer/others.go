@@ -61,13 +61,18 @@ type otherFormat struct {
 	outer   []string // the columns of the envelope around the lines
 }
 
-// otherFormats returns the other formats in samples, those of files first.
-func (g *Guess) otherFormats(samples []Sample) ([]*otherFormat, error) {
+// OpenWith opens the table of g with one more string column, for text in the given encoding.
+func (g *Guess) OpenWith(column, encoding string) (*serde.Table, error) {
 	f, _ := g.serDe()
 	spec := g.inferred().Spec
-	spec.Columns = append(spec.Columns, serde.Column{Name: "$stray", Type: datatype.String})
-	delete(spec.Props, property.Encoding.Key) // samples are UTF-8
-	t, err := f.Open(spec)
+	spec.Columns = append(spec.Columns, serde.Column{Name: column, Type: datatype.String})
+	spec.Props[property.Encoding.Key] = encoding
+	return f.Open(spec)
+}
+
+// otherFormats returns the other formats in samples, those of files first.
+func (g *Guess) otherFormats(samples []Sample) ([]*otherFormat, error) {
+	t, err := g.OpenWith("$stray", "UTF-8")
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +86,7 @@ func (g *Guess) otherFormats(samples []Sample) ([]*otherFormat, error) {
 			other := files.of(otherFormat{Inferred: in})
 			other.files = append(other.files, s)
 		}
-		outer, isOwnJSON := t.EnvelopeColumns(), t.Inferred() == nil && f.JSON
+		outer, isOwnJSON := t.EnvelopeColumns(), t.Inferred() == nil && t.Format.JSON
 		err = t.EachStray(text, func(in *serde.Inferred, line []byte, kept bool) {
 			other := lines.of(otherFormat{Inferred: in, kept: kept, shipped: kept && isOwnJSON, outer: outer})
 			other.lines = append(other.lines, payloadLines([]cell{{text: string(line)}})...)

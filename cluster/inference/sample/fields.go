@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -23,10 +22,12 @@ func (t *guessed) findField(ctx context.Context, name string, limit int64) (chan
 	if err := all.setGuess(infer.Infer(all.samples, all.options).AllowFractions()); err != nil {
 		return false, err
 	}
-	if !all.hasColumn(name) && t.partial && property.DetectsFormat(t.bound.Props) {
-		trial := t.bound.Clone()
-		trial.Columns = append(slices.Clip(trial.Columns), catalog.Column{Name: name, Type: datatype.String})
-		found, _, err := t.search(ctx, trial, needle{text: name, isField: true}, limit)
+	if !all.hasColumn(name) && t.partial {
+		trial, err := all.OpenWith(name, t.options.Encoding)
+		if err != nil {
+			return false, err
+		}
+		found, _, err := t.searchWith(ctx, trial, needle{text: name, isField: true}, limit)
 		if err != nil {
 			return false, err
 		}

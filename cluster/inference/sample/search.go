@@ -93,10 +93,15 @@ func (t *Table) search(ctx context.Context, bound *catalog.Table, n needle, limi
 	if n.matches != nil && len(n.literal) == 0 {
 		return nil, true, nil
 	}
-	s := searcher{needle: n, left: limit, seen: map[string]bool{}}
-	if s.table, err = openTable(bound); err != nil {
+	table, err := openTable(bound)
+	if err != nil {
 		return nil, false, err
 	}
+	return t.searchWith(ctx, table, n, limit)
+}
+
+func (t *Table) searchWith(ctx context.Context, table *serde.Table, n needle, limit int64) ([]evidence, bool, error) {
+	s := searcher{needle: n, table: table, left: limit, seen: map[string]bool{}}
 	files, all, err := t.searchable(ctx)
 	if err != nil {
 		return nil, false, err

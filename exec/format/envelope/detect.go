@@ -54,6 +54,9 @@ func ofBatch(batch []byte) *Format {
 // but they add others or remove the newlines, and their lines must not be joined.
 func isDocker(text []byte) bool {
 	const tried = 64
+	if !bytes.Contains(text, []byte(`log"`)) { // scans ask this of every file
+		return false
+	}
 	lines, good, ends := 0, 0, false
 	for line := range bytes.Lines(text) {
 		if p, ok := dockerPart(line); ok && hasDockerKeys(line) {

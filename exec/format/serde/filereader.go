@@ -181,7 +181,7 @@ func (r *reader) needsWholeFile() bool { return r.matched != nil && !r.splittabl
 
 // hasPayloads reports whether the records of r hold lines that another program wrote.
 func (r *reader) hasPayloads() bool {
-	return (r.Envelope != nil && r.Envelope.Payload != "") || r.spec.props.detects(property.DetectPayload)
+	return r.shipped || (r.Envelope != nil && r.Envelope.Payload != "")
 }
 
 // EachStray calls found for each line that a scan of text would read in a format other than that of its file. The text

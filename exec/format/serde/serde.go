@@ -219,6 +219,7 @@ type reader struct {
 	sep         byte // see separator
 	quote       byte // around fields; 0 if the format has none
 	skipsBlank  bool
+	shipped     bool          // it has property.DetectPayload
 	known       csvform.Known // see Known
 	lastHeader  string        // a skipped line that was found not to be data
 	aboveValues bool          // the line that was judged last has words where the rows below have values
@@ -256,7 +257,7 @@ func (f *Format) Open(in Spec) (*Table, error) {
 	t.files.Charset, _ = s.charset()
 	t.files.Header = t.Header
 	t.files.SkipsHole = SkipsHoles(t.Format.Name, s.props)
-	t.files.AnyName = t.Envelope == envelope.CloudWatch || s.props.detects(property.DetectPayload)
+	t.files.AnyName = t.Envelope == envelope.CloudWatch || t.shipped
 	t.files.Guess = s.props.detects(property.DetectEncoding) && s.props[property.Encoding.Key] == ""
 	if s.props.detects(property.DetectFormat) {
 		t.choice, s.strays = &fileChoice{}, &strayRules{}
@@ -265,7 +266,7 @@ func (f *Format) Open(in Spec) (*Table, error) {
 }
 
 func newReader(f *Format, s *spec) (_ *reader, err error) {
-	r := &reader{Format: f, Envelope: f.envelopeOf(s.props), spec: s}
+	r := &reader{Format: f, Envelope: f.envelopeOf(s.props), spec: s, shipped: s.props.detects(property.DetectPayload)}
 	r.sep, r.quote = r.punctuation()
 	if r.Framing, err = s.framing(f); err != nil {
 		return nil, err
@@ -356,7 +357,7 @@ func (t *Table) newUTF8Decoder(need Need) (Decoder, error) {
 	switch {
 	case t.form != nil:
 		return t.newFormDecoder(need)
-	case t.spec.props.detects(property.DetectPayload) && len(need.Columns) > 0:
+	case t.shipped && len(need.Columns) > 0:
 		return newShipped(t.spec, need)
 	}
 	return t.Format.decoder(t.spec, need)

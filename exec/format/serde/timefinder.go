@@ -165,3 +165,6 @@ func (f *timeFinder) judge(name string) *timeKey {
 	}
 	return key
 }
+
+// NamesTime reports whether name is a usual one for the time of an event.
+func NamesTime(name string) bool { return slices.Contains(logtime.UsualNames, logtime.Key(name)) }

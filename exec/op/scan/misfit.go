@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/winnowdb/winnow/exec/text/logtime"
+	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -42,8 +42,8 @@ func (s *scan) checkHeader(f *openFile, unknown []string) error {
 	f.partial = true
 	in := s.table.Inferred()
 	lacked := slices.IndexFunc(s.columns.need.Columns, s.misses)
-	renamesTime := in == nil && slices.ContainsFunc(unknown, namesTime) && slices.ContainsFunc(s.columns.need.Columns,
-		func(column int) bool { return s.misses(column) && namesTime(s.spec.DataColumns[column].Name) })
+	renamesTime := in == nil && slices.ContainsFunc(unknown, serde.NamesTime) && slices.ContainsFunc(s.columns.need.Columns,
+		func(column int) bool { return s.misses(column) && serde.NamesTime(s.spec.DataColumns[column].Name) })
 	if s.spec.Guessed && (all || renamesTime || !s.table.MatchesByName()) {
 		return s.misfit(f, nil, fmt.Sprintf("has the column %s, which the sample lacked", unknown[0]), "name the columns that you need, or "+beginsAgain)
 	}
@@ -64,8 +64,6 @@ func (s *scan) checkHeader(f *openFile, unknown []string) error {
 	}
 	return nil
 }
-
-func namesTime(name string) bool { return slices.Contains(logtime.UsualNames, logtime.Key(name)) }
 
 // misses reports whether the open file lacks a column, other than a source of $time, for which it has its own.
 func (s *scan) misses(column int) bool {
