@@ -240,6 +240,9 @@ func (b *binder) decorrelation(further *scope) decorrelate.Env {
 }
 
 func (b *binder) warn(w warning.Warning) {
+	if b.probesCells {
+		return
+	}
 	if b.env.Warn != nil && !b.warned[w] {
 		b.warned[w] = true
 		b.env.Warn(w)

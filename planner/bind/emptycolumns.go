@@ -12,12 +12,14 @@ import (
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/meaning"
+	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // A column that was empty in the sample of a path is a string until a scan finds values. This file keeps it a string
-// if the statement relies on that.
+// if the statement relies on that. It does the same for the text cells of a workbook.
 
 func emptyColumnKey(t *catalog.Table, column string) string { return fmt.Sprintln(t.Location, column) }
 
@@ -38,6 +40,36 @@ func (b *binder) withStringsKept(t *catalog.Table) (_ *catalog.Table, kept []str
 	return t, kept
 }
 
+// scanWorkbook is scan for a path whose columns may have got their types from text cells. A first binding, which is
+// discarded, treats those as empty columns to learn which are used as text.
+func (b *binder) scanWorkbook(t *catalog.Table, alias string, at diag.Span) relation {
+	var probed []string
+	t = t.Clone()
+	for i, c := range t.Columns {
+		isParsed := !datatype.IsText(c.Type) && property.Notation.For(c.Name).Get(t.Props) != ""
+		switch {
+		case !isParsed || slices.Contains(property.Stated.Get(t.Props), property.StatedName(c.Name)):
+		case b.env.KeptStrings[emptyColumnKey(t, c.Name)]:
+			meaning.ReadAsText(t, i)
+		case !b.hasProbedCells:
+			t.Columns[i].Type = datatype.String
+			t.Props[property.Mostly.For(c.Name).Key] = property.AnyType
+			probed = append(probed, c.Name)
+		}
+	}
+	if probed == nil {
+		return b.scanAsDeclared(t, alias, at)
+	}
+	b.probesCells = true
+	n, table := b.scanAsDeclared(t, alias, at).node.(*logical.Scan), &sampledTable{Table: t}
+	for i, c := range n.Columns {
+		if slices.Contains(probed, c.Field.Name) {
+			n.Columns[i].Field.Places = b.numbered([]place{{table: table, steps: []string{c.Field.Name}}})
+		}
+	}
+	return relation{node: n, cols: columnsOf(n, alias)}
+}
+
 // keepStrings notes the empty columns among the operands of e that it uses as text. bound is its result.
 func (b *binder) keepStrings(e ast.Expr, bound expr.Expr, operands []expr.Expr) {
 	for _, x := range operands {
@@ -46,7 +78,8 @@ func (b *binder) keepStrings(e ast.Expr, bound expr.Expr, operands []expr.Expr) 
 		}
 		for _, p := range b.placesOf(x) {
 			key := emptyColumnKey(p.table.Table, p.steps[0])
-			if p.table.Guessed && len(p.steps) == 1 && !b.env.KeptStrings[key] {
+			isRetyped := p.table.Guessed || p.table.Handler != ""
+			if isRetyped && len(p.steps) == 1 && !b.env.KeptStrings[key] {
 				b.env.KeptStrings[key] = true
 				b.bindAgain = true
 			}

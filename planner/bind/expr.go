@@ -377,6 +377,13 @@ func (b *binder) operator(op ast.Op, x, y expr.Expr, at diag.Span) (expr.Expr, e
 		both := b.equatedWithWords(m, op, []expr.Expr{x, y})
 		x, y = both[0], both[1]
 	}
+	if op == ast.OpDivide && b.d.Functions != "" {
+		both, err := b.withIntegers([]expr.Expr{x, y})
+		if err != nil {
+			return nil, err
+		}
+		x, y = both[0], both[1]
+	}
 	var e expr.Expr
 	switch op {
 	case ast.OpConcat:
@@ -537,6 +544,9 @@ func (p *exprContext) cast(e *ast.Cast) (expr.Expr, error) {
 	}
 	x, err := p.expr(e.X)
 	if err != nil {
+		return nil, err
+	}
+	if x, err = p.b.shapedForCast(x, t, meaning.WordRule(!e.Try)); err != nil {
 		return nil, err
 	}
 	if e.Format == nil {

@@ -44,16 +44,22 @@ type sampledTable struct {
 
 // tracing is the state of this file.
 type tracing struct {
-	places    [][]place           // by expr.Origin.Places - 1
-	asText    map[string][]string // the columns that are read as text, by the key of their table
-	keepsText map[reference]bool
-	readWhole map[reference][]place // the objects and arrays that are restored
-	bindAgain bool                  // more text is wanted
-	operands  []expr.Expr           // of the expressions that are being bound; nil for one that has failed
+	places     [][]place           // by expr.Origin.Places - 1
+	asText     map[string][]string // the columns that are read as text, by the key of their table
+	keepsText  map[reference]bool
+	takesShape map[reference]bool
+	readWhole  map[reference][]place // the objects and arrays that are restored
+	bindAgain  bool                  // other types are wanted
+	operands   []expr.Expr           // of the expressions that are being bound; nil for one that has failed
+
+	probesCells, hasProbedCells bool // see scanWorkbook
 }
 
 func newTracing() tracing {
-	return tracing{asText: map[string][]string{}, keepsText: map[reference]bool{}, readWhole: map[reference][]place{}}
+	return tracing{
+		asText: map[string][]string{}, keepsText: map[reference]bool{}, takesShape: map[reference]bool{},
+		readWhole: map[reference][]place{},
+	}
 }
 
 // bindFitting calls bind with new binders until the tables fit the statement.
@@ -62,24 +68,29 @@ func bindFitting[T any](env *Env, bind func(*binder) (T, error)) (T, error) {
 	for b := newBinder(env); ; {
 		bound, err := bind(b)
 		b.memory.Close()
-		if d, ok := errors.AsType[*diag.Error](err); ok && d.Kind == diag.Type {
+		if d, ok := errors.AsType[*diag.Error](err); ok && d.Kind == diag.Type && !b.probesCells {
 			if refusals[d.Span] == nil {
 				refusals[d.Span] = err
 			}
 			err = refusals[d.Span] // the first names the types that DESCRIBE shows
 		}
-		if !b.bindAgain {
+		if !b.bindAgain && !b.probesCells {
 			b.closeShapes()
 			return bound, err
 		}
 		next := newBinder(env)
 		next.asText, next.keepsText, next.warned = b.asText, b.keepsText, b.warned
+		next.takesShape = b.takesShape
+		next.hasProbedCells = b.hasProbedCells || !b.bindAgain
 		b = next
 	}
 }
 
 // scan is scanAsDeclared for a user who may read all that the files hold.
 func (b *binder) scan(t *catalog.Table, alias string, at diag.Span) relation {
+	if t.ByPath && t.Handler != "" {
+		return b.scanWorkbook(t, alias, at)
+	}
 	props := t.Properties()
 	if t.Handler != "" || !property.Exact.Get(props) || !serde.HasRecords(t.Format.Reader()) {
 		return b.scanAsDeclared(t, alias, at)
@@ -175,7 +186,7 @@ func (b *binder) placesOfCall(x *expr.Call) []place {
 			places[i].restoredAt = p.referenceAt(x.At)
 		}
 		return places
-	case name == funcs.JSONAs:
+	case name == funcs.JSONAs && datatype.IsNested(x.T):
 		return b.placesOf(beforeText(x.Args[0]))
 	case name == "getfield" && x.Args[0].Type().ID() == arrow.LIST:
 		return nil

@@ -107,7 +107,8 @@ func (b *binder) member(x expr.Expr, name ast.Ident) (expr.Expr, error) {
 	places := b.placesOf(x)
 	shape := b.shapeAt(places)
 	items := datatype.Below(shape, datatype.ItemStep)
-	ofItems := shape.ID() == arrow.LIST && (items.ID() == arrow.STRUCT || items.ID() == arrow.NULL)
+	ofItems := isKeyOfItems(shape, name.Name)
+	rule := meaning.WordRule(hasField(items, name.Name)) // an array and an object cannot both give their values
 	if ofItems {
 		places, shape = below(places, datatype.ItemStep), items
 	}
@@ -127,9 +128,12 @@ func (b *binder) member(x expr.Expr, name ast.Ident) (expr.Expr, error) {
 	}
 	t := b.textStruct(places, name.Name)
 	if ofItems {
+		if part := datatype.Below(shape, name.Name); datatype.IsNumeric(part) || part.ID() == arrow.BOOL {
+			t = datatype.Struct(arrow.Field{Name: name.Name, Type: part})
+		}
 		t = datatype.Array(t)
 	}
-	if x, err = b.parsedAs(x, t, meaning.AllowWords); err != nil {
+	if x, err = b.parsedAs(x, t, rule); err != nil {
 		return nil, err
 	}
 	if field, err = of(x); err != nil {
@@ -244,6 +248,9 @@ func (b *binder) withDocument(function string, args []expr.Expr) (_ []expr.Expr,
 	if len(args) > 0 && funcs.ParsesJSON(function) && b.isJSON(args[0]) {
 		args[0], err = b.textAt(args[0])
 	}
+	if len(args) > 0 && function == "to_json" {
+		args[0], err = b.asJSON(args[0])
+	}
 	return args, err
 }
 
@@ -281,7 +288,7 @@ func (b *binder) callOnSampled(name string, args []expr.Expr, bind func([]expr.E
 // withArrays returns args with JSON text parsed, if it has the shape of arrays and the function takes both.
 func (b *binder) withArrays(function string, args []expr.Expr) ([]expr.Expr, error) {
 	hasArrays := func(x expr.Expr) bool {
-		return datatype.IsText(x.Type()) && b.isJSON(x) && b.shapeAt(b.placesOf(x)).ID() == arrow.LIST
+		return b.usualShape(x).ID() == arrow.LIST
 	}
 	if !slices.ContainsFunc(args, hasArrays) {
 		return args, nil
@@ -322,7 +329,7 @@ func (b *binder) sizeOfText(function string, x expr.Expr) (expr.Expr, error) {
 }
 
 // tracingOperands binds e. If e refuses the types of its operands, their objects and arrays are tried as text, as other
-// records may have strings or numbers there.
+// records may have strings or numbers there. After that, JSON text is tried with its usual shape.
 func (p *exprContext) tracingOperands(e ast.Expr) (expr.Expr, error) {
 	b, first := p.b, len(p.b.operands)
 	x, err := p.checkingConversions(e)
@@ -330,10 +337,14 @@ func (p *exprContext) tracingOperands(e ast.Expr) (expr.Expr, error) {
 		b.keepStrings(e, x, b.operands[first:])
 		x, err = b.typedAsWritten(e, x)
 	}
+	if err == nil {
+		x, err = b.shaped(x)
+	}
 	if err != nil {
 		x = nil
 		if operands := b.operands[first:]; diag.KindOf(err) == diag.Type && !slices.Contains(operands, nil) {
 			b.wantNestedAsText(operands)
+			b.wantShapes(operands)
 		}
 	}
 	b.operands = append(b.operands[:first], x)

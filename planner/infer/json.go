@@ -317,7 +317,7 @@ func (t *jsonTyper) shapeOf(p *jsonPlace) arrow.DataType {
 	case len(fields) == 0:
 		return datatype.Void
 	}
-	if values := t.mapValues(p, fields); values != nil {
+	if values := t.mapValues(p, fields); values != nil && p.arrays <= p.objects {
 		return datatype.Map(datatype.String, t.shapeOf(values))
 	}
 	var parts []arrow.Field
@@ -327,7 +327,11 @@ func (t *jsonTyper) shapeOf(p *jsonPlace) arrow.DataType {
 		}
 	}
 	if p.item != nil {
-		parts = append(parts, arrow.Field{Name: datatype.ItemStep, Type: t.shapeOf(p.item)})
+		at := len(parts)
+		if p.arrays > p.objects { // the order tells the binder which are more
+			at = 0
+		}
+		parts = slices.Insert(parts, at, arrow.Field{Name: datatype.ItemStep, Type: t.shapeOf(p.item)})
 	}
 	if parts == nil {
 		return datatype.Void

@@ -40,6 +40,7 @@ type jsonPlace struct {
 	odd     int    // how many of them are not times
 	words   bool   // too many are not times
 	item    *jsonPlace
+	arrays  int
 	objects int
 	members int  // of all objects
 	sampled bool // an object is in a part that no scan has sent
@@ -122,6 +123,7 @@ func (s *jsonSurvey) value(p *jsonPlace, depth int) bool {
 		p.kinds, p.words = p.kinds|jsonText, true
 		return s.w.Skip()
 	case first == '[':
+		p.arrays++
 		if p.kinds |= jsonArray; p.item == nil {
 			p.item = &jsonPlace{}
 		}
@@ -225,6 +227,7 @@ func (p *jsonPlace) merge(o *jsonPlace) {
 	p.kinds, p.words, p.odd, p.times = p.kinds|o.kinds, p.words || o.words, p.odd+o.odd, append(p.times, o.times...)
 	p.objects, p.members, p.sampled = p.objects+o.objects, p.members+o.members, p.sampled || o.sampled
 	p.numbers.merge(o.numbers)
+	p.arrays += o.arrays
 	p.scalars += o.scalars
 	p.numerals += o.numerals
 	if p.examples == nil {

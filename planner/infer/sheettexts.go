@@ -112,9 +112,13 @@ func (g *Guess) sheetProps() (props []Prop) {
 	if g.Handler == "" {
 		return nil
 	}
+	var stated []string
 	for _, c := range g.Columns {
 		if notation := c.cellNotation(); notation != "" {
 			props = append(props, Prop{property.Notation.For(c.Name).Key, notation})
+			if c.Stated {
+				stated = append(stated, property.StatedName(c.Name))
+			}
 		}
 		if c.Currency != "" && !c.Stated {
 			props = append(props, Prop{property.Currency.For(c.Name).Key, c.Currency})
@@ -122,6 +126,9 @@ func (g *Guess) sheetProps() (props []Prop) {
 		if c.Header != "" {
 			props = append(props, Prop{property.Mapping.For(c.Name).Key, c.Header})
 		}
+	}
+	if stated != nil {
+		props = append(props, Prop{property.Stated.Key, strings.Join(stated, ",")})
 	}
 	return props
 }

@@ -18,7 +18,6 @@ import (
 	"github.com/winnowdb/winnow/exec/format/csvform"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/format/textfile"
-	"github.com/winnowdb/winnow/exec/text/textvalue"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/meaning"
@@ -37,6 +36,7 @@ func (t *Table) Extend(ctx context.Context, stored *catalog.Table, files []conne
 	if err != nil {
 		return nil, err
 	}
+	declared, all := stored, files
 	stored = stored.Clone()
 	for rounds := 0; len(files) > 0 && rounds < maxRounds; {
 		found, err := t.unknownIn(ctx, extended, files[0])
@@ -62,7 +62,7 @@ func (t *Table) Extend(ctx context.Context, stored *catalog.Table, files []conne
 			files = files[1:]
 		}
 	}
-	return extended, nil
+	return t.withoutLosses(ctx, declared, extended, all)
 }
 
 // hasRowsOf reports whether t reads the same records as stored, and not, for example, the events within them.
@@ -97,16 +97,11 @@ func (t *Table) unknownIn(ctx context.Context, def *catalog.Table, o connectors.
 	if err != nil {
 		return nil, err
 	}
-	raw := connectors.ReadInSteps(ctx, t.store, o, 2*csvform.HeadBytes)
-	defer raw.Close()
-	memory := budget.NewBuffers(ctx, budget.Reading)
-	defer memory.Release()
-	table.ChargeTo(memory)
-	in, err := table.OpenInput(o.Path, raw, warning.Discard)
+	in, done, err := t.openInput(ctx, table, o)
 	if err != nil {
 		return nil, err
 	}
-	defer in.Close()
+	defer done()
 	if len(in.Unknown) > 0 && table.MatchesByName() {
 		return &unknown{evidence: evidence{path: o.Path}}, nil
 	}
@@ -124,6 +119,43 @@ func (t *Table) unknownIn(ctx context.Context, def *catalog.Table, o connectors.
 	return firstUnknown(table, columns, o.Path, r, untyped)
 }
 
+func (t *Table) openInput(
+	ctx context.Context, table *serde.Table, o connectors.Object,
+) (in *serde.Input, done func(), err error) {
+	raw, memory := connectors.ReadInSteps(ctx, t.store, o, 2*csvform.HeadBytes), budget.NewBuffers(ctx, budget.Reading)
+	release := func() {
+		memory.Release()
+		raw.Close()
+	}
+	table.ChargeTo(memory)
+	if in, err = table.OpenInput(o.Path, raw, warning.Discard); err != nil {
+		release()
+		return nil, nil, err
+	}
+	return in, func() {
+		in.Close()
+		release()
+	}, nil
+}
+
+func everyColumn(table *serde.Table) (need serde.Need) {
+	for i := range table.Types {
+		need.Columns = append(need.Columns, i)
+	}
+	return need
+}
+
+func decodeChunk(table *serde.Table, decoder serde.Decoder, c textfile.Chunk, cols *colbuf.Columns) (err error) {
+	for rest := c.Data; len(rest) > 0 && !c.Long && err == nil; {
+		rec, n := rest, len(rest)
+		if !c.Single {
+			rec, n = table.Framing.Next(rest, true)
+		}
+		rest, err = rest[n:], decoder.Decode(rec, cols)
+	}
+	return err
+}
+
 // awaitsType reports whether c is a string only because the sample of t had no value for it.
 func awaitsType(t *catalog.Table, c catalog.Column) bool {
 	isInferredText := property.Exact.Get(t.Props) && datatype.Equal(c.Type, datatype.String)
@@ -132,7 +164,7 @@ func awaitsType(t *catalog.Table, c catalog.Column) bool {
 
 func hasValue(c *colbuf.Column) bool {
 	for row := range c.N {
-		if !textvalue.IsMissing(datatype.TrimBlanks(c.Data[c.Offsets[row]:c.Offsets[row+1]])) {
+		if hasValueAt(c, row) {
 			return true
 		}
 	}
@@ -144,10 +176,7 @@ func hasValue(c *colbuf.Column) bool {
 func firstUnknown(
 	table *serde.Table, declared []catalog.Column, path string, r *textfile.Reader, untyped []int,
 ) (*unknown, error) {
-	var need serde.Need
-	for i := range table.Types {
-		need.Columns = append(need.Columns, i)
-	}
+	need := everyColumn(table)
 	decoder, err := table.NewDecoder(need)
 	if err != nil {
 		return nil, err
@@ -157,12 +186,8 @@ func firstUnknown(
 		if errors.Is(err, io.EOF) {
 			return nil, nil
 		}
-		for rest := c.Data; len(rest) > 0 && !c.Long && err == nil; {
-			rec, n := rest, len(rest)
-			if !c.Single {
-				rec, n = table.Framing.Next(rest, true)
-			}
-			rest, err = rest[n:], decoder.Decode(rec, cols)
+		if err == nil {
+			err = decodeChunk(table, decoder, c, cols)
 		}
 		if err != nil {
 			return nil, err
@@ -209,7 +234,32 @@ func (t *Table) extended(stored *catalog.Table) (*catalog.Table, error) {
 			t.AddPropsOf(c, out.Format.Props, out.Props)
 		}
 	}
+	t.addDecimalMark(stored, out)
 	return out, nil
+}
+
+// addDecimalMark gives extended the mark of its new numbers, unless that would change those of stored.
+func (t *Table) addDecimalMark(stored, extended *catalog.Table) {
+	hasNew, hasFractions, typeOf := false, false, meaning.ColumnTypes(extended)
+	for i, c := range extended.Columns {
+		typ := typeOf(c)
+		if mixed, ok := typ.(*datatype.Mixed); ok {
+			typ = mixed.Value
+		}
+		switch {
+		case !datatype.IsNumeric(typ):
+		case i >= len(stored.Columns) || awaitsType(stored, stored.Columns[i]):
+			hasNew = true
+		case !datatype.IsInteger(typ):
+			hasFractions = true
+		}
+	}
+	for _, p := range t.Props {
+		isMissing := p.Key == property.DecimalSeparator.Key && hasNew && stored.Properties()[p.Key] == ""
+		if isMissing && (p.Value == "." || !hasFractions) {
+			extended.Format.Props[p.Key] = p.Value
+		}
+	}
 }
 
 func withDoubles(t arrow.DataType) arrow.DataType {

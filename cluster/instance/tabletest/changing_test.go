@@ -293,3 +293,44 @@ func TestDoctorAddsFields(t *testing.T) {
 		c.expect("select o, paid_on from t where id = 2", f.want+" | 2024-12-31")
 	}
 }
+
+func TestUsualShape(t *testing.T) {
+	const usual = `{"items":[{"sku":"x","n":9}],"tags":["a","b"],"err":{"type":"A","code":404}}` + "\n"
+	for _, at := range []int{sampledFile, unsampledFile} {
+		c := newChanging(t, "json", usual+usual, `{"items":{"sku":"z"},"tags":"a","err":"timeout"}`+"\n", at)
+		c.expectBoth("select count(items.sku), count_if(array_contains(items.sku, 'x')) from $T", "18 | 18")
+		c.expectBoth("select max(items.n) from $T", "[9]")
+		c.expectWarning("select items.sku from "+c.path, "values of items")
+		c.expectBoth("select count(*) from $T where tags = array('a', 'b')", "18")
+		c.expectBoth("select count(*) from $T where tags in (array('a', 'b'), array('c')) or tags = 'a'", "19")
+		c.expectBoth("select count(get_json_object(to_json(err), '$.type')) from $T", "18")
+		c.expect("set winnow.dialect=athena", "")
+		c.expectBoth("select max(cast(tags as array(varchar))[2]), max(err.code / 100) from $T", "b | 4")
+		c.expectBoth("select count(json_extract_scalar(cast(err as json), '$.type')) from $T", "18")
+		c.expect("select min(json_format(cast(err as json))) from "+c.path, `"timeout"`)
+	}
+}
+
+func TestDoctorLosesNoValue(t *testing.T) {
+	for _, f := range []struct{ ending, first, later, want string }{
+		{"csv", "id,v\n1,\n2,\n", "id,v\n3,\"1,052.50\"\n4,9.00\n", "1052.5"},
+		{"json", `{"id":1,"v":1}`, `{"id":3,"v":9007199254740993}` + "\n" + `{"v":1.5}`, "9007199254740993"},
+		{"json", `{"id":1,"v":[1]}`, `{"id":3,"v":[9007199254740993]}` + "\n" + `{"v":[1.5]}`, "[9007199254740993]"},
+	} {
+		dir := t.TempDir()
+		c := changing{T: t, conn: enginetest.Connect(t, dir)}
+		enginetest.Write(t, dir, txtar.File{Name: "t/a." + f.ending, Data: []byte(f.first)})
+		c.expect("create table t like file '"+dir+"/t'", "")
+		enginetest.Write(t, dir, txtar.File{Name: "t/b." + f.ending, Data: []byte(f.later)})
+		found, err := c.conn.Browser().Doctor(t.Context(), "t")
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, finding := range found {
+			if strings.HasPrefix(finding.Mend, "alter") {
+				c.expect(finding.Mend, "")
+			}
+		}
+		c.expect("select v from t where id = 3", f.want)
+	}
+}

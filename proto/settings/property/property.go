@@ -48,7 +48,7 @@ func OfHandler(name string) settings.List {
 	switch name {
 	case "xlsx":
 		return settings.ListOf(Headers, Formats, Period, XLSXSheet, XLSXHeaders, XLSXStart, XLSXTotals, Chart, Mostly, Notation,
-			Currency, Mapping)
+			Currency, Mapping, Stated)
 	case "csv":
 		return settings.ListOf(Headers, CSVDelimiter, CSVMark)
 	case "html":
