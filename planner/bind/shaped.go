@@ -111,9 +111,13 @@ func (b *binder) shapedForCast(x expr.Expr, t arrow.DataType, rule meaning.WordR
 	return x, m.Err
 }
 
-// withIntegers returns the operands of Trino's division with the type of their shape if that is an integer, since
+// withIntegers returns the operands of Trino's division with the type of their shape if both are integers, since
 // the type decides whether the fraction is kept.
 func (b *binder) withIntegers(args []expr.Expr) (_ []expr.Expr, err error) {
+	isOther := func(x expr.Expr) bool { return !datatype.IsInteger(x.Type()) && !datatype.IsInteger(b.usualShape(x)) }
+	if slices.ContainsFunc(args, isOther) {
+		return args, nil
+	}
 	for i, x := range args {
 		if err == nil && datatype.IsInteger(b.usualShape(x)) {
 			args[i], err = meaning.Values(x)

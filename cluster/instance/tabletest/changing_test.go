@@ -128,6 +128,8 @@ func TestStructsAsText(t *testing.T) {
 func TestFractionInJSONText(t *testing.T) {
 	c := newChanging(t, "json", `{"e":"x"}`+"\n"+`{"e":{"ms":1}}`+"\n", `{"e":{"ms":0.5}}`+"\n", unsampledFile)
 	c.expect("select sum(e.ms) from "+c.path, "9.5")
+	c.expect("set winnow.dialect=athena", "")
+	c.expectBoth("select min(e.ms / 2.0) from $T", "0.25")
 
 	c = newChanging(t, "json", `{"e":{"ms":1}}`+"\n", `{"e":{"ms":1.5}}`+"\n", unsampledFile)
 	c.expect("select e from t where get_json_object(e, '$.ms') = '1.5'", `{"ms":null}`)
