@@ -225,7 +225,7 @@ func (g *Guesses) widen(ctx context.Context, failed *diag.Error) error {
 	return nil
 }
 
-// search looks for n in the files of all inferred tables and adds the matches to their samples. Each needle is searched for only once. The second result
+// search looks for n in the files of all inferred tables and adds the matches to their samples. A search in vain is not repeated. The second result
 // reports whether every file was searched.
 func (g *Guesses) search(ctx context.Context, n needle, limit int64) (changed, all bool, err error) {
 	if all, done := g.searched[n.text]; done {
@@ -252,7 +252,11 @@ func (g *Guesses) search(ctx context.Context, n needle, limit int64) (changed, a
 		}
 		changed, all = changed || wider, all && whole
 	}
-	g.searched[n.text] = all
+	// A later correction may change the declared format, and so need the column from among the other formats.
+	hasIt := func(t *guessed) bool { return t.hasColumn(n.text) }
+	if isAdded := changed && slices.ContainsFunc(g.list, hasIt); !isAdded {
+		g.searched[n.text] = all
+	}
 	return changed, all, nil
 }
 
