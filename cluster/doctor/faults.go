@@ -134,11 +134,10 @@ func newFaultFinder(spec serde.Spec, t *serde.Table) (*faultFinder, error) {
 	if f.decoder, err = t.NewDecoder(need); err != nil {
 		return nil, err
 	}
-	texts, err := t.Format.Open(plain)
+	texts, err := t.Retyped(plain)
 	if err != nil {
 		return nil, err
 	}
-	texts.TakeFormOf(t)
 	if f.texts, err = texts.NewDecoder(need); err != nil {
 		return nil, err
 	}

@@ -50,6 +50,9 @@ func (f *fileFaults) checkColumns(spec serde.Spec, unknown []string) {
 		if len(unknown) > 0 && f.table.Lacks(i) {
 			const text = "%s has no column %s, but has %s"
 			f.warn(warning.MissingColumn.Newf(text, f.path, c.Name, strings.Join(unknown, ", ")).OfColumn(c.Name))
+			if f.table.Inferred() != nil { // another format lacks most columns
+				return
+			}
 		}
 	}
 }

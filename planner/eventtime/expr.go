@@ -119,12 +119,22 @@ func (b *builder) value(s Source) expr.Expr {
 		if s.isSecondsAndNanos() {
 			return b.Call("concat_ws", expr.String("."), texts[0], b.Call("lpad", texts[1], expr.Int(9), expr.String("0")))
 		}
-		x = b.Call("concat_ws", slices.Insert(texts, 0, expr.Expr(expr.String(" ")))...)
+		x = b.joined(s, texts)
 	}
 	if b.Regex != "" && b.Err == nil && datatype.IsText(x.Type()) {
 		return b.Call("regexp_extract", x, expr.String(b.Regex), expr.Int(1))
 	}
 	return x
+}
+
+// joined joins the texts of the fields of s. If its timestamp is also a source by itself, a missing zone leaves the time
+// to that source, which knows whether it had an offset.
+func (b *builder) joined(s Source, texts []expr.Expr) expr.Expr {
+	isFirstAlone := func(other Source) bool { return len(other) == 1 && other[0].Name() == s[0].Name() }
+	if len(s) == 2 && isTimestamp(s[0].Type) && slices.ContainsFunc(b.Sources, isFirstAlone) {
+		return b.Call("concat", texts[0], expr.String(" "), texts[1])
+	}
+	return b.Call("concat_ws", slices.Insert(texts, 0, expr.Expr(expr.String(" ")))...)
 }
 
 func (b *builder) field(f Field) expr.Expr {

@@ -24,8 +24,10 @@ func (e *Time) OwnKeys(t *catalog.Table) []string {
 		return nil
 	}
 	var sources, refused []string
-	for _, s := range e.Sources {
-		sources = append(sources, s[0].Name())
+	for i, s := range e.Sources {
+		if mayLackTime := i > 0 && e.Regex != "" && datatype.IsText(s[0].Type); !mayLackTime {
+			sources = append(sources, s[0].Name())
+		}
 	}
 	isUnion := property.OtherFormats.Get(t.Props) != "" // a key that is no time in one format may be that of another
 	if isChosen := (Declared(t) && !isUnion) || property.TimeColumn.Get(t.Props) != ""; isChosen {

@@ -92,3 +92,9 @@ func entriesTable(in *serde.Inferred, lines []line) *Guess {
 	}
 	return g
 }
+
+// AreEntries reports whether s begins with such an entry, although its lines may also pass for delimited fields.
+func AreEntries(s Sample) bool {
+	l := firstLine(s.Text)
+	return beginsEvent(l) && matches(entryPattern().Searcher(), l.text)
+}

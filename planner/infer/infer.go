@@ -196,7 +196,7 @@ func commonKind(samples []Sample, o Options) (alike []Sample, note string) {
 	slices.SortStableFunc(kinds, func(a, b string) int { return len(groups[b]) - len(groups[a]) })
 	readsOthers := func(k string) bool {
 		mayBeRows := first[k].isLayout() && (first[k].voted || csvform.HintsOf(groups[k][0].Path).Tabular)
-		isCertain := k == kinds[0] || (!mayBeRows && !first[kinds[0]].isVague())
+		isCertain := k == kinds[0] || (!mayBeRows && (!first[kinds[0]].isVague() || AreEntries(groups[kinds[0]][0])))
 		return o.DetectsFormats() && isCertain && first[k].CanDetectFormats()
 	}
 	if at := slices.IndexFunc(kinds, readsOthers); at >= 0 { // a scan reports the text that has no format

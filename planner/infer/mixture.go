@@ -415,8 +415,8 @@ func (g *Guess) addSearched(lines, unknown []line) {
 // timeFrom declares that an event has the time of the first of the named columns with a value, if g has several.
 func (g *Guess) timeFrom(names string) {
 	have := slices.DeleteFunc(strings.Fields(names), func(name string) bool { return g.index(name) < 0 })
-	if at := slices.Index(have, "time"); at >= 0 && g.Log == "postgres" {
-		have[at] = "time + zone"
+	if at := slices.Index(have, "time"); at >= 0 && g.Log == "postgres" && (len(have) > 1 || g.formats != nil) {
+		have = slices.Insert(have, at, "time + zone")
 	}
 	if len(have) > 1 && propOf(g.Table, property.EventTime.Key) == "" {
 		g.setTable(property.EventTime.Key, strings.Join(have, ", "))

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/winnowdb/winnow/exec/format/envelope"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/exec/values/datatype"
@@ -30,6 +31,12 @@ func (g *Guess) CanDetectFormats() bool {
 
 // NamesFields reports whether files with the format of g can fill the columns of another table by name.
 func (g *Guess) NamesFields() bool { return !g.isColumnar() && !g.isVague() && g.Records > 0 }
+
+// HasPayloads reports whether the records of g hold the lines of other programs.
+func (g *Guess) HasPayloads() bool {
+	e := envelope.Find(propOf(g.Props, property.Envelope.Key))
+	return (e != nil && e.Payload != "") || slices.Contains(g.detect, property.DetectPayload)
+}
 
 // detectFormats sets the property by which scans read other formats, if g can have it.
 func (g *Guess) detectFormats(samples []Sample) bool {

@@ -19,10 +19,18 @@ import (
 )
 
 // Of returns what the path of a file, compressed or not, says about its rotation.
-func Of(file string) layout.Rotation { return layout.RotationOf(textfile.UncompressedName(file)) }
+func Of(file string) layout.Rotation { return layout.RotationOf(plainName(file)) }
 
 // movedSuffix ends the name of a log while logrotate's renamecopy copies it.
 const movedSuffix = ".tmp"
+
+// plainName returns the name of a file before its compression. Kubernetes compresses a rotated log into NAME.tmp.
+func plainName(file string) string {
+	if name, ok := strings.CutSuffix(file, movedSuffix); ok && Of(name).Origin != name {
+		file = name
+	}
+	return textfile.UncompressedName(file)
+}
 
 // Rules implements local.Rotations.
 type Rules struct{}

@@ -94,7 +94,7 @@ func groupsOf(files []connectors.Object) (groups []group) {
 	}
 	index := make(map[string]int, len(files))
 	for _, o := range files {
-		name := textfile.UncompressedName(o.Path)
+		name := plainName(o.Path)
 		if _, known := index[name]; !known {
 			index[name] = len(groups)
 			groups = append(groups, group{})

@@ -477,7 +477,7 @@ func (s *sorter) lookAt(ctx context.Context, o connectors.Object) look {
 	l := lookOf(g, g.Kind())
 	if !l.foreign && !s.glances && !csvform.HintsOf(o.Path).Tabular { // it may have two formats
 		events := infer.Infer([]infer.Sample{start}, s.options)
-		l.detects, l.foreign = events.CanDetectFormats(), events.NamesFields()
+		l.detects, l.foreign = events.CanDetectFormats(), events.NamesFields() || infer.AreEntries(start)
 	}
 	l.prefix = infer.PrefixOf(start)
 	if l.prefix != "" && s.families { // a table decodes one format of payloads, so web servers get their own

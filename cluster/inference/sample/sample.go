@@ -298,6 +298,12 @@ func (t *Table) guess(ctx context.Context, files, some []connectors.Object, head
 		t.samples = infer.Abridged(t.samples, briefBytes)
 	}
 	g := infer.Infer(t.samples, t.options)
+	if e == thorough && t.options.DetectsFormats() && g.HasPayloads() && len(some) < len(files) {
+		if err := t.samplePrograms(ctx, files); err != nil {
+			return nil, err
+		}
+		g = infer.Infer(t.samples, t.options)
+	}
 	isPart := func(s infer.Sample) bool { return !s.Whole }
 	if len(t.samples) < len(files) || slices.ContainsFunc(t.samples, isPart) {
 		g.AllowFractions()

@@ -35,7 +35,7 @@ func (f changingFile) String() string { return fmt.Sprint(f.format, "/", f.envel
 
 func newRelease(r *rand.Rand, envelopes []string) release {
 	v := release{
-		format:   oneOf(r, "json", "json", "json", "logfmt", "nginx", "nginx", "python", "logback", "csv"),
+		format:   oneOf(r, "json", "json", "json", "logfmt", "nginx", "nginx", "python", "logback", "redis", "csv"),
 		envelope: oneOf(r, envelopes...), timeKey: oneOf(r, "time", "time", "ts", "timestamp"),
 		extra: oneOf(r, "region", "tenant", "retries"), quotes: r.IntN(4) == 0, words: r.IntN(4) == 0,
 	}
@@ -118,6 +118,8 @@ func (v release) line(r *rand.Rand, at time.Time, e fieldValues) string {
 			line += "\njava.io.IOException: full\n\tat shop.Main.run(Main.java:10)"
 		}
 		return line
+	case "redis":
+		return fmt.Sprintf("7:%s %s %s Ready", field("role", "M", "S"), at.Format("02 Jan 2006 15:04:05.000"), field("level", "*"))
 	case "csv":
 		return iso + "," + level() + "," + status() + "," + path()
 	}

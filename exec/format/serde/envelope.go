@@ -345,7 +345,7 @@ func (d *enveloped) payload(text []byte) error {
 	if d.allStrays || (d.objects && !MayBeObject(text)) {
 		if f := d.strays.find(text); f != nil {
 			err := d.decodeLines()
-			d.strays.addAs(f, text, &d.inner.view)
+			d.strays.addAs(f, text, &d.inner.view, false)
 			return err
 		}
 		text = nil

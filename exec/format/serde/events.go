@@ -25,9 +25,11 @@ type events struct {
 	entries *textfile.Entries // nil if each line is a record
 	// witness is a group that shows, by ending after the start of a record, that not all of the record is its message.
 	// Unlike the message, it is found without reading far. It is 0 if there is none.
-	witness   int
-	refined   bool // a pattern that refines has a column that is read
-	inPayload bool // as in spec
+	witness     int
+	refined     bool  // a pattern that refines has a column that is read
+	inPayload   bool  // as in spec
+	entryFields []int // the columns of those names that are read
+	searches    bool  // false: it only reads the strays that the pattern would take for a message
 	// The columns that every event may fill; -1 if the table lacks them.
 	time, timeText, level, message int
 	timeIsText                     bool
@@ -44,7 +46,7 @@ type eventPattern struct {
 	all       *javaregex.Extractor // of every group; built on first use
 	columns   []int                // of each group; -1: none
 	takesRest bool                 // the last group is a message, which may have several lines
-	level     int                  // the group of the level; 0: none
+	marks     []int                // the groups of the level and of the usual fields before it
 	refines   bool                 // it is also tried on the records that input.regex explains
 }
 
@@ -52,16 +54,30 @@ func newEventPattern(re *javaregex.Regexp) eventPattern {
 	return eventPattern{re: re, takesRest: strings.HasSuffix(re.String(), "(.*)")}
 }
 
-func (p *eventPattern) findLevel(s *spec) {
-	isLevel := func(column int) bool {
-		return column >= 0 && column < len(s.Columns) && s.Columns[column].Name == "level"
+// entryFields are the fields by which the logs of applications differ.
+var entryFields = []string{"thread", "logger"}
+
+func (p *eventPattern) findMarks(s *spec) {
+	var marks []int
+	for i, column := range p.columns {
+		if column < 0 || column >= len(s.Columns) {
+			continue
+		}
+		switch name := s.Columns[column].Name; {
+		case slices.Contains(entryFields, name):
+			marks = append(marks, i+1)
+		case name == "level":
+			p.marks = append(marks, i+1)
+			return
+		}
 	}
-	p.level = slices.IndexFunc(p.columns, isLevel) + 1
 }
 
-// missesLevel reports whether m has no value for the level of p. A pattern that ends with a message matches every log
+// missesMark reports whether m lacks a value for one of p.marks. A pattern that ends with a message matches every log
 // that writes its times alike, but only the right one knows where the level is.
-func (p *eventPattern) missesLevel(m []int) bool { return p.level > 0 && m[2*p.level] < 0 }
+func (p *eventPattern) missesMark(m []int) bool {
+	return slices.ContainsFunc(p.marks, func(group int) bool { return m[2*group] < 0 })
+}
 
 // subject returns the part of rec that the pattern must match.
 func (p *eventPattern) subject(rec []byte) []byte {
@@ -107,7 +123,7 @@ func otherPatterns(s *spec) (all []eventPattern, err error) {
 		if len(p.columns) != re.NumGroups() {
 			return nil, wrong("the numbers of positions and groups differ")
 		}
-		p.findLevel(s)
+		p.findMarks(s)
 		all = append(all, p)
 	}
 	return all, nil
@@ -154,8 +170,9 @@ func newEvents(s *spec, need Need, r *regex, groups int) (_ Decoder, err error) 
 			d.message = i
 		}
 	}
-	d.texts.LogTimes = true
-	d.own.findLevel(s)
+	d.searches = s.props.hasEvents()
+	d.texts.LogTimes = d.texts.LogTimes || d.searches
+	d.own.findMarks(s)
 	d.inPayload = s.inPayload
 	if d.message >= 0 {
 		d.strays = newStrays(s, need, newRegex)
@@ -173,12 +190,17 @@ func newEvents(s *spec, need Need, r *regex, groups int) (_ Decoder, err error) 
 	for _, p := range d.others {
 		d.refined = d.refined || p.refines && slices.ContainsFunc(p.columns, isRead)
 	}
+	for i, c := range s.Columns {
+		if slices.Contains(entryFields, c.Name) && isRead(i) {
+			d.entryFields = append(d.entryFields, i)
+		}
+	}
 	decisive := r.re.NumGroups()
 	if decisive > 1 && d.own.takesRest && !r.needs(decisive) && r.re.EndsWithGroup() {
 		d.witness, decisive = 1, 1
 	}
 	d.extractor = r.re.Extractor(true, func(group int) bool {
-		return group == decisive || r.needs(group) || (d.inPayload && group == d.own.level)
+		return group == decisive || r.needs(group) || (d.inPayload && slices.Contains(d.own.marks, group))
 	})
 	return d, err
 }
@@ -238,7 +260,7 @@ func (d *events) addEvent(rec []byte, m []int, out *colbuf.Columns) {
 		m = d.own.match(rec)
 	}
 	explained := witnessed || d.own.explains(m)
-	if explained && d.mayBeStray(&d.own, rec, m) && d.strays.add(rec, out) {
+	if explained && d.addedAsStray(&d.own, rec, m, out) {
 		return
 	}
 	if explained && !d.refined && d.further == nil && d.settlesMessage(m) {
@@ -254,8 +276,9 @@ func (d *events) addEvent(rec []byte, m []int, out *colbuf.Columns) {
 	if explained {
 		d.take(&d.own, m)
 	}
-	other, isSure := d.takeOther(rec, explained)
-	if !explained && !isSure && d.strays.add(rec, out) {
+	p, groups := d.takeOther(rec, explained)
+	other := p != nil
+	if !explained && d.addedAsStray(p, rec, groups, out) {
 		return
 	}
 	if m == nil && !other && d.message < 0 {
@@ -277,12 +300,16 @@ func (d *events) settlesMessage(m []int) bool {
 	return d.message < 0 || d.place[d.message] < 0 || d.message < len(d.own.columns) && m[2*d.message+2] >= 0
 }
 
-// mayBeStray reports whether a record may have another format, although p explains it with the match m.
-func (d *events) mayBeStray(p *eventPattern, rec []byte, m []int) bool {
-	if d.strays == nil || !p.takesRest {
+// addedAsStray adds rec as a stray, if it is one. p explains it with the match m, or is nil.
+func (d *events) addedAsStray(p *eventPattern, rec []byte, m []int, out *colbuf.Columns) bool {
+	switch {
+	case d.strays == nil, p != nil && !p.takesRest:
 		return false
+	case p == nil, d.inPayload && p.missesMark(m), rec[0] > '9' && NamesItsFields(rec):
+		return d.strays.add(rec, out)
 	}
-	return (d.inPayload && p.missesLevel(m)) || (rec[0] > '9' && NamesItsFields(rec))
+	isInMessage := func(column int) bool { return !slices.Contains(p.columns, column) }
+	return slices.ContainsFunc(d.entryFields, isInMessage) && d.strays.complete(rec, out)
 }
 
 // withNewlines returns rec with newlines if its lines end with CR alone.
@@ -311,7 +338,8 @@ func (d *events) take(p *eventPattern, m []int) {
 	}
 }
 
-func (d *events) takeOther(rec []byte, explained bool) (found, isSure bool) {
+// takeOther returns the other pattern that it has taken values from, or nil, and its match.
+func (d *events) takeOther(rec []byte, explained bool) (*eventPattern, []int) {
 	for i := range d.others {
 		p := &d.others[i]
 		if explained && (!p.refines || !d.refined) {
@@ -319,14 +347,17 @@ func (d *events) takeOther(rec []byte, explained bool) (found, isSure bool) {
 		}
 		if m := p.match(rec); p.explains(m) {
 			d.take(p, m)
-			return true, !d.mayBeStray(p, rec, m)
+			return p, m
 		}
 	}
-	return false, false
+	return nil, nil
 }
 
 // search fills the time from line, and the level too if the format of line is unknown.
 func (d *events) search(line []byte, unknown bool) {
+	if !d.searches {
+		return
+	}
 	if unknown && d.entries != nil && !d.entries.Begins(line) {
 		return // the banner of a file only mentions times
 	}

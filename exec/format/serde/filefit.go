@@ -111,7 +111,7 @@ func patternsOf(s *spec) []eventPattern {
 	for i := range re.NumGroups() {
 		own.columns = append(own.columns, i)
 	}
-	own.findLevel(s)
+	own.findMarks(s)
 	return append([]eventPattern{own}, others...)
 }
 
@@ -122,8 +122,8 @@ func (p *eventPattern) understands(rec []byte) bool {
 	switch {
 	case !p.explains(m) || !p.takesRest:
 		return p.explains(m)
-	case p.level > 0:
-		return !p.missesLevel(m)
+	case p.marks != nil:
+		return !p.missesMark(m)
 	}
 	return len(p.columns) > timeAndMessage || !hasLevel(rec)
 }

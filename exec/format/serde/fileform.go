@@ -256,12 +256,16 @@ func (r *reader) useForm(form *fileForm) {
 	}
 }
 
-// TakeFormOf copies another table's current file layout to t. That is the layout of the file most recently opened through that table. The two tables
-// have the same columns, but with different types.
-func (t *Table) TakeFormOf(other *Table) {
-	if other.form != nil && other.inferred == nil {
-		t.setForm(other.form)
+// Retyped returns a table that reads the file opened last as t does. in differs from the Spec of t only in its types.
+func (t *Table) Retyped(in Spec) (*Table, error) {
+	other, err := t.own.Format.Open(in)
+	if err == nil && t.inferred != nil {
+		other.reader, err = other.readerFor(t.inferred)
 	}
+	if err == nil && t.form != nil {
+		other.setForm(t.form)
+	}
+	return other, err
 }
 
 // MayReadBetter reports whether records with unclosed or stray quotes might be readable with a table definition that allows line breaks or escapes

@@ -145,7 +145,7 @@ func newRegex(s *spec, need Need) (Decoder, error) {
 			d.further = k
 		}
 	}
-	if s.props.hasEvents() {
+	if hidesStrays := d.strays != nil && newEventPattern(re).takesRest; hidesStrays || s.props.hasEvents() {
 		return newEvents(s, need, d, first)
 	}
 	d.extractor = re.Extractor(true, d.needs)

@@ -71,12 +71,23 @@ func (d *strays) check(err error) bool {
 func (d *strays) add(rec []byte, out *colbuf.Columns) bool {
 	f := d.find(rec)
 	if f != nil {
-		d.addAs(f, rec, out)
+		d.addAs(f, rec, out, !d.spec.inPayload) // outside a payload, only the declared format keeps the text
 	}
 	return f != nil
 }
 
-func (d *strays) addAs(f *strayFormat, rec []byte, out *colbuf.Columns) {
+// complete is like add for a record that the declared format reads, but for some columns.
+func (d *strays) complete(rec []byte, out *colbuf.Columns) bool {
+	f := d.find(rec)
+	if f == nil || d.own == nil {
+		return false
+	}
+	d.addAs(f, rec, out, true)
+	return true
+}
+
+// addAs adds the row of rec. ownFirst says that the values of the declared format take precedence.
+func (d *strays) addAs(f *strayFormat, rec []byte, out *colbuf.Columns, ownFirst bool) {
 	out.Truncate(out.Rows())
 	d.filter.begin(out)
 	out.AddNullRow()
@@ -86,10 +97,10 @@ func (d *strays) addAs(f *strayFormat, rec []byte, out *colbuf.Columns) {
 	switch {
 	case d.own == nil:
 		d.fill(f, rec, out)
-	case d.spec.inPayload:
+	case !ownFirst:
 		d.fill(f, rec, out)
 		d.fill(d.own, rec, out)
-	default: // only the declared format keeps the text, so no key may replace it
+	default:
 		d.fill(d.own, rec, out)
 		d.fill(f, rec, out)
 	}
@@ -141,11 +152,11 @@ func (d *strays) find(line []byte) *strayFormat {
 	return f
 }
 
-// standsAlone reports whether a line outside an envelope is a stray. Without a time, an entry may continue another,
-// and a pattern with a message reads it already. A record that holds a line needs the reader of a file.
+// standsAlone reports whether a line outside an envelope is a stray. Without a time, an entry may continue another.
+// A record that holds a line needs the reader of a file.
 func (d *strays) standsAlone(in *Inferred, line []byte) bool {
 	if in.Layout {
-		return !d.spec.props.hasEvents() && logtime.BeginsEvent(line)
+		return logtime.BeginsEvent(firstLineOf(line))
 	}
 	return d.keepsText() || !d.walker.HoldsLine(line)
 }
