@@ -38,6 +38,11 @@ func fileTable(samples []Sample) *Guess {
 	if g == nil {
 		g = judge(samples, o)
 	}
+	if findsOnlyTimes := g.isLayout() && g.index("level") < 0; findsOnlyTimes { // as in equal shares of two formats
+		if first := knownLog(Sample{Text: []byte(firstLine(samples[0].Text).text + "\n")}); first != nil {
+			g = first.finish(o)
+		}
+	}
 	g.detectFormats(samples)
 	return g
 }
