@@ -309,7 +309,8 @@ func (d *events) addedAsStray(p *eventPattern, rec []byte, m []int, out *colbuf.
 		return d.strays.add(rec, out)
 	}
 	isInMessage := func(column int) bool { return !slices.Contains(p.columns, column) }
-	return slices.ContainsFunc(d.entryFields, isInMessage) && d.strays.complete(rec, out)
+	lacksLevel := d.level >= 0 && p.marks != nil && m[2*p.marks[len(p.marks)-1]] < 0
+	return (lacksLevel || slices.ContainsFunc(d.entryFields, isInMessage)) && d.strays.complete(rec, out)
 }
 
 // withNewlines returns rec with newlines if its lines end with CR alone.

@@ -5,6 +5,7 @@ import (
 	"iter"
 
 	"github.com/winnowdb/winnow/exec/format/envelope"
+	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/exec/text/logtime"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -49,7 +50,18 @@ func (r *reader) isAsGoodAs(other *reader, text []byte) bool {
 	if r.Format.JSON {
 		return r.hasPayloads() || !other.hasPayloads()
 	}
-	return r.explained(text) >= other.explained(text)
+	n := r.explained(text)
+	if isMixture := len(r.patterns) > 1; isMixture && !r.joinsLines() {
+		return n > 0
+	}
+	return n >= other.explained(text)
+}
+
+// joinsLines reports whether an entry can have several lines. If not, a file that has only the messages of a mixture
+// needs its own reader, since each line of its stack traces would be a row.
+func (r *reader) joinsLines() bool {
+	_, joins := r.Framing.(textfile.Entries)
+	return joins
 }
 
 func (r *reader) explained(text []byte) (n int) {
@@ -92,7 +104,7 @@ func (r *reader) explains(rec []byte) bool {
 		r.patterns = patternsOf(r.spec)
 	}
 	for i := range r.patterns {
-		if r.patterns[i].understands(rec) {
+		if p := &r.patterns[i]; p.understands(rec) && (i == 0 || !p.takesRest || r.joinsLines()) {
 			return true
 		}
 	}
