@@ -130,7 +130,9 @@ func renameInProperties(t *catalog.Table, from, to string) {
 		property.ColumnFormats, property.Currency, property.Mostly, property.Notation, property.Shape,
 	}
 	detected := property.Detect.Get(t.Properties())
-	if slices.Contains(detected, property.DetectHeader) || slices.Contains(detected, property.DetectColumns) {
+	readsHeaders := slices.Contains(detected, property.DetectHeader) || slices.Contains(detected, property.DetectColumns)
+	patternWithOthers := property.OtherFormats.Get(t.Props) != "" && property.Regex.Get(t.Format.Props) != ""
+	if readsHeaders || patternWithOthers {
 		own = append(own, property.Mapping)
 		if _, mapped := property.Mapping.For(from).Text(t.Properties()); !mapped {
 			if t.Format.Props == nil {

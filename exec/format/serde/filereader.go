@@ -127,7 +127,7 @@ func (t *Table) readerFor(in *Inferred) (*reader, error) {
 		}
 	}
 	names := s.names()
-	m, err := s.match(in, names)
+	m, err := s.match(in, s.namesIn(in))
 	if err != nil {
 		return nil, err
 	}
@@ -146,6 +146,17 @@ func (t *Table) readerFor(in *Inferred) (*reader, error) {
 		c.inferred = append(c.inferred, r)
 	}
 	return r, nil
+}
+
+// namesIn returns the names that the columns have in files of another format. A renamed column keeps its former one.
+func (s *spec) namesIn(in *Inferred) []string {
+	names, own := s.names(), in.names()
+	for i, name := range names {
+		if key := writtenKey(s.props, name); slices.Contains(own, key) && !slices.Contains(names, key) {
+			names[i] = key
+		}
+	}
+	return names
 }
 
 // logAmongTables returns the definition of the file opened last, if it is a log in an inferred table whose files have
