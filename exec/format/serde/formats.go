@@ -3,14 +3,25 @@ package serde
 import (
 	"io"
 	"strings"
+	"sync"
 
 	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Formats returns all formats.
+var formats struct {
+	sync.Once
+	all []*Format
+}
+
+// Formats returns all formats, which callers share: a listing looks one up for each file.
 func Formats() []*Format {
+	formats.Do(func() { formats.all = newFormats() })
+	return formats.all
+}
+
+func newFormats() []*Format {
 	all := []*Format{
 		{
 			Name: "delimited",
@@ -112,7 +123,6 @@ func Lookup(name string) (*Format, error) {
 	if name = strings.TrimSuffix(name, eventsSuffix); name == "" {
 		name = "delimited"
 	}
-	var known []string
 	for _, f := range Formats() {
 		if strings.EqualFold(name, f.Name) {
 			return f, nil
@@ -122,6 +132,9 @@ func Lookup(name string) (*Format, error) {
 				return f, nil
 			}
 		}
+	}
+	var known []string
+	for _, f := range Formats() {
 		known = append(known, f.Name)
 		known = append(known, f.Classes...)
 	}
