@@ -290,7 +290,8 @@ func TestDoctorAddsFields(t *testing.T) {
 		{"csv", "id,o\n1,a\n", "id,Paid On,o\n2,31.12.2024,b\n", "b"},
 		{"log", "id=1 o=a p=b\n", "id=2 o=b p=b paid_on=2024-12-31\n", "b"},
 	} {
-		c := newChanging(t, f.ending, f.usual, f.odd, unsampledFile)
+		c := newChanging(t, f.ending, f.usual, f.usual, unsampledFile)
+		enginetest.Write(t, strings.Trim(c.path, "'"), txtar.File{Name: "part-10." + f.ending, Data: []byte(f.odd)})
 		c.mend()
 		c.expect("select o, paid_on from t where id = 2", f.want+" | 2024-12-31")
 	}
