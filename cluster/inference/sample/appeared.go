@@ -56,14 +56,15 @@ func (t *Table) Extend(ctx context.Context, stored *catalog.Table, files []conne
 				return nil, err
 			}
 		}
-		isSame := func(a, b catalog.Column) bool { return datatype.Equal(a.Type, b.Type) }
-		isStuck := slices.EqualFunc(before.Columns, extended.Columns, isSame) && maps.Equal(before.Props, extended.Props)
+		isStuck := slices.EqualFunc(before.Columns, extended.Columns, sameType) && maps.Equal(before.Props, extended.Props)
 		if isStuck { // else the file may have more
 			files = files[1:]
 		}
 	}
 	return t.withoutLosses(ctx, declared, extended, all)
 }
+
+func sameType(a, b catalog.Column) bool { return datatype.Equal(a.Type, b.Type) }
 
 // hasRowsOf reports whether t reads the same records as stored, and not, for example, the events within them.
 func (t *Table) hasRowsOf(stored *catalog.Table) bool {

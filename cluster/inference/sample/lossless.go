@@ -21,9 +21,8 @@ import (
 func (t *Table) withoutLosses(
 	ctx context.Context, stored, extended *catalog.Table, files []connectors.Object,
 ) (*catalog.Table, error) {
-	isSame := func(a, b catalog.Column) bool { return datatype.Equal(a.Type, b.Type) }
 	for _, o := range files {
-		if slices.EqualFunc(stored.Columns, extended.Columns[:len(stored.Columns)], isSame) {
+		if slices.EqualFunc(stored.Columns, extended.Columns[:len(stored.Columns)], sameType) {
 			break
 		}
 		err := t.findLosses(ctx, [2]*catalog.Table{stored, extended.Clone()}, o, func(i int) {

@@ -19,9 +19,7 @@ import (
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/exec/text/textsearch"
-	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Limits on the bytes of text that a search of the files reads. nearSearch applies to names that are probably misspelt, and to string values.
@@ -114,7 +112,7 @@ func (t *Table) searchWith(ctx context.Context, table *serde.Table, n needle, li
 		if s.left <= 0 || s.size >= mostEvidence || len(s.found) >= mostFiles && n.matches != nil {
 			return s.found, false, nil
 		}
-		if err := s.file(ctx, t.store, o); ctx.Err() != nil {
+		if err := s.file(ctx, t, o); ctx.Err() != nil {
 			return nil, false, context.Cause(ctx)
 		} else if o.IsArchived() && diag.KindOf(err) == diag.Denied {
 			refused = true
@@ -163,17 +161,12 @@ func openTable(t *catalog.Table) (*serde.Table, error) {
 	return format.Open(spec)
 }
 
-func (s *searcher) file(ctx context.Context, store connectors.Store, o connectors.Object) error {
-	raw := connectors.ReadInSteps(ctx, store, o, 2*csvform.HeadBytes)
-	defer raw.Close()
-	memory := budget.NewBuffers(ctx, budget.Reading)
-	defer memory.Release()
-	s.table.ChargeTo(memory)
-	in, err := s.table.OpenInput(o.Path, raw, warning.Discard)
+func (s *searcher) file(ctx context.Context, t *Table, o connectors.Object) error {
+	in, done, err := t.openInput(ctx, s.table, o)
 	if err != nil {
 		return err
 	}
-	defer in.Close()
+	defer done()
 	if readsRecords := s.matches != nil || s.isField; !readsRecords || (s.isName && s.table.HasForms()) {
 		s.left -= csvform.HeadBytes
 		s.header(o.Path, in.Unknown)
