@@ -112,7 +112,7 @@ func (s Storage) candidates(ctx context.Context, folder string) (all []candidate
 	}
 	slices.SortStableFunc(all, func(a, b candidate) int { return cmp.Compare(a.number, b.number) })
 	if hinted {
-		err = s.parse(ctx, "version hint", folder+hintFile, 0, func(data []byte, _ *budget.Budget) error {
+		err = s.parse(ctx, file{what: "version hint", location: folder + hintFile}, func(data []byte, _ *budget.Budget) error {
 			hint = strings.TrimSpace(string(data))
 			return nil
 		})

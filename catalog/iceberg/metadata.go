@@ -90,7 +90,7 @@ func (t *total) UnmarshalJSON(text []byte) error {
 
 // Read reads the metadata file at a location as a catalog records it.
 func (s Storage) Read(ctx context.Context, location string) (m *Metadata, err error) {
-	err = s.parse(ctx, "metadata file", location, 0, func(data []byte, memory *budget.Budget) (err error) {
+	err = s.parse(ctx, file{what: "metadata file", location: location}, func(data []byte, memory *budget.Budget) (err error) {
 		if m, err = parseMetadata(data, memory); err == nil {
 			m.Path = location
 		}

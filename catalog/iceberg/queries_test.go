@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/winnowdb/winnow/catalog/glue/gluetest"
@@ -277,4 +278,42 @@ func TestRulesAndAllowedPaths(t *testing.T) {
 	l.List, l.Change = nil, iceberg.Schema("name", "client")
 	l.publish(l.Commit(l.row("t/data", 5)))
 	l.says("select * from t", "has been renamed")
+}
+
+func TestManifestsAreCached(t *testing.T) {
+	l := newLake(t)
+	var requests atomic.Int64
+	l.bucket.Before(func(_ http.ResponseWriter, r *http.Request) bool {
+		if r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, ".avro") {
+			requests.Add(1)
+		}
+		return false
+	})
+	cache := filepath.Join(t.TempDir(), "cache")
+	inNewProcess := func(setup, sum string, want int64) {
+		t.Helper()
+		cfg := enginetest.Config(t.TempDir())
+		cfg.Cache.DefaultDir = cache
+		l.conn = enginetest.ConnectTo(t, enginetest.Open(t, cfg, instance.Cluster{}))
+		l.returns("create table t (x int) location 's3://b/t' tblproperties ('table_type' = 'ICEBERG'"+setup+")", "")
+		requests.Store(0)
+		if l.returns("select sum(id) from t", sum); requests.Load() != want {
+			t.Errorf("%d requests for the sum %s, want %d", requests.Load(), sum, want)
+		}
+	}
+	inNewProcess("", "14", 3)
+	inNewProcess(", 'winnow.cache' = 'false'", "14", 3)
+	inNewProcess("", "14", 0)
+	l.returns("set winnow.cache=false", "")
+	if l.returns("select sum(id) from t", "14"); requests.Load() != 3 {
+		t.Errorf("%d requests without caches", requests.Load())
+	}
+	l.Commit(l.row("t/data", 20))
+	inNewProcess("", "34", 2)
+
+	l.Last, l.List, l.Change = 0, nil, iceberg.Record{"table-uuid": "second"} // with the same names and sizes
+	l.Commit(l.row("t/data", 3), l.row("t/data", 4))
+	l.Commit(l.row("t/data", 12))
+	l.Commit(l.row("t/data", 21))
+	inNewProcess("", "40", 4)
 }

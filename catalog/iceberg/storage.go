@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -20,6 +21,8 @@ type Storage struct {
 	Table string // its name in messages
 	// Allow returns an error for a file that the user may not read. It is called from several goroutines, and may be nil.
 	Allow func(path string) error
+	// Cache keeps copies of remote manifests and their lists. It may be nil.
+	Cache *diskcache.Cache
 }
 
 const (
@@ -56,15 +59,27 @@ func (s Storage) resolve(location string) (string, error) {
 // parser parses a whole file. memory is released when it returns.
 type parser func(data []byte, memory *budget.Budget) error
 
-// parse reads the file at a location. A recorded size saves a request. If it is wrong, p can be called a second time.
-func (s Storage) parse(ctx context.Context, what, location string, size int64, p parser) error {
-	path, err := s.resolve(location)
+// parse reads a file. A recorded size saves a request. If it is wrong, p can be called a second time.
+func (s Storage) parse(ctx context.Context, f file, p parser) error {
+	what, size := f.what, f.size
+	path, err := s.resolve(f.location)
 	if err != nil || ctx.Err() != nil {
 		return cmp.Or(err, ctx.Err())
 	}
 	store, err := s.Set.Store(path)
 	if err != nil {
 		return err
+	}
+	if _, remote := store.(connectors.Expecter); remote && f.edition != "" {
+		if data := s.cached(f); data != nil {
+			memory := budget.FromContext(ctx).Part(0)
+			defer memory.Close()
+			if err := memory.Take(parsedFactor * int64(len(data))); err != nil {
+				return err
+			}
+			return s.explain(p(data, memory), what, path)
+		}
+		p = s.keeping(f, p)
 	}
 	try := func(o connectors.Object) error {
 		memory := budget.FromContext(ctx).Part(0)

@@ -133,7 +133,8 @@ func (v *version) manifests(ctx context.Context) (list []*manifest, err error) {
 		}
 		return list, nil
 	}
-	err = v.storage.parse(ctx, "manifest list", v.snapshot.ManifestList, 0, func(data []byte, memory *budget.Budget) (err error) {
+	f := file{what: "manifest list", location: v.snapshot.ManifestList, edition: v.editionOf(v.snapshot.ID)}
+	err = v.storage.parse(ctx, f, func(data []byte, memory *budget.Budget) (err error) {
 		list, err = v.parseManifestList(data, memory, budget.FromContext(ctx))
 		return err
 	})
@@ -173,7 +174,8 @@ func collect[T any](
 			return ctx.Err()
 		}
 		g.Go(func() error {
-			return v.storage.parse(ctx, "manifest", m.Path, m.Size, func(data []byte, memory *budget.Budget) error {
+			f := file{what: "manifest", location: m.Path, size: m.Size, edition: v.editionOf(m.Snapshot)}
+			return v.storage.parse(ctx, f, func(data []byte, memory *budget.Budget) error {
 				found[i] = nil
 				return v.parseManifest(m, data, memory, add)
 			})

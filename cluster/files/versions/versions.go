@@ -11,6 +11,8 @@ import (
 	"github.com/winnowdb/winnow/catalog/iceberg"
 	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
+	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -32,9 +34,14 @@ type Pins struct {
 type key struct{ name, location string }
 
 // Pin returns a copy of t with the Version and the columns that the statement reads. allow, which may be nil, is asked
-// about each file that the metadata names.
-func (p *Pins) Pin(ctx context.Context, t *catalog.Table, allow func(path string) error, warn warning.Func) (*catalog.Table, error) {
+// about each file that the metadata names. cache may be nil too.
+func (p *Pins) Pin(
+	ctx context.Context, t *catalog.Table, cache *diskcache.Cache, allow func(path string) error, warn warning.Func,
+) (*catalog.Table, error) {
 	storage := iceberg.Storage{Set: p.Set, Table: t.FullName(), Allow: allow}
+	if property.Cache.Get(t.Properties()) {
+		storage.Cache = cache
+	}
 	if t.ByPath {
 		storage.Table = t.Location
 	}
