@@ -115,6 +115,22 @@ type Expecter interface {
 	// Expect announces that ranges will be read soon, in this order. Each range is opened by one OpenRange call that begins within the range and ends at
 	// or after its end. few means that the reader may stop early. Unused ranges are dropped when ctx ends.
 	Expect(ctx context.Context, ranges []Range, few bool)
+	// Fetch queues one request for r, whose bytes can then be read in any order. The caller releases the Part, which
+	// outlives ctx. It is nil if the caller should use OpenRange instead.
+	Fetch(ctx context.Context, r Range) Part
+	// CachesRanges reports whether a later request for exactly the same range costs nothing.
+	CachesRanges() bool
+}
+
+// Part is a range of an object that is fetched into memory. It is not safe for concurrent use.
+type Part interface {
+	// Start sends the request if it is still queued. It returns false if there is no memory for the response.
+	Start() bool
+	// Bytes waits for the byte at offset off of the object, and returns all that have arrived from there on. Start must
+	// have returned true. The errors are those of OpenRange.
+	Bytes(ctx context.Context, off int64) ([]byte, error)
+	// Release ends the request and frees the bytes. It returns how many have arrived.
+	Release() int64
 }
 
 // Mapper is a Store that can memory-map an object, so that its bytes are not copied.

@@ -83,3 +83,43 @@ func TestNarrowScansDownloadWhatTheyReport(t *testing.T) {
 		}
 	}
 }
+
+func TestAnswersFromFooters(t *testing.T) {
+	p := processIn(t, t.TempDir())
+	const columns = "(n int, k int, s string, f double, d decimal(9,2), day date, ts timestamp, b boolean) partitioned by (p int)"
+	p.do(`set winnow.cache=false; create table plain ` + columns + ` stored as textfile;
+		create table packed ` + columns + ` stored as parquet;
+		insert into plain select if(i % 7 = 0 or i > 9000, null, i - 50), i div 5000, if(i % 3 = 0, null, concat('s', i)),
+			if(i = 5, double('NaN'), i), i / 4, date_add('1960-01-01', i), cast(date_add('1960-01-01', i) as timestamp),
+			if(i % 5 = 0, null, i > 9), i div 5000 from (select explode(sequence(1, 10000)) i) s;
+		insert into packed select * from plain`)
+	check := func(sql string, fromFooters bool) {
+		t.Helper()
+		rows, summary, err := enginetest.Rows(p.conn, fmt.Sprintf(sql, "packed"))
+		want, decoded := enginetest.SortedRows(t, p.conn, fmt.Sprintf(sql, "plain")), summary.Stats.GetBytesDecoded()
+		if err != nil || enginetest.Sort(rows) != want || (decoded == 0) != fromFooters {
+			t.Errorf("%s: %q from %d bytes, want %q: %v", sql, rows, decoded, want, err)
+		}
+	}
+	for sql, fromFooters := range map[string]bool{
+		"select min(n), max(n), min(d), max(d), min(day), max(day), min(ts), max(ts) from %s": true,
+		"select count(*), count(n), count(s), count(f), count(b), min(n), max(n) from %s":     true,
+		"select p, k + 1, count(n), max(n), min(d) from %s group by p, k + 1":                 true,
+		"select count(*), max(n) from %s where d >= 1250":                                     true,
+		"select distinct k from %s":                       true,
+		"select count(*), min(n) from %s where d >= 1000": false,
+		"select count(*) from %s where n > -100":          false,
+		"select count(*) from %s where f > 0":             false,
+		"select min(s), max(s) from %s":                   false,
+		"select min(f), max(f) from %s":                   false,
+		"select min(abs(n)) from %s":                      false,
+		"select count(distinct n) from %s":                false,
+		"select count(n) filter (where d > 9) from %s":    false,
+		"select max(n), sum(n) from %s":                   false,
+		"select b, max(n) from %s group by b":             false,
+	} {
+		check(sql, fromFooters)
+	}
+	p.do("alter table plain change n n tinyint cascade; alter table packed change n n tinyint cascade")
+	check("select min(n), max(n), count(n) from %s", false)
+}

@@ -1,11 +1,13 @@
 package sample
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/format/columnar"
@@ -43,14 +45,31 @@ func guessColumnar(
 ) (*infer.Guess, *footers, error) {
 	sampled := spread(files)
 	s := &footers{format: format, read: map[string]bool{}, all: len(sampled) == len(files), stored: e == thorough}
-	for _, o := range sampled {
-		f, err := format.OpenObject(ctx, store, o)
-		if err != nil {
-			return nil, nil, err
-		}
-		s.add(o.Path, f)
+	opened, errs := openFooters(ctx, format, store, sampled)
+	if err := cmp.Or(errs...); err != nil {
+		return nil, nil, err
+	}
+	for i, f := range opened {
+		s.add(sampled[i].Path, f)
 	}
 	return s.guess(), s, nil
+}
+
+// openFooters opens files concurrently.
+func openFooters(
+	ctx context.Context, format *columnar.Format, store connectors.Store, files []connectors.Object,
+) ([]columnar.File, []error) {
+	opened, errs := make([]columnar.File, len(files)), make([]error, len(files))
+	var g errgroup.Group
+	g.SetLimit(max(16, slots.Cores())) // most of the time is waiting for the store
+	for i, o := range files {
+		g.Go(func() error {
+			opened[i], errs[i] = format.OpenObject(ctx, store, o)
+			return nil
+		})
+	}
+	g.Wait() // errs has the errors
+	return opened, errs
 }
 
 func (s *footers) add(path string, f columnar.File) {
@@ -112,8 +131,7 @@ func (t *Table) readFooters(ctx context.Context, needed string) (changed bool, e
 	}
 	const atOnce = 64 // a footer can be large
 	for some := range slices.Chunk(wanted, atOnce) {
-		opened, errs := make([]columnar.File, len(some)), make([]error, len(some))
-		slots.Parallel(len(some), func(i int) { opened[i], errs[i] = t.footers.format.OpenObject(ctx, t.store, some[i]) })
+		opened, errs := openFooters(ctx, t.footers.format, t.store, some)
 		for i, err := range errs {
 			if err == nil {
 				t.footers.add(some[i].Path, opened[i])

@@ -27,7 +27,7 @@ type actor interface {
 
 // queue schedules the tasks of one query on the workers.
 //
-// Each worker gets as many tasks as it has slots; the worker's own pool then shares those slots between queries. Tasks of earlier stages come first, and
+// Each worker gets as many tasks as it has slots (but see hasRoom); the worker's own pool then shares those slots between queries. Tasks of earlier stages come first, and
 // cache affinity chooses among the tasks of one stage. The cost of scheduling a task is independent of the number of tasks, and nearly independent of
 // the number of workers.
 type queue struct {
@@ -69,7 +69,7 @@ func (q *queue) add(it *taskState) {
 	owner := q.usable.of(it)
 	s.waiting.push(owner, it)
 	if owner != nil {
-		if q.offer(owner); s.waiting.count > 0 && q.running < q.usable.slots {
+		if q.offer(owner); s.waiting.count > 0 && (q.running < q.usable.slots || s.overlap > 0) {
 			q.fillLater()
 		}
 		return
@@ -131,11 +131,11 @@ func (q *queue) fillLater() {
 
 // offer starts a waiting task on t, if t has a free slot and a suitable task is waiting. It reports whether it did.
 func (q *queue) offer(t *taker) bool {
-	if q.closed || !t.usable || len(t.attempts) >= t.slots() {
+	if q.closed || !t.usable {
 		return false
 	}
 	for _, s := range q.stages {
-		if s.waiting.count == 0 || !s.ready() || q.actor.full(s.Id) {
+		if s.waiting.count == 0 || !q.hasRoom(t, s) || !s.ready() || q.actor.full(s.Id) {
 			continue
 		}
 		if it := s.waiting.take(t, q.now()); it != nil {

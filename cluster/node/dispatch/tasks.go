@@ -31,6 +31,7 @@ type stageState struct {
 	allowance   int64           // see smallOutputs
 	input       *winnowpb.Input // where the outputs are; nil: not known since they last moved
 	took        recentTimes
+	overlap     int // how many tasks beyond the slots of a worker the memory allows; see hasRoom
 }
 
 // newStages returns the states of all stages but the root. remote is nil if all tasks run in this process.

@@ -41,6 +41,18 @@ func (s *Store) Expect(ctx context.Context, ranges []connectors.Range, few bool)
 	}
 }
 
+// Fetch implements connectors.Expecter.
+func (s *Store) Fetch(ctx context.Context, r connectors.Range) connectors.Part {
+	c, _, err := s.file(r.Path)
+	if err != nil {
+		return nil // OpenRange reports the error
+	}
+	return s.queue.Fetch(ctx, c.limit, r)
+}
+
+// CachesRanges implements connectors.Expecter.
+func (s *Store) CachesRanges() bool { return false }
+
 // OpenRange returns a reader of n bytes of o from off; see connectors.Store. If a file has only been appended to since the listing, it is read up to the
 // listed length. Ranges that were announced by Expect have been read ahead, and long ranges are read with several concurrent requests (see package
 // prefetch).

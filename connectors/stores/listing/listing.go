@@ -97,6 +97,20 @@ func (s *Store) Expect(ctx context.Context, ranges []connectors.Range, few bool)
 	}
 }
 
+// Fetch implements connectors.Expecter.
+func (s *Store) Fetch(ctx context.Context, r connectors.Range) connectors.Part {
+	if e, ok := s.Pager.(connectors.Expecter); ok {
+		return e.Fetch(ctx, r)
+	}
+	return nil
+}
+
+// CachesRanges implements connectors.Expecter.
+func (s *Store) CachesRanges() bool {
+	e, ok := s.Pager.(connectors.Expecter)
+	return ok && e.CachesRanges()
+}
+
 // charge counts objects that are cached until ctx ends. If they do not fit, the statement is cancelled.
 func charge(ctx context.Context, objects []connectors.Object) {
 	const objectBytes = 80

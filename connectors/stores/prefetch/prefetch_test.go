@@ -235,3 +235,28 @@ func TestShortMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestFetchStaysWithinMemory(t *testing.T) {
+	const size = 1 << 16
+	o := connectors.Object{Path: "s3://b/x", Size: 2 * size}
+	statement := budget.NewProcess(budget.Levels{Queue: size}, nil).Statement(nil)
+	ctx := budget.NewContext(t.Context(), statement)
+	q, limit := New(open), NewLimit(time.Now)
+	first := q.Fetch(ctx, limit, connectors.Range{Object: o, Len: size})
+	second := q.Fetch(ctx, limit, connectors.Range{Object: o, Off: size, Len: size})
+	if !first.Start() || second.Start() {
+		t.Fatal("there is room for exactly one part")
+	}
+	for _, off := range []int64{size - 1, 5} {
+		if got, err := first.Bytes(ctx, off); err != nil || !bytes.Equal(got, text(o, off, size)) {
+			t.Errorf("%d bytes from %d: %v", len(got), off, err)
+		}
+	}
+	if unsent, sent := second.Release(), first.Release(); unsent != 0 || sent != size {
+		t.Errorf("%d and %d bytes have arrived", sent, unsent)
+	}
+	drained(t, q)
+	if statement.Peak() != size || statement.Used() != 0 {
+		t.Errorf("%d bytes were used, and %d are left", statement.Peak(), statement.Used())
+	}
+}

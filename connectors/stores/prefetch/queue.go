@@ -5,6 +5,8 @@
 // as they arrive. If a reader waits for a part that has not been requested yet, the part is requested immediately, even if the memory budget is used up.
 // Otherwise readers that each hold some memory could deadlock. If its statement is short of memory, it reads the part without a buffer.
 //
+// Readers of columnar files do not read in order. They own their parts, which they get from Fetch.
+//
 // Read Queue first.
 package prefetch
 
@@ -40,6 +42,7 @@ type Queue struct {
 	known  map[string][]*part // announced and not yet opened, by path
 	active []*readPlan        // plans of which a reader has opened a part
 	later  []*readPlan
+	single []*readPlan  // of one part each, from Fetch
 	held   int64        // bytes of the parts that were begun and not released
 	spare  int          // bytes in free
 	free   [32][][]byte // buffers, indexed by the base-2 logarithm of their size
@@ -182,7 +185,14 @@ func (q *Queue) admit(p *part, must bool) bool {
 
 // turn returns the read plan from which the next part is fetched, or nil if no plan needs more. Plans that are already being read come first, starting
 // with the one that has the fewest unread prefetched parts. The other plans follow in the order in which they were announced.
+// The parts from Fetch precede them all, because a running task has asked for them.
 func (q *Queue) turn() *readPlan {
+	for ; len(q.single) > 0; q.single = q.single[1:] {
+		if !q.single[0].done() {
+			return q.single[0]
+		}
+		q.single[0] = nil
+	}
 	q.active = slices.DeleteFunc(q.active, (*readPlan).done)
 	var best *readPlan
 	for _, s := range q.active {

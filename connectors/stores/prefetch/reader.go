@@ -108,25 +108,34 @@ func (r *reader) Read(b []byte) (int, error) {
 	if p.buf == nil {
 		return r.readDirect(p, b)
 	}
-	ready, err := p.ready(r.used)
-	if len(ready) == 0 && err == nil {
-		r.of.limit.Want(1)
-		defer r.of.limit.Want(-1)
-	}
-	for len(ready) == 0 {
-		if err != nil {
-			return 0, err
-		}
-		select {
-		case <-p.more:
-		case <-r.ctx.Done():
-			return 0, r.ctx.Err()
-		}
-		ready, err = p.ready(r.used)
+	ready, err := p.await(r.ctx, r.used)
+	if err != nil {
+		return 0, err
 	}
 	n := copy(b, ready)
 	r.consume(n)
 	return n, nil
+}
+
+// await is like ready, but waits until there are such bytes.
+func (p *part) await(ctx context.Context, used int) ([]byte, error) {
+	ready, err := p.ready(used)
+	if len(ready) == 0 && err == nil {
+		p.of.limit.Want(1)
+		defer p.of.limit.Want(-1)
+	}
+	for len(ready) == 0 {
+		if err != nil {
+			return nil, err
+		}
+		select {
+		case <-p.more:
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+		ready, err = p.ready(used)
+	}
+	return ready, nil
 }
 
 // readDirect is Read for a part without a buffer. It requests the whole part, because the disk cache knows it by that.

@@ -33,6 +33,18 @@ func (s *Store) Expect(ctx context.Context, ranges []connectors.Range, few bool)
 	}
 }
 
+// Fetch implements connectors.Expecter.
+func (s *Store) Fetch(ctx context.Context, r connectors.Range) connectors.Part {
+	b, _, err := s.object(r.Path)
+	if err != nil {
+		return nil // OpenRange reports the error
+	}
+	return s.queue.Fetch(ctx, b.limit, r)
+}
+
+// CachesRanges implements connectors.Expecter.
+func (s *Store) CachesRanges() bool { return s.cfg.Cache != nil }
+
 // sameBucket reports whether two paths begin with the same scheme and bucket.
 func sameBucket(a, b string) bool {
 	base := strings.IndexByte(a, ':') + len("://")

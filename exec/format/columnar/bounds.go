@@ -15,6 +15,8 @@ type Bounds struct {
 	// Min and Max have one value each. All values of the column are between them. They are nil if unknown. Max never covers NaN, which is the largest
 	// number.
 	Min, Max arrow.Array
+	// Exact says that Min and Max, if known, are values of the column. Writers shorten strings and round times.
+	Exact bool
 }
 
 // Extremes returns the least and the largest known value of column c in f, for estimates. Either may be nil.

@@ -34,6 +34,11 @@ type File interface {
 	// Distinct estimates the number of distinct values of c in the file. It returns 0 if that is unknown.
 	Distinct(c Column) int64
 
+	// Directory returns the bytes that Sections reads for group g. It is empty if the footer suffices.
+	Directory(g int) Section
+	// Sections returns, for each column in want, the bytes that a Reader may request in some groups.
+	Sections(src Source, groups []int, want []Column, opts Options) ([][]Section, error)
+
 	// Memory returns about how many bytes the File takes.
 	Memory() int64
 	// NewReader returns a reader of the columns in want. A column that the file lacks is NULL. It fails if the values

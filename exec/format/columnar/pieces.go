@@ -9,14 +9,13 @@ type Pieces struct {
 	piece     int64
 	cur       io.ReadCloser
 	have      int64 // left in cur
-	total     *int64
 	failed    error
 }
 
-// NewPieces returns a reader of n bytes from offset off. It adds the number of bytes that it reads to *total.
-func NewPieces(src Source, off, n, piece int64, total *int64) Pieces {
+// NewPieces returns a reader of n bytes from offset off.
+func NewPieces(src Source, off, n, piece int64) Pieces {
 	const leastPiece = 64 << 10
-	return Pieces{src: src, off: off, left: n, piece: max(piece, leastPiece), total: total}
+	return Pieces{src: src, off: off, left: n, piece: max(piece, leastPiece)}
 }
 
 // Failed returns the error of the Source, if it had one. Other errors mean that the section is too short.
@@ -44,7 +43,6 @@ func (p *Pieces) Read(b []byte) (int, error) {
 	}
 	n, err := p.cur.Read(b[:min(int64(len(b)), p.have)])
 	p.have -= int64(n)
-	*p.total += int64(n)
 	switch {
 	case err != nil && err != io.EOF:
 		return n, p.fail(err)

@@ -29,8 +29,6 @@ type Reader interface {
 
 	Dictionaries
 
-	// BytesRead returns the number of bytes that have been requested from the file.
-	BytesRead() int64
 	// BytesDecoded returns the number of bytes that have been opened, after decompression.
 	BytesDecoded() int64
 	// CheckTexts returns an error if a column holds strings in the file but not in the table. It can be read, but all
@@ -70,6 +68,8 @@ type Options struct {
 	Rows  int   // most of a batch
 	Bytes int   // aimed at for a batch, which may have twice as many; 0 and larger numbers mean 32 MiB
 	Piece int64 // bytes of a column per request
+	// Planned says that the Source has requested the Sections, so the reader need not join small requests.
+	Planned bool
 	// Mem allocates the arrays and the intermediate page buffers. Its memory need not be zeroed. If Mem is nil, the Go allocator is used.
 	Mem memory.Allocator
 	// Memory is charged for pages, dictionaries and batches. It may be nil.

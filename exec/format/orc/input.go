@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"slices"
 	"sort"
 	"unsafe"
 
@@ -19,9 +20,9 @@ type input struct {
 	decompressor
 	packed, unpacked []byte // one chunk
 
-	extents       []extent // of the current stripe, in order
-	read, decoded int64    // bytes
-	held          int64    // bytes of memory
+	extents []extent // of the current stripe, in order
+	decoded int64    // bytes
+	held    int64    // bytes of memory
 }
 
 // extent is several small streams that are fetched in one request, when the first of them is read.
@@ -37,21 +38,18 @@ func newInput(f *file, src columnar.Source, opts columnar.Options) *input {
 	return &input{file: f, src: src, opts: opts}
 }
 
-// plan joins the wanted streams, which are in order, to extents. Piece tells how costly a request is.
-func (in *input) plan(wanted []section) {
+// plan joins the wanted streams to extents, unless the Source has done that. Piece tells how costly a request is.
+func (in *input) plan(wanted []columnar.Section) {
 	in.dropExtents()
-	largest, widestGap, total := in.opts.Piece/4, in.opts.Piece/64, int64(0)
-	for len(wanted) > 0 {
-		joined, n := wanted[0], 1
-		for n < len(wanted) && wanted[n].from-joined.to <= widestGap && wanted[n].to-joined.from <= largest {
-			joined.to = wanted[n].to
-			n++
+	if in.opts.Planned {
+		return
+	}
+	total := int64(0)
+	for _, joined := range columnar.Merge(wanted, in.opts.Piece/64, in.opts.Piece/4) {
+		if !slices.Contains(wanted, joined) && in.opts.Memory.Want("extents", total+joined.Size()) {
+			total += joined.Size()
+			in.extents = append(in.extents, extent{section: section{joined.From, joined.To}})
 		}
-		if n > 1 && in.opts.Memory.Want("extents", total+joined.size()) {
-			total += joined.size()
-			in.extents = append(in.extents, extent{section: joined})
-		}
-		wanted = wanted[n:]
 	}
 }
 

@@ -1,6 +1,11 @@
 package orc
 
-import "github.com/winnowdb/winnow/exec/values/vec"
+import (
+	"errors"
+
+	"github.com/winnowdb/winnow/exec/format/columnar"
+	"github.com/winnowdb/winnow/exec/values/vec"
+)
 
 // Kinds of streams, numbered as in the format. Later ones are not read.
 const (
@@ -21,6 +26,40 @@ type layout struct {
 	coded      bool
 	dictionary int // its number of values
 	statistics message
+}
+
+func (f *file) Directory(g int) columnar.Section { return f.requestFor(f.stripes[g].footer) }
+
+// requestFor returns s, or nothing if the tail has it.
+func (f *file) requestFor(s section) columnar.Section {
+	if s.from >= f.size-int64(len(f.tail)) {
+		return columnar.Section{}
+	}
+	return columnar.Section{From: s.from, To: s.to}
+}
+
+func (f *file) Sections(
+	src columnar.Source, groups []int, want []columnar.Column, opts columnar.Options,
+) ([][]columnar.Section, error) {
+	opened, err := f.NewReader(src, want, opts)
+	if err != nil {
+		return nil, err
+	}
+	r, out := opened.(*reader), make([][]columnar.Section, len(want))
+	for _, g := range groups {
+		r.stripe = f.stripes[g]
+		if err := r.readLayouts(); err != nil {
+			return nil, errors.Join(err, r.Close())
+		}
+		for i, c := range r.columns {
+			for _, field := range c.fields {
+				for _, s := range field.layout().streams {
+					out[i] = append(out[i], f.requestFor(s))
+				}
+			}
+		}
+	}
+	return out, r.Close()
 }
 
 // readLayouts reads the footer of the current stripe, and plans the requests for its streams.
@@ -54,7 +93,7 @@ func (r *reader) readLayouts() error {
 }
 
 func (r *reader) locateStreams(footer message) error {
-	var wanted []section
+	var wanted []columnar.Section
 	at := section{to: r.stripe.streams.from}
 	for _, e := range footer.all(layoutStreams) {
 		kind, id := e.bytes.number(streamKind), e.bytes.number(streamNode)
@@ -72,7 +111,7 @@ func (r *reader) locateStreams(footer message) error {
 		}
 		r.layouts[id].streams[kind] = at
 		if r.wanted[id] {
-			wanted = append(wanted, at)
+			wanted = append(wanted, columnar.Section{From: at.from, To: at.to})
 		}
 	}
 	if at.to != r.stripe.streams.to {

@@ -57,7 +57,6 @@ func (f *file) NewReader(src columnar.Source, want []columnar.Column, opts colum
 	return r, nil
 }
 
-func (r *reader) BytesRead() int64    { return r.read }
 func (r *reader) BytesDecoded() int64 { return r.decoded }
 func (r *reader) Left() int64         { return r.stripe.rows - r.to }
 

@@ -45,6 +45,8 @@ func (f *file) Bounds(g int, c columnar.Column, cast columnar.Cast) columnar.Bou
 		in := newInput(f, nil, columnar.Options{Mem: memory.DefaultAllocator, Cast: cast})
 		as := &field{r: &reader{input: in}, node: n, typ: t, change: change}
 		out.Min, out.Max = as.bound(m, statsMin), as.bound(m, statsMax)
+		sameDecimal := n.kind == decimalKind && datatype.Equal(n.typ, c.Type)
+		out.Exact = change == nil && (datatype.IsInteger(n.typ) || n.kind == dateKind || sameDecimal)
 	}
 	return out
 }

@@ -35,7 +35,7 @@ func (s *stream) open(in *input, at section) {
 }
 
 func (s *stream) restart(offset int64) {
-	s.src = columnar.NewPieces(s.in, offset, s.to-offset, s.in.opts.Piece, &s.in.read)
+	s.src = columnar.NewPieces(s.in, offset, s.to-offset, s.in.opts.Piece)
 	s.forget(offset)
 }
 

@@ -22,7 +22,6 @@ type Reader struct {
 	opts    columnar.Options
 	want    []columnar.Column
 	cols    []*column // nil for those that the file lacks
-	total   int64     // bytes that have been requested
 	decoded int64     // bytes of the pages that have been decompressed
 	decompressor
 	scratch
@@ -92,9 +91,6 @@ func (r *Reader) leaves(yield func(*column, *leaf) bool) {
 		}
 	}
 }
-
-// BytesRead implements columnar.Reader.
-func (r *Reader) BytesRead() int64 { return r.total }
 
 // BytesDecoded implements columnar.Reader.
 func (r *Reader) BytesDecoded() int64 { return r.decoded }

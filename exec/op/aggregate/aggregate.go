@@ -83,6 +83,7 @@ func New(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, error) {
 	if spec.partialOutput {
 		spec.outputParts = partitionsByKeys(env.Task.GetStage().GetOutput(), len(spec.keys))
 	}
+	spec.pushOutline(n.GetAggregate(), in)
 	return open(env, schema, spec, in, 0), nil
 }
 

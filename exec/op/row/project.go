@@ -61,6 +61,15 @@ func (p *project) PushTopKey(column int, f op.TopKeyFilter, every bool) {
 	op.PushTopKey(p.Input, p.exprs[column], f, every)
 }
 
+// PushOutline implements op.OutlineTarget.
+func (p *project) PushOutline(o op.Outline) {
+	below := op.Outline{Counts: o.Counts}
+	for i, e := range p.exprs {
+		below.See(e, o.Columns[i])
+	}
+	op.PushOutline(p.Input, below)
+}
+
 func (p *project) Next(ctx context.Context) (arrow.Record, error) { return p.Map(ctx, p.compute) }
 
 func (p *project) compute(rec arrow.Record) (arrow.Record, error) {

@@ -3,7 +3,6 @@ package scan
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"math"
 	"slices"
@@ -12,12 +11,11 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/format/columnar"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/op"
-	"github.com/winnowdb/winnow/exec/slots"
+	"github.com/winnowdb/winnow/exec/prune/bounds"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -39,6 +37,8 @@ type columnarScan struct {
 	rowFilters   []*rowFilter
 	written      []expr.Expr // all conditions, in the order of the query
 	open         *columnarRange
+	ahead        lookahead
+	seen         *op.Outline   // nil: the rows themselves are needed
 	all          []int         // the output columns
 	sequence     []int32       // 0, 1, 2 and so on
 	live         []int32       // memory for the rows of a batch that are not deleted
@@ -46,21 +46,24 @@ type columnarScan struct {
 	owned        []arrow.Array
 }
 
-// columnarRange is a range of a file that is being read.
+// columnarRange is a range of a file that is being read, or will be soon.
 type columnarRange struct {
 	rng    *winnowpb.FileRange
-	file   columnar.File
-	groups []int // that have not been begun
-	group  int   // that is being read
+	src    *columnar.Input
+	file   columnar.File // nil until the footer is read
+	err    error         // why it could not be read
+	groups []int         // that have not been begun
+	group  int           // that is being read
 	rows   columnar.Reader
 	batch  int // the rows of its batch
 	stats  *winnowpb.Stats
-	stop   context.CancelFunc
 
 	deleted        *deletedRows // nil: none
 	total, skipped int64        // rows of all its row groups, and of those that were left out
 
-	ruledOut map[int]bool // the row groups in which no row meets the conditions
+	verdicts  map[int]bounds.Verdict // which rows of each row group meet the conditions
+	unplanned []int                  // the row groups whose requests are still to be planned
+	standIn   *standIn               // returned in the place of the row group; nil: that is read
 
 	byRows []*summarizer // the summaries that need the rows of the group
 	flawed bool          // it has caused a warning
@@ -68,6 +71,7 @@ type columnarRange struct {
 
 func newColumnarScan(s *scan, kind *columnar.Format) (op.Operator, error) {
 	p := &columnarScan{scan: s, kind: kind}
+	p.ahead.mayStop = s.spec.Limit > 0 || s.env.Task.GetStage().GetLimited()
 	props := map[string]string{}
 	for k, v := range s.spec.Properties {
 		props[strings.ToLower(k)] = v
@@ -121,6 +125,10 @@ func newColumnarScan(s *scan, kind *columnar.Format) (op.Operator, error) {
 // Close implements Operator.
 func (p *columnarScan) Close() error {
 	p.files.close()
+	for _, r := range slices.Backward(p.ahead.ranges) {
+		p.closeInput(r.src)
+	}
+	p.ahead = lookahead{}
 	err := p.closeRange()
 	vec.ReleaseAll(p.owned)
 	p.done, p.owned = true, nil
@@ -147,7 +155,7 @@ func (p *columnarScan) Next(ctx context.Context) (arrow.Record, error) {
 			continue
 		}
 		rng := p.open.rng
-		rec, err := p.nextBatch()
+		rec, err := p.nextBatch(ctx)
 		p.reportProgress()
 		switch {
 		case errors.Is(err, columnar.ErrTooLong):
@@ -172,13 +180,16 @@ func (p *columnarScan) Next(ctx context.Context) (arrow.Record, error) {
 }
 
 // nextBatch returns the rows of the reader's next batch that pass the row filters, or nil if no row passes. It returns io.EOF at the end of the range.
-func (p *columnarScan) nextBatch() (arrow.Record, error) {
+func (p *columnarScan) nextBatch(ctx context.Context) (arrow.Record, error) {
 	if err := p.env.Machine.Fault("scan.read"); err != nil {
 		return nil, err
 	}
 	r := p.open
+	if r.standIn != nil {
+		return p.standInBatch()
+	}
 	if r.batch = r.rows.Next(); r.batch == 0 {
-		return nil, p.nextGroup()
+		return nil, p.nextGroup(ctx)
 	}
 	if len(p.all) == 0 {
 		r.stats.RowsRead += int64(r.batch)
@@ -251,14 +262,21 @@ func (p *columnarScan) addColumn(out *vec.Selection, i int, rows []int32) error 
 }
 
 // nextGroup starts reading the next row group that may contain matching rows. It returns io.EOF if there is none.
-func (p *columnarScan) nextGroup() error {
+func (p *columnarScan) nextGroup(ctx context.Context) error {
 	r := p.open
 	for len(r.groups) > 0 {
 		g := r.groups[0]
 		r.groups = r.groups[1:]
-		isRead := p.mayHave(r.file, g)
-		p.summarizeGroup(g, isRead)
-		if !isRead {
+		matches := p.mayHave(r, g)
+		if matches {
+			r.standIn = p.outline(r, g)
+		}
+		p.summarizeGroup(g, matches && r.standIn == nil)
+		if r.standIn != nil {
+			r.stats.RowsRead += r.file.GroupRows(g)
+			return nil
+		}
+		if !matches {
 			r.skipped += r.file.GroupRows(g)
 			continue
 		}
@@ -266,6 +284,7 @@ func (p *columnarScan) nextGroup() error {
 			f.asked, f.kept, f.passes = f.asked/2, f.kept/2, f.passes[:0]
 		}
 		r.group = g
+		p.planFrom(ctx, g)
 		return r.rows.Begin(g)
 	}
 	return io.EOF
@@ -325,15 +344,16 @@ func mapEntry(env *op.Env, m *array.Map, key string) arrow.Array {
 // nextRange opens the next range. It returns false if there is none.
 func (p *columnarScan) nextRange(ctx context.Context) (bool, error) {
 	for {
-		rng, err := p.files.next()
-		if rng == nil || err != nil {
+		r, err := p.takeRange(ctx)
+		if r == nil || err != nil {
 			return false, err
 		}
-		err = p.openRange(ctx, rng)
+		err = p.openRange(ctx, r)
 		if err == nil {
 			return true, nil
 		}
-		if err = p.failed(rng, err, "it is skipped"); err != nil {
+		p.leaveRange(r)
+		if err = p.failed(r.rng, err, "it is skipped"); err != nil {
 			return false, err
 		}
 	}
@@ -359,31 +379,18 @@ func located(rng *winnowpb.FileRange, err error) error {
 const (
 	nearPiece = 1 << 20
 	farPiece  = 8 << 20
-	farAll    = 128 << 20 // of all columns
 )
 
-func (p *columnarScan) openRange(ctx context.Context, rng *winnowpb.FileRange) error {
-	if err := p.env.Machine.Fault("scan.open"); err != nil {
-		return fmt.Errorf("%s: %w", rng.Path, err)
+func (p *columnarScan) openRange(ctx context.Context, r *columnarRange) error {
+	if r.err != nil {
+		return r.err
 	}
-	store, err := p.env.Set.Store(rng.Path)
-	if err != nil {
+	rng, src, f := r.rng, r.src, r.file
+	if err := p.checkFooter(f, rng); err != nil {
 		return err
 	}
-	ctx, stop := context.WithCancel(ctx)
-	src := slowSource{columnar.Object(ctx, store, object(rng)), p.env.Slot}
-	f, err := p.openColumns(ctx, src, rng)
-	if err == nil {
-		err = p.checkFooter(f, rng)
-	}
+	deleted, err := p.findDeleted(ctx, rng, f, r.groups)
 	if err != nil {
-		stop()
-		return err
-	}
-	groups := f.Groups(rng.Offset, rng.Offset+rng.Length)
-	deleted, err := p.findDeleted(ctx, rng, f, groups)
-	if err != nil {
-		stop()
 		return err
 	}
 	stats := &winnowpb.Stats{}
@@ -391,8 +398,8 @@ func (p *columnarScan) openRange(ctx context.Context, rng *winnowpb.FileRange) e
 		stats.Files = 1
 	}
 	piece := int64(nearPiece)
-	if _, far := store.(connectors.Expecter); far {
-		piece = max(nearPiece, min(farPiece, farAll/int64(max(1, len(p.want)))))
+	if src.IsRemote() {
+		piece = farPiece
 	}
 	batch := p.full()
 	if len(p.all) == 0 {
@@ -402,19 +409,18 @@ func (p *columnarScan) openRange(ctx context.Context, rng *winnowpb.FileRange) e
 	}
 	rows, err := f.NewReader(src, p.want, columnar.Options{
 		Cast: funcs.CastStored,
-		Rows: batch, Bytes: int(max(op.BatchBytes(p.env.Budget), largeBatch)), Piece: piece,
+		Rows: batch, Bytes: int(max(op.BatchBytes(p.env.Budget), largeBatch)), Piece: piece, Planned: src.IsRemote(),
 		Mem: p.env.Mem, Memory: p.memory, Unfit: p.unfit,
 	})
 	if err != nil {
-		stop()
 		p.env.Counters.Add(stats)
 		if p.spec.Guessed && diag.KindOf(err) == diag.Unsupported {
 			return p.footerMisfit(rng, "has types that the sample lacked")
 		}
 		return err
 	}
-	p.open = &columnarRange{rng: rng, file: f, groups: groups, deleted: deleted, rows: rows, stats: stats, stop: stop}
-	p.open.ruledOut = p.ruledOut(f, groups)
+	r.deleted, r.rows, r.stats = deleted, rows, stats
+	p.open = r
 	p.summaries.begin(rng, everySummary)
 	for _, g := range p.open.groups {
 		p.open.total += f.GroupRows(g)
@@ -465,17 +471,6 @@ func (p *columnarScan) warn(w warning.Warning) {
 	p.env.Counters.Warn(w.OnTable(p.spec.Table))
 }
 
-// slowSource wraps a columnar source so that the task releases its execution slot while it waits for I/O.
-type slowSource struct {
-	columnar.Source
-	slot *slots.Slot
-}
-
-// OpenRange implements columnar.Source.
-func (s slowSource) OpenRange(off, n int64) (io.ReadCloser, error) {
-	return s.slot.Open(func() (io.ReadCloser, error) { return s.Source.OpenRange(off, n) })
-}
-
 // unfit reports a value in a file that the column's type cannot represent. It returns an error in strict mode, and adds a warning otherwise.
 func (p *columnarScan) unfit(w warning.Warning) error {
 	if p.spec.Guessed && p.open != nil {
@@ -501,8 +496,7 @@ func (p *columnarScan) closeRange() error {
 	}
 	err := r.rows.Close()
 	p.memory.Release()
-	r.stop()
-	r.stats.BytesRead = r.rows.BytesRead()
+	p.leaveRange(r)
 	p.env.Counters.Add(r.stats)
 	p.env.Counters.RangeDone(r.rng.Length)
 	return err

@@ -28,31 +28,33 @@ func (p *columnarScan) addGroupFilter(column int, mayPass func(columnar.Bounds) 
 }
 
 // mayHave reports whether a row group may contain rows that pass all filters, judging by the column statistics in the file.
-func (p *columnarScan) mayHave(f columnar.File, group int) bool {
-	rulesOut := func(g groupFilter) bool { return !g.mayPass(f.Bounds(group, p.want[g.column], funcs.CastStored)) }
-	return !p.open.ruledOut[group] && !slices.ContainsFunc(p.groupFilters, rulesOut)
+func (p *columnarScan) mayHave(r *columnarRange, group int) bool {
+	rulesOut := func(g groupFilter) bool { return !g.mayPass(r.file.Bounds(group, p.want[g.column], funcs.CastStored)) }
+	return r.verdicts[group] != bounds.None && !slices.ContainsFunc(p.groupFilters, rulesOut)
 }
 
-// ruledOut returns the row groups whose statistics show that no row meets the conditions of the scan.
-func (p *columnarScan) ruledOut(f columnar.File, groups []int) map[int]bool {
+// verdicts returns what the statistics of each row group tell about the conditions of the scan.
+func (p *columnarScan) verdicts(f columnar.File, groups []int) map[int]bounds.Verdict {
 	if len(p.written) == 0 {
 		return nil
 	}
 	known := make([]*bounds.Column, len(p.want))
+	mayHideNaN := false
 	statistics := func(c *expr.Column) *bounds.Column {
 		if _, whole := p.columns.wholeColumn(c.Index); !whole {
 			return nil
 		}
 		i := p.columns.from[c.Index].decoded
+		mayHideNaN = mayHideNaN || datatype.IsFloating(c.T)
 		if known[i] == nil {
 			known[i] = zonesOf(f, groups, p.want[i], c.T)
 		}
 		return known[i]
 	}
-	out := map[int]bool{}
+	out := map[int]bounds.Verdict{}
 	for i, verdict := range bounds.Test(p.env.Funcs, expr.All(p.written), len(groups), statistics) {
-		if verdict == bounds.None {
-			out[groups[i]] = true
+		if verdict != bounds.All || !mayHideNaN {
+			out[groups[i]] = verdict
 		}
 	}
 	return out

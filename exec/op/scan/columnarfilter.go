@@ -143,6 +143,7 @@ func (p *columnarScan) PushTopKey(column int, f op.TopKeyFilter, _ bool) {
 	}
 	null := datatype.Nulls(p.env.Mem, t, 1)
 	p.owned = append(p.owned, null)
+	p.ahead.narrows = true
 	p.addGroupFilter(column, func(b columnar.Bounds) bool {
 		best := b.Min
 		if f.Descending() {

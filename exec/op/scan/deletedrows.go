@@ -26,9 +26,6 @@ func (p *columnarScan) findDeleted(
 	if len(files) == 0 || len(groups) == 0 {
 		return nil, nil
 	}
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	p.expectDeleteFiles(ctx, files)
 	starts := groupStarts(f)
 	first, end := starts[groups[0]], starts[groups[len(groups)-1]+1]
 	size := (end-first)/8 + 1

@@ -1,11 +1,9 @@
 package scan
 
 import (
-	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
-	"io"
 	"math"
 	"strings"
 
@@ -51,9 +49,8 @@ func (l *positions) all(yield func(int64) bool) {
 }
 
 const (
-	deleteBatch     = 4096    // rows
-	smallDeleteFile = 1 << 20 // bytes that are fetched with one request
-	entryOverhead   = 256     // about the bytes of an empty deleteFile, or of an entry in it
+	deleteBatch   = 4096 // rows
+	entryOverhead = 256  // about the bytes of an empty deleteFile, or of an entry in it
 )
 
 // deleteSchema returns the columns of a delete file, with their reserved IDs.
@@ -72,33 +69,18 @@ func wholeRange(d *winnowpb.DeleteFile) *winnowpb.FileRange {
 	return &winnowpb.FileRange{Path: d.Path, Size: d.Size, Length: d.Size, Listed: listed}
 }
 
-// expectDeleteFiles lets the store fetch small delete files concurrently. Each DELETE or MERGE leaves another one.
-func (p *columnarScan) expectDeleteFiles(ctx context.Context, files []*winnowpb.DeleteFile) {
-	var unread []*winnowpb.FileRange
-	for _, d := range files {
-		if 0 < d.Size && d.Size <= smallDeleteFile && !p.env.Shared.Has(deleteKey{d.Path}) {
-			unread = append(unread, wholeRange(d))
-		}
-	}
-	if len(unread) > 1 {
-		expect(ctx, p.env.Set, &columnCache{}, unread, fullRange, false)
-	}
-}
-
 // readDeleteFile reads all of a delete file, which may be about many data files.
 func (p *columnarScan) readDeleteFile(ctx context.Context, rng *winnowpb.FileRange) (*deleteFile, error) {
 	store, err := p.env.Set.Store(rng.Path)
 	if err != nil {
 		return nil, err
 	}
-	var src columnar.Source = slowSource{columnar.Object(ctx, store, object(rng)), p.env.Slot}
-	if rng.Size <= smallDeleteFile {
-		whole := make(fetched, max(0, rng.Size))
-		if err := columnar.ReadAt(src, 0, whole); err != nil {
-			return nil, err
-		}
-		src = whole
+	src := columnar.NewInput(ctx, store, object(rng), p.env.Slot)
+	defer p.closeInput(src)
+	if whole := p.deleteRequests().take(rng.Path); whole != nil {
+		src.Adopt(whole)
 	}
+	src.RequestTail(rng.Size)
 	schema := deleteSchema()
 	f, err := p.openListed(ctx, src, rng, schema)
 	if err != nil {
@@ -117,7 +99,6 @@ func (p *columnarScan) readDeleteFile(ctx context.Context, rng *winnowpb.FileRan
 			break
 		}
 	}
-	p.env.Counters.Add(&winnowpb.Stats{BytesRead: r.BytesRead()})
 	return d, errors.Join(err, r.Close())
 }
 
@@ -176,12 +157,4 @@ func (d *deleteFile) listOf(name string) *positions {
 		d.bytes += entryOverhead + int64(len(name))
 	}
 	return list
-}
-
-// fetched is a file in memory.
-type fetched []byte
-
-// OpenRange implements columnar.Source.
-func (f fetched) OpenRange(off, n int64) (io.ReadCloser, error) {
-	return io.NopCloser(io.NewSectionReader(bytes.NewReader(f), off, n)), nil
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
-	"github.com/winnowdb/winnow/exec/format/columnar"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/proto/budget"
@@ -66,7 +65,7 @@ func (q *fileQueue) prefetch(ctx context.Context, set *connectors.Set, cached *c
 			}
 		}
 	}
-	expect(ctx, set, cached, files, fullRange, mayStop)
+	expect(ctx, set, cached, files, mayStop)
 	return nil
 }
 
@@ -86,8 +85,7 @@ const rangeOverlap = 16
 // reads ahead until ctx ends.
 func Expect(ctx context.Context, set *connectors.Set, store *diskcache.Cache, n *winnowpb.Node, split *winnowpb.Split) {
 	if spec := n.GetScan(); isListed(spec) || serde.Columnar(spec.Format) != nil {
-		expect(ctx, set, &columnCache{}, split.Files, footerRange, false)
-		return
+		return // see PlansReads
 	}
 	schema, err := op.SchemaOf(n.Schema)
 	if err != nil {
@@ -99,15 +97,12 @@ func Expect(ctx context.Context, set *connectors.Set, store *diskcache.Cache, n 
 	if columns, err := newColumnMap(n.GetScan(), schema); err == nil && split.Caching != nil {
 		cached = newColumnCache(store, n.GetScan(), columns.need, memory)
 	}
-	expect(ctx, set, &cached, split.Files, fullRange, false)
+	expect(ctx, set, &cached, split.Files, false)
 }
 
-// expect asks the store to prefetch, in order, a part of each file that is not cached.
+// expect asks the store to prefetch, in order, each range that is not cached.
 // few means that the reader may stop early.
-func expect(
-	ctx context.Context, set *connectors.Set, cached *columnCache, files []*winnowpb.FileRange,
-	part func(*winnowpb.FileRange) (off, end int64), few bool,
-) {
+func expect(ctx context.Context, set *connectors.Set, cached *columnCache, files []*winnowpb.FileRange, few bool) {
 	if len(files) == 0 {
 		return
 	}
@@ -123,7 +118,7 @@ func expect(
 	ranges := make([]connectors.Range, 0, len(files))
 	for _, f := range cached.missing(files) {
 		if connectors.Scheme(f.Path) == scheme {
-			off, end := part(f)
+			off, end := fullRange(f)
 			ranges = append(ranges, connectors.Range{Object: object(f), Off: off, Len: end - off})
 		}
 	}
@@ -135,15 +130,6 @@ func fullRange(f *winnowpb.FileRange) (off, end int64) {
 		end -= rangeOverlap
 	}
 	return max(0, f.Offset-rangeOverlap), end
-}
-
-// footerRange returns the first request for a columnar file, since only the footer tells which other bytes are needed.
-// It is empty for a part of a file, whose footer another task may read.
-func footerRange(f *winnowpb.FileRange) (off, end int64) {
-	if f.Length < f.Size {
-		return 0, 0
-	}
-	return max(0, f.Size-columnar.TailBytes), f.Size
 }
 
 func object(f *winnowpb.FileRange) connectors.Object {

@@ -26,7 +26,7 @@ func (s *scan) reportProgress(f *openFile) {
 func (p *columnarScan) reportProgress() {
 	r := p.open
 	p.env.Counters.Reading(op.Progress{
-		BytesRead: r.rows.BytesRead(), RowsRead: r.stats.RowsRead,
+		BytesRead: r.src.Delivered(), RowsRead: r.stats.RowsRead,
 		BytesDone: partOf(r.rng.Length, r.stats.RowsRead+r.skipped, r.total),
 	})
 }
