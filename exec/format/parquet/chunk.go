@@ -34,7 +34,7 @@ func (f *File) Sections(_ columnar.Source, groups []int, want []columnar.Column,
 		}
 		for _, l := range c.leaves {
 			for _, g := range groups {
-				at, err := f.chunk(g, l.node)
+				at, err := f.chunk(g, f.chunkMeta(g, l.node.leaf))
 				if err != nil {
 					return nil, err
 				}
@@ -45,40 +45,33 @@ func (f *File) Sections(_ columnar.Source, groups []int, want []columnar.Column,
 	return out, nil
 }
 
-// chunk returns where the pages of the leaf column n in row group g are.
-func (f *File) chunk(g int, n *node) (at columnar.Section, err error) {
-	group := f.meta.RowGroups[g]
-	if n.leaf >= len(group.Columns) || group.Columns[n.leaf].MetaData == nil {
+// chunk returns where the pages of a chunk of row group g are.
+func (f *File) chunk(g int, m chunkMeta) (at columnar.Section, err error) {
+	if !m.known {
 		return at, fmt.Errorf("row group %d lacks a column", g+1)
 	}
-	if group.Columns[n.leaf].CryptoMetadata != nil {
+	if m.encrypted {
 		return at, encrypted(f.path)
 	}
-	if other := group.Columns[n.leaf].GetFilePath(); other != "" && path.Base(other) != path.Base(f.path) {
+	if other := string(m.path); other != "" && path.Base(other) != path.Base(f.path) {
 		return at, columnar.Unsupported(f.path, "its values are in another file, %s", other).WithHint("read the files that have the values")
 	}
-	m := group.Columns[n.leaf].MetaData
-	start, size := m.DataPageOffset, m.TotalCompressedSize
-	if d := m.DictionaryPageOffset; d != nil && *d > 0 && *d < start {
-		start = *d
-	}
+	start, size := m.start(), m.packed
 	if start < 0 || size < 0 || start > f.size-size {
 		return at, fmt.Errorf("row group %d extends beyond the end of the file", g+1)
 	}
 	return columnar.Section{From: start, To: min(start+size+oldSlack, f.size)}, nil
 }
 
-// open starts reading the pages of the leaf column n in row group g.
-func (p *pages) open(g int, n *node) error {
-	f := p.of.file
-	at, err := f.chunk(g, n)
+// open starts reading the pages of the chunk, which is in row group g.
+func (p *pages) open(g int) error {
+	f, m := p.of.file, p.chunk
+	at, err := f.chunk(g, m)
 	if err != nil {
 		return err
 	}
-	m := f.meta.RowGroups[g].Columns[n.leaf].MetaData
-	codec := codecKind(m.Codec)
-	if !codec.known() {
-		return columnar.Unsupported(f.path, "compression %s is not supported", m.Codec).WithHint("write it with snappy, gzip, zstd, brotli or lz4")
+	if !m.codec.known() {
+		return columnar.Unsupported(f.path, "compression %d is not supported", m.codec).WithHint("write it with snappy, gzip, zstd, brotli or lz4")
 	}
 	size := at.Size()
 	p.src = columnar.NewPieces(p.of.src, at.From, size, p.of.opts.Piece)
@@ -89,7 +82,7 @@ func (p *pages) open(g int, n *node) error {
 		p.r = bufio.NewReaderSize(nil, int(buffer))
 	}
 	p.r.Reset(&p.src)
-	p.codec, p.left, p.ahead = codec, m.NumValues, false
-	p.most = min(max(m.TotalUncompressedSize, m.TotalCompressedSize)+oldSlack, math.MaxInt32)
+	p.left, p.ahead = m.entries, false
+	p.most = min(max(m.size, m.packed)+oldSlack, math.MaxInt32)
 	return nil
 }

@@ -1,6 +1,7 @@
 package parquet
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -37,7 +38,7 @@ func readFooter(path string, src columnar.Source, size int64, memory *budget.Buf
 		return nil, columnar.Damaged(path, "its footer would be longer than the file")
 	}
 	if start := int64(len(tail)) - lengthBytes - n; start >= 0 {
-		return tail[start : start+n], nil
+		return bytes.Clone(tail[start : start+n]), nil // the File keeps it
 	}
 	if err := memory.Need("footer", footerGrowth*n); err != nil {
 		return nil, err
@@ -47,7 +48,12 @@ func readFooter(path string, src columnar.Source, size int64, memory *budget.Buf
 }
 
 // parseFooter sets the metadata of f.
-func (f *File) parseFooter(footer []byte) error {
+func (f *File) parseFooter(whole []byte) error {
+	groups, footer, err := cutRowGroups(whole)
+	if err != nil {
+		return columnar.Damaged(f.path, "%s", err)
+	}
+	f.footer, f.groups, f.memory = whole, groups, int64(2*len(whole)+footerGrowth*len(footer))
 	parse := func() (err error) {
 		if f.meta, err = metadata.NewFileMetaData(footer, nil); err == nil && (f.meta.Schema == nil || f.meta.Schema.Root() == nil) {
 			err = errors.New("it has no schema")
@@ -58,7 +64,7 @@ func (f *File) parseFooter(footer []byte) error {
 		return nil
 	}
 	return f.guard(func() (err error) {
-		if footer, err = withoutNewTypes(footer); err != nil {
+		if footer, err = f.withoutNewTypes(footer); err != nil {
 			return err
 		}
 		return parse()
@@ -66,9 +72,8 @@ func (f *File) parseFooter(footer []byte) error {
 }
 
 // withoutNewTypes returns a copy of footer without the logical types that the Arrow Parquet library does not know, such as geometry, variant and newer
-// time units. The library would otherwise reject the whole file. The affected columns are read as their physical type. Their statistics are removed too,
-// since the sort order of their values is unknown.
-func withoutNewTypes(footer []byte) ([]byte, error) {
+// time units. The library would otherwise reject the whole file. The affected columns are read as their physical type. It sets f.newTypes.
+func (f *File) withoutNewTypes(footer []byte) ([]byte, error) {
 	ctx, buffer := context.Background(), thrift.NewTMemoryBuffer()
 	buffer.Write(footer)
 	protocol := thrift.NewTCompactProtocolConf(buffer, nil)
@@ -77,6 +82,7 @@ func withoutNewTypes(footer []byte) ([]byte, error) {
 		return nil, err
 	}
 	leaf := -1
+	f.newTypes = map[int]bool{}
 	for _, e := range meta.Schema {
 		if e.IsSetType() {
 			leaf++
@@ -89,10 +95,8 @@ func withoutNewTypes(footer []byte) ([]byte, error) {
 		default:
 			continue
 		}
-		for _, g := range meta.RowGroups {
-			if e.IsSetType() && leaf < len(g.Columns) && g.Columns[leaf].MetaData != nil {
-				g.Columns[leaf].MetaData.Statistics = nil
-			}
+		if e.IsSetType() {
+			f.newTypes[leaf] = true
 		}
 	}
 	meta.ColumnOrders = nil // they are not used, and new ones could not be written

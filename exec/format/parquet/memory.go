@@ -26,7 +26,7 @@ func (p *pages) holdPage() error {
 	if err == nil && p.cur.kind == dictionaryPage {
 		err = r.hold(&p.held.dictionary, size)
 	}
-	if err == nil && p.codec != uncompressed {
+	if err == nil && p.chunk.codec != uncompressed {
 		err = r.hold(&r.heldPacked, int64(p.cur.packed)*9/8)
 	}
 	return err
@@ -46,12 +46,9 @@ func (l *leaf) holdDecoded(n int) error { return l.pages.of.hold(&l.pages.held.d
 // rowBytes estimates the memory of a row of the current row group. Runs and dictionaries take almost no room in a file,
 // so the values are counted too.
 func (r *Reader) rowBytes() float64 {
-	size, chunks := 0.0, r.file.meta.RowGroups[r.group].Columns
+	size := 0.0
 	for _, l := range r.leaves {
-		if l.node.leaf < len(chunks) && chunks[l.node.leaf].MetaData != nil {
-			m := chunks[l.node.leaf].MetaData
-			size += float64(m.TotalUncompressedSize) + entryBytes*float64(m.NumValues)
-		}
+		size += float64(l.pages.chunk.size) + entryBytes*float64(l.pages.chunk.entries)
 	}
 	size /= float64(max(1, r.groupRows))
 	return max(size, float64(entryBytes*len(r.cols))) // columns that the file lacks are filled with NULL

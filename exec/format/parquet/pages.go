@@ -3,7 +3,6 @@ package parquet
 import (
 	"bufio"
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"hash/crc32"
 	"io"
@@ -40,7 +39,7 @@ type pages struct {
 	of    *Reader
 	r     *bufio.Reader
 	src   columnar.Pieces
-	codec codecKind
+	chunk chunkMeta
 	left  int64 // entries whose headers have not been read
 	most  int64 // bytes that a page may have
 	cur   page
@@ -97,7 +96,7 @@ func (p *pages) read() error {
 	p.data = resize(mem, p.data, int(h.size))
 	h.data = p.data
 	p.of.decoded += int64(h.size)
-	stored, compressed := p.data, p.codec != uncompressed && !h.plain
+	stored, compressed := p.data, p.chunk.codec != uncompressed && !h.plain
 	if compressed {
 		shared.packed = resize(mem, shared.packed, int(h.packed))
 		stored = shared.packed
@@ -117,7 +116,7 @@ func (p *pages) read() error {
 	if levels == len(p.data) { // the page has no values
 		return nil
 	}
-	return shared.decompress(p.codec, p.data[levels:], stored[levels:])
+	return shared.decompress(p.chunk.codec, p.data[levels:], stored[levels:])
 }
 
 // cut translates a read error: it returns the source's error if the source failed, and errCut if the column ended early.
@@ -221,111 +220,4 @@ func (h *page) second(t *compact) func(int, byte) bool {
 		}
 		return true
 	}
-}
-
-// compact is a parser for the subset of Thrift's compact protocol that page headers use.
-type compact struct {
-	b     []byte
-	bad   bool // it is none, or it ends too early; then b is empty
-	depth int  // of the value that is being skipped
-}
-
-// These constants are the field types of Thrift's compact protocol.
-const (
-	compactTrue = iota + 1
-	compactFalse
-	compactByte
-	_
-	compactInt
-	_
-	compactDouble
-	compactBytes
-	compactList
-	compactSet
-	compactMap
-	compactStruct
-)
-
-func (c *compact) byte() byte {
-	if len(c.b) == 0 {
-		c.bad = true
-		return 0
-	}
-	b := c.b[0]
-	c.b = c.b[1:]
-	return b
-}
-
-func (c *compact) varint() uint64 {
-	v, n := binary.Uvarint(c.b)
-	if n <= 0 {
-		c.bad, c.b = true, nil
-		return 0
-	}
-	c.b = c.b[n:]
-	return v
-}
-
-func (c *compact) long() int64 {
-	v := c.varint()
-	return int64(v>>1) ^ -int64(v&1)
-}
-
-func (c *compact) int() int32 { return int32(c.long()) }
-
-// fields calls f for each field of a struct. f either reads the value or returns false to have it skipped.
-func (c *compact) fields(f func(id int, kind byte) bool) {
-	for id := 0; !c.bad; {
-		head := c.byte()
-		if head == 0 {
-			return
-		}
-		if id += int(head >> 4); head>>4 == 0 {
-			id = int(c.int())
-		}
-		if kind := head & 0xf; !f(id, kind) {
-			c.skip(kind)
-		}
-	}
-}
-
-// skip skips a value of the given Thrift type. This allows headers to contain fields that are newer than this package.
-func (c *compact) skip(kind byte) {
-	if c.depth++; c.depth > mostDepth {
-		c.bad = true
-		return
-	}
-	switch kind {
-	case compactTrue, compactFalse:
-	case compactByte:
-		c.byte()
-	case compactInt - 1, compactInt, compactInt + 1:
-		c.varint()
-	case compactDouble:
-		c.drop(8)
-	case compactBytes:
-		c.drop(c.varint())
-	case compactList, compactSet:
-		head := c.byte()
-		n := uint64(head >> 4)
-		if n == 15 {
-			n = c.varint()
-		}
-		for ; n > 0 && !c.bad; n-- {
-			c.skip(max(head&0xf, compactByte)) // a boolean in a list is a byte
-		}
-	case compactStruct:
-		c.fields(func(int, byte) bool { return false })
-	default:
-		c.bad = true
-	}
-	c.depth--
-}
-
-func (c *compact) drop(n uint64) {
-	if n > uint64(len(c.b)) {
-		c.bad, c.b = true, nil
-		return
-	}
-	c.b = c.b[n:]
 }

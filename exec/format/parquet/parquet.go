@@ -44,11 +44,14 @@ func Columnar() *columnar.Format {
 
 // File implements columnar.File.
 type File struct {
-	path   string // for messages
-	meta   *metadata.FileMetaData
-	fields []*node // the columns
-	size   int64
-	memory int64
+	path     string                 // for messages
+	meta     *metadata.FileMetaData // without the row groups
+	footer   []byte
+	groups   []rowGroup
+	newTypes map[int]bool // the leaves whose logical type, and so the order of their statistics, is unknown
+	fields   []*node      // the columns
+	size     int64
+	memory   int64
 }
 
 // Magic is the marker at the start and end of a Parquet file.
@@ -66,7 +69,7 @@ func Open(path string, src columnar.Source, size int64, memory *budget.Buffers) 
 	if err != nil {
 		return nil, err
 	}
-	f := &File{path: path, size: size, memory: footerGrowth * int64(len(footer))}
+	f := &File{path: path, size: size}
 	if err := f.parseFooter(footer); err != nil {
 		return nil, err
 	}
@@ -83,7 +86,7 @@ func (f *File) Memory() int64 { return f.memory }
 func (f *File) Rows() int64 { return f.meta.NumRows }
 
 // GroupRows implements columnar.File.
-func (f *File) GroupRows(g int) int64 { return f.meta.RowGroups[g].NumRows }
+func (f *File) GroupRows(g int) int64 { return f.groups[g].rows }
 
 // Columns implements columnar.File.
 func (f *File) Columns() []arrow.Field {

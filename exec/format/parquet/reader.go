@@ -140,7 +140,10 @@ const mostBatch = 32 << 20
 
 // Begin implements columnar.Reader.
 func (r *Reader) Begin(g int) error {
-	r.group, r.groupRows, r.from, r.to = g, r.file.meta.RowGroups[g].NumRows, 0, 0
+	r.group, r.groupRows, r.from, r.to = g, r.file.GroupRows(g), 0, 0
+	for _, l := range r.leaves {
+		l.pages.chunk = r.file.chunkMeta(g, l.node.leaf)
+	}
 	size := r.rowBytes()
 	if r.batch = max(1, r.opts.Rows); size > 1 {
 		r.batch = max(1, min(r.batch, int(float64(r.opts.Bytes)/size)))
@@ -153,11 +156,9 @@ func (r *Reader) Width(i int) float64 {
 	if r.cols[i] == nil {
 		return 0
 	}
-	size, chunks := 0.0, r.file.meta.RowGroups[r.group].Columns
+	size := 0.0
 	for _, l := range r.cols[i].leaves {
-		if l.node.leaf < len(chunks) && chunks[l.node.leaf].MetaData != nil {
-			size += float64(chunks[l.node.leaf].MetaData.TotalUncompressedSize)
-		}
+		size += float64(l.pages.chunk.size)
 	}
 	return size / float64(max(1, r.groupRows))
 }
@@ -240,7 +241,7 @@ func (r *Reader) read(c *column, rows []int32) (err error) {
 	}
 	if !c.open {
 		for _, l := range c.leaves {
-			if err := l.pages.open(r.group, l.node); err != nil {
+			if err := l.pages.open(r.group); err != nil {
 				return err
 			}
 		}
@@ -350,22 +351,10 @@ func (r *Reader) Close() error {
 
 // Groups implements columnar.File.
 func (f *File) Groups(from, to int64) (out []int) {
-	for g := range f.meta.RowGroups {
-		if at := min(f.groupStart(g), f.size-1); from <= at && at < to {
+	for g := range f.groups {
+		if at := min(max(0, f.chunkMeta(g, 0).start()), f.size-1); from <= at && at < to {
 			out = append(out, g)
 		}
 	}
 	return out
-}
-
-func (f *File) groupStart(g int) int64 {
-	columns := f.meta.RowGroups[g].Columns
-	if len(columns) == 0 || columns[0].MetaData == nil {
-		return 0
-	}
-	m := columns[0].MetaData
-	if d := m.DictionaryPageOffset; d != nil && *d > 0 {
-		return max(0, min(*d, m.DataPageOffset))
-	}
-	return max(0, m.DataPageOffset)
 }

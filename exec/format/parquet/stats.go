@@ -14,27 +14,23 @@ import (
 
 // Bounds implements columnar.File.
 func (f *File) Bounds(g int, c columnar.Column, cast columnar.Cast) columnar.Bounds {
-	group := f.meta.RowGroups[g]
-	out := columnar.Bounds{Rows: group.NumRows, Nulls: -1}
+	out := columnar.Bounds{Rows: f.GroupRows(g), Nulls: -1}
 	n := f.find(c.Name)
 	if n == nil || n.isVoid() {
 		out.Nulls = out.Rows
 		return out
 	}
-	if n.kind != leafNode || n.leaf >= len(group.Columns) || group.Columns[n.leaf].MetaData == nil {
+	if n.kind != leafNode || f.newTypes[n.leaf] {
 		return out
 	}
-	s := group.Columns[n.leaf].MetaData.Statistics
-	if s == nil {
-		return out
-	}
+	m := f.chunkMeta(g, n.leaf)
 	_, change := readAs(n.col, c.Type, f.calendar())
-	if s.NullCount != nil && (change == nil || *s.NullCount == out.Rows) { // a conversion can add NULLs
-		out.Nulls = *s.NullCount
+	if change == nil || m.nulls == out.Rows { // a conversion can add NULLs
+		out.Nulls = m.nulls
 	}
-	lo, hi := s.MinValue, s.MaxValue
+	lo, hi := m.min, m.max
 	if lo == nil && hi == nil && ordered(n.col.PhysicalType()) && !isUnsigned(n.col) {
-		lo, hi = s.Min, s.Max // of old writers, which knew signed numbers only
+		lo, hi = m.oldMin, m.oldMax
 	}
 	if len(lo) == 0 || len(hi) == 0 || n.col.PhysicalType() == parquet.Types.Int96 || !ordered(n.col.PhysicalType()) && !datatype.IsText(c.Type) {
 		return out
@@ -55,12 +51,9 @@ func (f *File) Distinct(c columnar.Column) (distinct int64) {
 	if n == nil || n.kind != leafNode {
 		return 0
 	}
-	for _, group := range f.meta.RowGroups {
-		if n.leaf >= len(group.Columns) || group.Columns[n.leaf].MetaData == nil {
-			continue
-		}
-		if s := group.Columns[n.leaf].MetaData.Statistics; s != nil && (s.GetDistinctCount() < group.NumRows/4 || len(f.meta.RowGroups) == 1) {
-			distinct = max(distinct, s.GetDistinctCount())
+	for g, group := range f.groups {
+		if d := f.chunkMeta(g, n.leaf).distinct; d < group.rows/4 || len(f.groups) == 1 {
+			distinct = max(distinct, d)
 		}
 	}
 	return distinct
