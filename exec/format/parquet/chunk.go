@@ -1,18 +1,11 @@
 package parquet
 
 import (
-	"bufio"
 	"fmt"
 	"math"
 	"path"
 
 	"github.com/winnowdb/winnow/exec/format/columnar"
-)
-
-// Sizes of reads from a column, in bytes.
-const (
-	leastAhead = 1 << 10
-	readAhead  = 32 << 10 // unless the header of a page is longer
 )
 
 // Writers from before 2016 omit the header of the dictionary page from the size of a chunk.
@@ -73,16 +66,8 @@ func (p *pages) open(g int) error {
 	if !m.codec.known() {
 		return columnar.Unsupported(f.path, "compression %d is not supported", m.codec).WithHint("write it with snappy, gzip, zstd, brotli or lz4")
 	}
-	size := at.Size()
-	p.src = columnar.NewPieces(p.of.src, at.From, size, p.of.opts.Piece)
-	if buffer := min(max(size, leastAhead), readAhead); p.r == nil || int64(p.r.Size()) < buffer {
-		if err := p.of.hold(&p.held.input, buffer); err != nil {
-			return err
-		}
-		p.r = bufio.NewReaderSize(nil, int(buffer))
-	}
-	p.r.Reset(&p.src)
+	p.in.end, p.window = at.To, window{}
 	p.left, p.ahead = m.entries, false
 	p.most = min(max(m.size, m.packed)+oldSlack, math.MaxInt32)
-	return nil
+	return p.in.seek(at.From)
 }

@@ -1,13 +1,13 @@
 package parquet
 
 import (
-	"github.com/apache/arrow/go/v15/arrow"
+	"bytes"
 
-	"github.com/winnowdb/winnow/exec/values/vec"
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
 )
 
-// mostDictionary is the maximum size in bytes of a dictionary that Reader.Selected exposes as an Arrow array. The limit exists because that array is a
-// copy of the dictionary.
+// mostDictionary is the maximum size in bytes of a dictionary that Reader.Selected exposes as an Arrow array. Batches keep that array alive.
 const mostDictionary = 8 << 20
 
 // Selected implements columnar.Reader.
@@ -55,6 +55,16 @@ func (r *Reader) Selected(i int, rows []int32) (source arrow.Array, positions []
 // decodeDictionary returns the dictionary of c as an array, which is no part of the batch.
 func (r *Reader) decodeDictionary(c *column, nulls bool) (arrow.Array, error) {
 	l := c.leaves[0]
+	if t, isText := l.values.(*texts); isText && l.change == nil && l.known > 0 {
+		var valid []byte
+		if nulls {
+			valid = bytes.Repeat([]byte{0xff}, l.known/8+1)
+			valid[0] &^= 1
+		}
+		data := t.share(c.bound.typ, valid)
+		defer data.Release()
+		return array.MakeFromData(data), nil
+	}
 	if err := r.hold(&l.pages.held.values, l.pages.held.dictionary); err != nil {
 		return nil, err
 	}
@@ -64,7 +74,7 @@ func (r *Reader) decodeDictionary(c *column, nulls bool) (arrow.Array, error) {
 
 // allCodes returns the codes of the dictionary of c, in order.
 func (s *scratch) allCodes(c *column) []uint32 {
-	s.picked = vec.Sized(s.picked, c.leaves[0].known+1)
+	s.picked = resize(s.mem, s.picked, c.leaves[0].known+1)
 	for k := range s.picked {
 		s.picked[k] = uint32(k)
 	}

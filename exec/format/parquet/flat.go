@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/format/columnar"
-	"github.com/winnowdb/winnow/exec/values/vec"
 )
 
 // Codes implements columnar.Reader.
@@ -62,6 +62,7 @@ func (r *Reader) SkipCoded(i int) error {
 
 // scratch is temporary memory that the columns of a reader share.
 type scratch struct {
+	mem       memory.Allocator
 	picked    []uint32
 	positions []int32
 	valid     bitmap // of the array under way
@@ -69,7 +70,7 @@ type scratch struct {
 
 // among returns the index in its first argument of each row in its second argument. The second list must be a subset of the first.
 func (s *scratch) among(all, some []int32) []int32 {
-	s.positions = vec.Sized(s.positions, int(all[len(all)-1])+1+len(some))
+	s.positions = resize(s.mem, s.positions, int(all[len(all)-1])+1+len(some))
 	out, position := s.positions[:len(some)], s.positions[len(some):]
 	for i, row := range all {
 		position[row] = int32(i)
@@ -86,7 +87,7 @@ func (s *scratch) codesOf(c *column, rows []int32) []uint32 {
 	if span(rows) == len(rows) {
 		return c.codes[rows[0]:][:len(rows)]
 	}
-	s.picked = vec.Sized(s.picked, len(rows))
+	s.picked = resize(s.mem, s.picked, len(rows))
 	gather(s.picked, c.codes, rows)
 	return s.picked
 }
@@ -208,7 +209,7 @@ func (l *leaf) valuesIn(n int) int {
 // valuePositions returns, for each non-NULL row, its position among the remaining values of the current page. The first row must be the page's next
 // entry.
 func (s *scratch) valuePositions(l *leaf, rows []int32) []int32 {
-	s.positions = vec.Sized(s.positions, len(rows))
+	s.positions = resize(s.mem, s.positions, len(rows))
 	out, first := s.positions, rows[0]
 	if l.valid == nil {
 		for k, row := range rows {
@@ -245,7 +246,7 @@ func (s *scratch) takeCodes(l *leaf, rows []int32, codes []uint32) error {
 		}
 		return err
 	}
-	s.picked = vec.Sized(s.picked, len(rows))
+	s.picked = resize(s.mem, s.picked, len(rows))
 	if err := l.places.fillSome(s.picked, s.valuePositions(l, rows), there); err != nil {
 		return err
 	}

@@ -2,10 +2,14 @@ package parquet
 
 import (
 	"bytes"
+	"cmp"
+	"math/rand/v2"
+	"reflect"
 	"testing"
 
 	"github.com/apache/arrow/go/v15/parquet"
 	"github.com/apache/arrow/go/v15/parquet/file"
+	"github.com/apache/arrow/go/v15/parquet/metadata"
 	"github.com/apache/arrow/go/v15/parquet/schema"
 
 	"github.com/winnowdb/winnow/exec/values/datatype"
@@ -26,5 +30,36 @@ func TestNewLogicalType(t *testing.T) {
 	}
 	if got := datatype.Name(f.Columns()[0].Type); got != "binary" {
 		t.Errorf("the column is %s", got)
+	}
+}
+
+// TestRowGroups compares the entries of a footer with what the library parses. A footer that is cut is refused.
+func TestRowGroups(t *testing.T) {
+	_, _, data := written(t, rand.New(rand.NewPCG(8, 1)), 250)
+	opened, err := Open("f", memorySource(data), int64(len(data)), nil)
+	check(t, err)
+	f := opened.(*File)
+	meta, err := metadata.NewFileMetaData(f.footer, nil)
+	check(t, err)
+	for g, group := range meta.RowGroups {
+		for leaf, c := range group.Columns {
+			m := c.MetaData
+			want := chunkMeta{
+				known: true, codec: codecKind(m.Codec), entries: m.NumValues, size: m.TotalUncompressedSize,
+				packed: m.TotalCompressedSize, dataAt: m.DataPageOffset, dictionaryAt: m.GetDictionaryPageOffset(), nulls: -1,
+			}
+			if s := m.Statistics; s != nil {
+				want.min, want.max, want.oldMin, want.oldMax = s.MinValue, s.MaxValue, s.Min, s.Max
+				want.nulls, want.distinct = *cmp.Or(s.NullCount, &want.nulls), s.GetDistinctCount()
+			}
+			if got := f.chunkMeta(g, leaf); !reflect.DeepEqual(got, want) || f.GroupRows(g) != group.NumRows {
+				t.Errorf("group %d, leaf %d: got %v, want %v", g, leaf, got, want)
+			}
+		}
+	}
+	for n := range f.footer {
+		if _, _, err := cutRowGroups(f.footer[:n]); err == nil {
+			t.Fatalf("the first %d bytes are accepted", n)
+		}
 	}
 }

@@ -42,3 +42,17 @@ func unpackAVX2(dst *uint32, src *byte, bit, width, groups int)
 //
 //go:noescape
 func spreadAVX2(v *uint32, there, n int, valid *byte, from int) (left int)
+
+// copyTexts copies leading length-prefixed values of b to data[at:] and sets their ends. It returns their number and
+// their bytes in b. It copies whole blocks, since a branch on the length would be mispredicted, and so it leaves the
+// values near the end of b or data to the caller.
+func copyTexts(ends []int32, data []byte, at int, b []byte) (n, used int) {
+	const block = 128
+	if len(ends) == 0 || len(b) < block || len(data) < block || !hasVectors() {
+		return 0, 0
+	}
+	return copyTextsAVX2(ends, data[:len(data)-block], at, b[:len(b)-block])
+}
+
+//go:noescape
+func copyTextsAVX2(ends []int32, data []byte, at int, b []byte) (n, used int)

@@ -107,3 +107,54 @@ group:
 	MOVQ      BX, left+40(FP)
 	VZEROUPPER
 	RET
+
+// func copyTextsAVX2(ends []int32, data []byte, at int, b []byte) (n, used int)
+TEXT ·copyTextsAVX2(SB), NOSPLIT, $0-96
+	MOVQ ends_base+0(FP), R8
+	MOVQ ends_len+8(FP), R9
+	MOVQ data_base+24(FP), DI
+	MOVQ data_len+32(FP), R10
+	MOVQ at+48(FP), DX
+	MOVQ b_base+56(FP), SI
+	MOVQ b_len+64(FP), R11
+	ADDQ SI, R11
+	XORL AX, AX
+
+value:
+	// R12 and R13: where the value ends in b and in data.
+	MOVL (SI), CX
+	LEAQ 4(SI)(CX*1), R12
+	LEAQ (DX)(CX*1), R13
+	CMPQ R12, R11
+	JHI  done
+	CMPQ R13, R10
+	JHI  done
+
+block:
+	VMOVDQU    4(SI), Y0
+	VMOVDQU    36(SI), Y1
+	VMOVDQU    68(SI), Y2
+	VMOVDQU    100(SI), Y3
+	PREFETCHT0 512(SI)
+	PREFETCHT0 576(SI)
+	VMOVDQU    Y0, (DI)(DX*1)
+	VMOVDQU    Y1, 32(DI)(DX*1)
+	VMOVDQU    Y2, 64(DI)(DX*1)
+	VMOVDQU    Y3, 96(DI)(DX*1)
+	ADDQ       $128, SI
+	ADDQ       $128, DX
+	CMPQ       DX, R13
+	JCS        block
+	MOVQ       R12, SI
+	MOVQ       R13, DX
+	MOVL       DX, (R8)(AX*4)
+	INCQ       AX
+	CMPQ       AX, R9
+	JCS        value
+
+done:
+	SUBQ b_base+56(FP), SI
+	MOVQ AX, n+80(FP)
+	MOVQ SI, used+88(FP)
+	VZEROUPPER
+	RET

@@ -61,10 +61,7 @@ func (l *leaf) nextHeader() (*page, error) {
 		case p.encoding != parquet.Encodings.Plain && !p.indexed():
 			err = unknownEncoding(p.encoding)
 		default:
-			if err = l.pages.read(); err == nil {
-				l.known = int(p.entries)
-				err = l.values.dictionary(p.data, l.known)
-			}
+			err = l.readDictionary(p)
 		}
 		if err != nil {
 			return nil, err
@@ -72,9 +69,38 @@ func (l *leaf) nextHeader() (*page, error) {
 	}
 }
 
+func (l *leaf) readDictionary(p *page) error {
+	if err := l.pages.holdDictionary(); err != nil {
+		return err
+	}
+	read := l.pages.read
+	if _, isText := l.values.(*texts); isText && l.pages.suitsWindow() {
+		read = l.pages.openWindow
+	}
+	if err := read(); err != nil {
+		return err
+	}
+	l.known = int(p.entries)
+	return l.values.dictionary(p.data, l.known)
+}
+
+// readPage reads a data page, or at least its levels.
+func (l *leaf) readPage(p *page) error {
+	hasLevels := l.node.col.MaxDefinitionLevel() > 0
+	isSequential := l.flat && p.encoding == parquet.Encodings.Plain && (!hasLevels || p.defEncoding == parquet.Encodings.RLE)
+	if !isSequential || !l.values.takesParts() || !l.pages.suitsWindow() {
+		return l.pages.read()
+	}
+	err := l.pages.openWindow()
+	if err == nil && hasLevels {
+		p.data, err = l.pages.wholeText(p.data)
+	}
+	return err
+}
+
 // openPage opens the page that nextHeader has returned.
 func (l *leaf) openPage(p *page) error {
-	if err := l.pages.read(); err != nil {
+	if err := l.readPage(p); err != nil {
 		return err
 	}
 	l.left = int(p.entries)

@@ -1,7 +1,7 @@
 package parquet
 
 // held is the most memory, in bytes, that a leaf has had for each use. Its buffers do not shrink.
-type held struct{ input, page, dictionary, levels, decoded, values int64 }
+type held struct{ page, dictionary, levels, decoded, values int64 }
 
 // entryBytes is about the memory of a value in a batch, without the bytes of a string.
 const entryBytes = 8
@@ -23,14 +23,14 @@ func (r *Reader) hold(use *int64, n int64) error {
 func (p *pages) holdPage() error {
 	r, size := p.of, int64(p.cur.size)*9/8 // see resize
 	err := r.hold(&p.held.page, size)
-	if err == nil && p.cur.kind == dictionaryPage {
-		err = r.hold(&p.held.dictionary, size)
-	}
 	if err == nil && p.chunk.codec != uncompressed {
 		err = r.hold(&r.heldPacked, int64(p.cur.packed)*9/8)
 	}
 	return err
 }
+
+// holdDictionary is called before the current page becomes the dictionary.
+func (p *pages) holdDictionary() error { return p.of.hold(&p.held.dictionary, int64(p.cur.size)*9/8) }
 
 // holdLevels is called before the levels of the current page are decoded.
 func (l *leaf) holdLevels() error {

@@ -1,15 +1,11 @@
 package parquet
 
 import (
-	"bufio"
-	"bytes"
 	"errors"
 	"hash/crc32"
 	"io"
 
 	"github.com/apache/arrow/go/v15/parquet"
-
-	"github.com/winnowdb/winnow/exec/format/columnar"
 )
 
 // Kinds of pages.
@@ -36,16 +32,16 @@ type page struct {
 // pages reads the pages of a column chunk. The Arrow Parquet library's page reader is not used because it makes an extra copy of each page, does not
 // support LZ4, and trusts the headers of damaged files.
 type pages struct {
-	of    *Reader
-	r     *bufio.Reader
-	src   columnar.Pieces
-	chunk chunkMeta
-	left  int64 // entries whose headers have not been read
-	most  int64 // bytes that a page may have
-	cur   page
-	ahead bool // cur is a header whose data comes next
-	data  []byte
-	held  held
+	of     *Reader
+	in     input
+	window window
+	chunk  chunkMeta
+	left   int64 // entries whose headers have not been read
+	most   int64 // bytes that a page may have
+	cur    page
+	ahead  bool // cur is a header whose data comes next
+	data   []byte
+	held   held
 }
 
 // indexed reports whether the page contains dictionary indexes instead of values.
@@ -61,6 +57,9 @@ func (p *pages) peek() (*page, error) {
 	}
 	if p.left <= 0 {
 		return nil, io.EOF
+	}
+	if err := p.closeWindow(); err != nil {
+		return nil, err
 	}
 	if err := p.header(); err != nil {
 		return nil, err
@@ -79,11 +78,7 @@ func (p *pages) peek() (*page, error) {
 // skip skips the data of the page.
 func (p *pages) skip() error {
 	p.ahead = false
-	n, err := p.r.Discard(min(int(p.cur.packed), p.r.Buffered()))
-	if err != nil || n == int(p.cur.packed) {
-		return err
-	}
-	return p.cut(p.src.Skip(int64(p.cur.packed) - int64(n)))
+	return p.in.skip(int(p.cur.packed))
 }
 
 // read reads the data of the page, which is valid until the next call.
@@ -103,8 +98,8 @@ func (p *pages) read() error {
 	} else if h.size != h.packed {
 		return errors.New("the length of a page differs from that in its header")
 	}
-	if _, err := io.ReadFull(p.r, stored); err != nil {
-		return p.cut(err)
+	if err := p.in.read(stored); err != nil {
+		return err
 	}
 	if h.checked && crc32.ChecksumIEEE(stored) != uint32(h.crc) {
 		return errors.New("the checksum of a page is wrong")
@@ -119,40 +114,20 @@ func (p *pages) read() error {
 	return shared.decompress(p.chunk.codec, p.data[levels:], stored[levels:])
 }
 
-// cut translates a read error: it returns the source's error if the source failed, and errCut if the column ended early.
-func (p *pages) cut(err error) error {
-	if p.src.Failed() != nil {
-		return &sourceError{p.src.Failed()}
-	}
-	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return errCut
-	}
-	return err
-}
-
 // header reads the header of a page. A header can be as long as the column, because it may contain the minimum and maximum value.
 func (p *pages) header() error {
 	for size := 256; ; size *= 4 {
-		if size > p.r.Size() {
-			if err := p.of.hold(&p.held.input, int64(size)); err != nil {
-				return err
-			}
-			have, _ := p.r.Peek(p.r.Buffered()) // cannot fail
-			// The Peek below moves all of have into the new buffer, which skip relies on.
-			p.r = bufio.NewReaderSize(io.MultiReader(bytes.NewReader(have), &p.src), size)
-		}
-		b, err := p.r.Peek(size)
-		if err != nil && p.src.Failed() != nil {
-			return &sourceError{p.src.Failed()}
+		b, err := p.in.peek(size, readAhead)
+		if err != nil {
+			return err
 		}
 		t := compact{b: b}
 		p.cur = page{}
 		p.cur.read(&t)
 		switch {
 		case !t.bad:
-			_, err := p.r.Discard(len(b) - len(t.b))
-			return err
-		case err != nil || len(t.b) > 0: // more bytes would not help
+			return p.in.skip(len(b) - len(t.b))
+		case len(b) < size || len(t.b) > 0: // more bytes would not help
 			return errors.New("a page has no header")
 		}
 	}

@@ -17,12 +17,13 @@ import (
 
 // Reader implements columnar.Reader. It does not decompress pages that contain no requested row.
 type Reader struct {
-	file    *File
-	src     columnar.Source
-	opts    columnar.Options
-	want    []columnar.Column
-	cols    []*column // nil for those that the file lacks
-	decoded int64     // bytes of the pages that have been decompressed
+	file       *File
+	src        columnar.Source
+	opts       columnar.Options
+	want       []columnar.Column
+	cols       []*column // nil for those that the file lacks
+	decoded    int64     // bytes of the pages that have been decompressed
+	wholePages bool      // no page is read through a window
 	decompressor
 	scratch
 
@@ -61,6 +62,8 @@ func (f *File) NewReader(src columnar.Source, want []columnar.Column, opts colum
 	}
 	opts.Bytes = min(cmp.Or(opts.Bytes, mostBatch), mostBatch)
 	r := &Reader{file: f, src: src, opts: opts, want: want, cols: make([]*column, len(want))}
+	r.scratch.mem = opts.Mem
+	r.wholePages = opts.Planned // a window may have to read a page again, which would be another request
 	for i, c := range want {
 		var err error
 		if r.cols[i], err = f.bind(c); err != nil {
@@ -72,8 +75,8 @@ func (f *File) NewReader(src columnar.Source, want []columnar.Column, opts colum
 		if err := cal.checkZone(l.node.col); err != nil {
 			return nil, err
 		}
-		l.pages.of = r
-		l.values.use(opts.Mem)
+		l.pages.of, l.pages.in.of = r, r
+		l.values.use(opts.Mem, &l.pages)
 	}
 	return r, nil
 }
@@ -138,6 +141,9 @@ func (r *Reader) CheckTexts() error {
 // mostBatch limits the size of a batch in bytes. It applies if the file's metadata allows the size of a row to be estimated.
 const mostBatch = 32 << 20
 
+// A column of a batch should stay in the processor's cache, unless the batch would become very short.
+const cachedBytes, leastRows = 512 << 10, 2048
+
 // Begin implements columnar.Reader.
 func (r *Reader) Begin(g int) error {
 	r.group, r.groupRows, r.from, r.to = g, r.file.GroupRows(g), 0, 0
@@ -147,6 +153,9 @@ func (r *Reader) Begin(g int) error {
 	size := r.rowBytes()
 	if r.batch = max(1, r.opts.Rows); size > 1 {
 		r.batch = max(1, min(r.batch, int(float64(r.opts.Bytes)/size)))
+	}
+	for i := range r.cols {
+		r.batch = min(r.batch, max(leastRows, int(cachedBytes/max(1, r.Width(i)))))
 	}
 	return r.rewind()
 }
@@ -170,7 +179,7 @@ func (r *Reader) rewind() (err error) {
 		c.dropDictionary()
 		c.open, c.row, l.left, l.known = false, 0, 0, 0
 		l.values.reset()
-		err = errors.Join(err, l.pages.src.Close())
+		err = errors.Join(err, l.pages.in.src.Close())
 	}
 	return err
 }
@@ -341,11 +350,14 @@ func (r *Reader) Close() error {
 	for c, l := range r.leaves {
 		l.values.release()
 		free(r.opts.Mem, l.pages.data)
+		free(r.opts.Mem, l.pages.in.buffer)
 		free(r.opts.Mem, c.codes)
 		c.codes = nil
 	}
 	free(r.opts.Mem, r.packed)
-	r.cols, r.packed = nil, nil
+	free(r.opts.Mem, r.picked)
+	free(r.opts.Mem, r.positions)
+	r.cols, r.packed, r.scratch = nil, nil, scratch{}
 	return err
 }
 

@@ -199,7 +199,13 @@ func TestWrittenPages(t *testing.T) {
 	check(t, w.Close())
 	f, err := Open("x", memorySource(out.Bytes()), int64(out.Len()), nil)
 	check(t, err)
-	for i, got := range readAll(t, f, out.Bytes(), cols, rows)[0] {
+	batches := readAll(t, f, out.Bytes(), cols, rows)
+	for i := range cols {
+		var parts []arrow.Array
+		for _, batch := range batches {
+			parts = append(parts, batch[i])
+		}
+		got := vec.Concat(memory.DefaultAllocator, parts)
 		if b := f.Bounds(0, cols[i], funcs.CastStored); !array.Equal(got, want[i]) || b.Nulls != int64(want[i].NullN()) {
 			t.Errorf("column %d differs, or has not %d NULLs", i, b.Nulls)
 		}

@@ -75,7 +75,7 @@ func (f *File) bound(n *node, t arrow.DataType, value []byte, cast columnar.Cast
 	if v == nil || change != nil && !change.Ordered || cal.checkZone(n.col) != nil {
 		return nil
 	}
-	v.use(memory.DefaultAllocator)
+	v.use(memory.DefaultAllocator, nil)
 	switch v := v.(type) {
 	case *texts:
 		if v.show != nil || v.runes > 0 || v.width > 0 {

@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/memory"
 )
 
 // mostText limits the bytes of string data in a batch that has several rows.
@@ -22,9 +23,10 @@ type texts struct {
 	trim  bool                       // and lose their trailing spaces
 	cut   bool                       // a value has lost more than spaces
 	textList
-	dict    textList // by code
-	longest int      // of dict
-	rows    int      // values and bytes of the batch before, as a guess at those of the next
+	dict    textList         // by code
+	shared  []*memory.Buffer // own the memory of dict once an array has used it
+	longest int              // of dict
+	rows    int              // values and bytes of the batch before, as a guess at those of the next
 	bytes   int
 }
 
@@ -44,15 +46,26 @@ func cutText(b []byte) (value, rest []byte, err error) {
 
 // skipTexts skips n length-prefixed values of b and returns the remaining bytes.
 func skipTexts(b []byte, n int) ([]byte, error) {
-	pos, end := uint64(0), uint64(len(b))
-	for ; n > 0 && pos+4 <= end; n-- {
-		pos += 4 + uint64(binary.LittleEndian.Uint32(b[pos:pos+4]))
-	}
-	if n > 0 || pos > end {
+	if b, n = skipWholeTexts(b, n); n > 0 {
 		return nil, errCut
 	}
-	return b[pos:], nil
+	return b, nil
 }
+
+// skipWholeTexts is like skipTexts, but stops before a value that is cut. It also returns how many are left to skip.
+func skipWholeTexts(b []byte, n int) (rest []byte, left int) {
+	pos, end := uint64(0), uint64(len(b))
+	for ; n > 0 && pos+4 <= end; n-- {
+		next := pos + 4 + uint64(binary.LittleEndian.Uint32(b[pos:pos+4]))
+		if next > end {
+			break
+		}
+		pos = next
+	}
+	return b[pos:], n
+}
+
+func (t *texts) takesParts() bool { return true }
 
 func (t *texts) plain(b []byte, n int) (rest []byte, err error) {
 	t.begin(n)
@@ -78,14 +91,18 @@ func (t *texts) some(b []byte, n int, at []int32) (rest []byte, err error) {
 	return t.skip(b, n-next)
 }
 
-func (t *texts) skip(b []byte, n int) ([]byte, error) {
-	if t.width == 0 {
-		return skipTexts(b, n)
+func (t *texts) skip(b []byte, n int) (rest []byte, err error) {
+	if t.width > 0 {
+		return t.from.after(b, n*t.width)
 	}
-	if len(b)/t.width < n {
-		return nil, errCut
+	for {
+		if b, n = skipWholeTexts(b, n); n == 0 {
+			return b, nil
+		}
+		if b, err = t.from.wholeText(b); err != nil {
+			return nil, err
+		}
 	}
-	return b[n*t.width:], nil
 }
 
 // most returns the maximum number of bytes of string data in the batch.
@@ -121,26 +138,49 @@ func copyShort(dst, src []byte) {
 
 // append decodes n values from b, appends them to l, and returns the rest of b. l must have room for n more end offsets. The parameter most limits the
 // size of l's data in bytes.
-func (t *texts) append(l *textList, b []byte, n, most int) ([]byte, error) {
+func (t *texts) append(l *textList, b []byte, n, most int) (rest []byte, err error) {
+	for want := len(l.ends) + n; err == nil; {
+		if b, err = t.appendWhole(l, b, want-len(l.ends), most); err != nil || len(l.ends) == want {
+			break
+		}
+		if t.width > 0 {
+			b, err = t.from.atLeast(b, t.width)
+		} else {
+			b, err = t.from.wholeText(b)
+		}
+	}
+	return b, err
+}
+
+// appendWhole is like append, but stops before a value that is cut.
+func (t *texts) appendWhole(l *textList, b []byte, n, most int) ([]byte, error) {
 	at, pos, data := len(l.data), 0, l.data[:cap(l.data)]
-	ends := l.ends[len(l.ends):][:n]
-	for i := range ends {
-		size := t.width
+	ends, i := l.ends[len(l.ends):][:n], 0
+	isVerbatim := t.width == 0 && t.show == nil && t.runes == 0
+	for ; i < n; i++ {
+		if isVerbatim {
+			done, used := copyTexts(ends[i:], data, at, b[pos:])
+			i, pos, at = i+done, pos+used, at+used-4*done
+			if i == n {
+				break
+			}
+		}
+		start, size := pos, t.width
 		if size == 0 {
 			if len(b)-pos < 4 {
-				return nil, errCut
+				break
 			}
-			size = int(binary.LittleEndian.Uint32(b[pos : pos+4]))
-			pos += 4
+			start, size = pos+4, int(binary.LittleEndian.Uint32(b[pos:pos+4]))
 		}
-		if uint(size) > uint(len(b)-pos) {
-			return nil, errCut
+		if uint(size) > uint(len(b)-start) {
+			break
 		}
+		pos = start
 		if at+size+2*copied > len(data) { // that is also room for what show makes
 			if at+size > most {
 				return nil, errLong
 			}
-			rest := min(len(b)-pos, pos/(i+1)*(n-i), mostBatch) // if the other values are as long as those so far
+			rest := min(len(b)-pos+t.from.pending(), pos/(i+1)*(n-i), mostBatch) // if the other values are as long as those so far
 			l.data = grow(t.mem, data[:at], max(size, rest)+2*copied)
 			data = l.data[:cap(l.data)]
 		}
@@ -166,22 +206,47 @@ func (t *texts) append(l *textList, b []byte, n, most int) ([]byte, error) {
 	if at > most {
 		return nil, errLong
 	}
-	l.ends, l.data = l.ends[:len(l.ends)+n], data[:at]
+	l.ends, l.data = l.ends[:len(l.ends)+i], data[:at]
 	return b[pos:], nil
 }
 
 func (t *texts) dictionary(b []byte, n int) error {
-	if n > len(b) {
+	size := len(b)
+	if n > 0 {
+		size += t.from.pending()
+	}
+	if n > size {
 		return errCut
 	}
+	t.unshare()
 	d := &t.dict
-	d.ends, d.data = append(resize(t.mem, d.ends, n+2)[:0], 0, 0), resize(t.mem, d.data, len(b)+2*copied)[:0]
+	d.ends, d.data = append(resize(t.mem, d.ends, n+2)[:0], 0, 0), resize(t.mem, d.data, size+2*copied)[:0]
 	_, err := t.append(d, b, n, math.MaxInt32)
 	d.data, t.longest = grow(t.mem, d.data, copied), 0
 	for i, end := range d.ends[1:] {
 		t.longest = max(t.longest, int(end-d.ends[i]))
 	}
 	return err
+}
+
+// share returns the dictionary as an array, without a copy.
+func (t *texts) share(typ arrow.DataType, valid []byte) arrow.ArrayData {
+	if t.shared == nil {
+		t.shared = []*memory.Buffer{bufferOf(t.mem, t.dict.ends), bufferOf(t.mem, t.dict.data)}
+	}
+	for _, b := range t.shared {
+		b.Retain()
+	}
+	return newData(typ, len(t.dict.ends)-1, valid, t.shared...)
+}
+
+// unshare leaves the memory of the dictionary to the arrays that use it.
+func (t *texts) unshare() {
+	for _, b := range t.shared {
+		b.Release()
+		t.dict = textList{}
+	}
+	t.shared = nil
 }
 
 func (t *texts) pick(codes []uint32) error {
@@ -256,6 +321,7 @@ func (t *texts) finish(typ arrow.DataType, valid []byte, n int) arrow.ArrayData 
 func (t *texts) reset() { t.ends, t.data, t.dict.ends = t.ends[:0], t.data[:0], t.dict.ends[:0] }
 
 func (t *texts) release() {
+	t.unshare()
 	for _, l := range []*textList{&t.textList, &t.dict} {
 		free(t.mem, l.ends)
 		free(t.mem, l.data)

@@ -13,8 +13,11 @@ import (
 
 // values decodes the values of a leaf column and collects them in the engine's representation.
 type values interface {
-	// use sets the allocator for values, and release frees the memory that no array owns.
-	use(mem memory.Allocator)
+	// use sets the allocator for values, and the pages that continue the bytes which the other methods get, or nil.
+	use(mem memory.Allocator, from *pages)
+	// takesParts reports whether plain and some ask the pages for missing bytes.
+	takesParts() bool
+	// release frees the memory that no array owns.
 	release()
 	// limit sets the bytes of strings beyond which the error is errLong; nil: 2 GB. finish subtracts from them.
 	limit(room *int)
@@ -44,11 +47,12 @@ func (m *misfit) Error() string { return m.value }
 // allocated holds the allocator for an implementation of values.
 type allocated struct {
 	mem  memory.Allocator
+	from *pages
 	room *int
 }
 
-func (a *allocated) use(mem memory.Allocator) { a.mem = mem }
-func (a *allocated) limit(room *int)          { a.room = room }
+func (a *allocated) use(mem memory.Allocator, from *pages) { a.mem, a.from = mem, from }
+func (a *allocated) limit(room *int)                       { a.room = room }
 
 // fixed collects fixed-width values.
 type fixed[T any] struct {
@@ -63,7 +67,12 @@ type fixed[T any] struct {
 	raw  []byte // memory for some
 }
 
+func (f *fixed[T]) takesParts() bool { return f.width > 0 }
+
 func (f *fixed[T]) plain(b []byte, n int) (rest []byte, err error) {
+	if b, err = f.from.atLeast(b, n*f.width); err != nil {
+		return nil, err
+	}
 	f.out, rest, err = f.append(f.out, b, n)
 	return rest, err
 }
@@ -76,8 +85,11 @@ func (f *fixed[T]) some(b []byte, n int, at []int32) (rest []byte, err error) {
 			return err
 		})
 	}
-	if len(b)/w < n {
-		return nil, errCut
+	if len(at) == 0 {
+		return f.from.after(b, n*w)
+	}
+	if b, err = f.from.atLeast(b, n*w); err != nil {
+		return nil, err
 	}
 	f.raw = resize(f.mem, f.raw, len(at)*w)
 	switch w {
@@ -265,8 +277,9 @@ func (b *booleans) pick(codes []uint32) error {
 	return nil
 }
 
-func (b *booleans) reset()   { b.out, b.known = b.out[:0], 0 }
-func (b *booleans) release() {}
+func (b *booleans) reset()           { b.out, b.known = b.out[:0], 0 }
+func (b *booleans) release()         {}
+func (b *booleans) takesParts() bool { return false }
 
 func (b *booleans) spread(valid []byte, from, there, n int) {
 	at := len(b.out) - there

@@ -2,62 +2,52 @@
 
 package snappy
 
-import (
-	"encoding/binary"
+import "golang.org/x/sys/cpu"
 
-	"github.com/klauspost/compress/s2"
-)
+// HasKernel reports whether this processor can run the package's assembly.
+func HasKernel() bool { return cpu.X86.HasAVX2 }
 
-// unsnap decompresses a Snappy block into dst, which must have exactly the decompressed length. Numeric columns compress to short literals and copies in
-// an order that a processor cannot predict. Unlike the s2 library, the loop that handles these short elements therefore does not branch on their kind.
-func unsnap(dst, src []byte) error {
+// decodeShort decodes from src[s] to dst[d], and returns the new d and s. It stops before the end of either, and before
+// a long literal, a copy with an offset of four bytes or an invalid one.
+//
+// Columns compress to short literals and copies in an order that a processor cannot predict. Unlike the s2 library, the
+// loop therefore branches neither on the kind of an element nor on its length.
+func decodeShort(dst []byte, d int, src []byte, s int) (newD, newS int) {
 	const slack = 96 // bytes that one step of the loop may touch
-	_, s := binary.Uvarint(src)
-	d := 0
-	for s < len(src) {
-		if d < len(dst)-slack && s < len(src)-slack {
-			d, s = unsnapShort(&dst[0], d, len(dst)-slack, &src[0], s, len(src)-slack)
-		}
-		tag := int(src[s])
-		size, extra := tag>>2+1, 1<<(tag&3)/2 // the bytes after the tag: an offset, or the length of a long literal
-		if tag&3 == 0 {
-			extra = max(0, size-60)
-		}
-		if s += 1 + extra; s > len(src) {
-			return s2.ErrCorrupt
-		}
-		number := 0
-		for i, c := range src[s-extra : s] {
-			number |= int(c) << (8 * i)
-		}
-		switch {
-		case tag&3 == 1:
-			size, number = 4+tag>>2&7, tag>>5<<8|number
-		case tag&3 == 0 && extra > 0:
-			size = number + 1
-		}
-		switch {
-		case size > len(dst)-d:
-			return s2.ErrCorrupt
-		case tag&3 == 0 && size <= len(src)-s:
-			s += copy(dst[d:d+size], src[s:])
-		case tag&3 != 0 && number > 0 && number <= d:
-			for n := 0; n < size; {
-				n += copy(dst[d+n:d+size], dst[d-number:d+n])
-			}
-		default:
-			return s2.ErrCorrupt
-		}
-		d += size
+	if d >= len(dst)-slack || s >= len(src)-slack || !HasKernel() {
+		return d, s
 	}
-	if d != len(dst) {
-		return s2.ErrCorrupt
-	}
-	return nil
+	return unsnapShort(&dst[0], d, len(dst)-slack, &src[0], s, len(src)-slack, &lookup)
 }
 
-// unsnapShort decodes from src[s] to dst[d] until one of them reaches its end, or before a long literal, a copy with an offset of four bytes or
-// an invalid one. It returns the new d and s.
-//
+// tables are the constants of unsnapShort.
+type tables struct {
+	// By tag. The offset of an element is high + mask & the two bytes after the tag. A literal gets an offset that
+	// passes the checks of copies, and an element that the loop cannot decode gets 0.
+	size, mask, high [256]uint32
+	// By offset: the shuffle that repeats so many bytes.
+	patterns [16][LongestCopy]byte
+}
+
+var lookup = func() (t tables) {
+	for tag := range uint32(256) {
+		t.size[tag] = tag>>2 + 1
+		switch kind := tag & 3; {
+		case kind == 0 && t.size[tag] <= 60:
+			t.high[tag] = t.size[tag]
+		case kind == 1:
+			t.size[tag], t.mask[tag], t.high[tag] = 4+tag>>2&7, 0xff, tag>>5<<8
+		case kind == 2:
+			t.mask[tag] = 0xffff
+		}
+	}
+	for offset := 1; offset < len(t.patterns); offset++ {
+		for i := range LongestCopy {
+			t.patterns[offset][i] = byte(i % offset)
+		}
+	}
+	return t
+}()
+
 //go:noescape
-func unsnapShort(dst *byte, d, dEnd int, src *byte, s, sEnd int) (newD, newS int)
+func unsnapShort(dst *byte, d, dEnd int, src *byte, s, sEnd int, t *tables) (newD, newS int)

@@ -2,10 +2,7 @@
 
 package snappy
 
-import "github.com/klauspost/compress/s2"
+// HasKernel reports whether this processor can run the package's assembly.
+func HasKernel() bool { return false }
 
-// unsnap decompresses a Snappy block into dst, which must have exactly the decompressed length.
-func unsnap(dst, src []byte) error {
-	_, err := s2.Decode(dst, src)
-	return err
-}
+func decodeShort(_ []byte, d int, _ []byte, s int) (newD, newS int) { return d, s }

@@ -2,6 +2,7 @@ package snappy
 
 import (
 	"bytes"
+	"encoding/binary"
 	"math/rand/v2"
 	"testing"
 
@@ -27,6 +28,9 @@ func TestUnsnap(t *testing.T) {
 		if err := unsnap(got[:len(want)], block); err != nil || !bytes.Equal(got[:len(want)], want) {
 			t.Fatalf("round %d: %v", round, err)
 		}
+		if !bytes.Equal(inParts(t, r, block, len(want)), want) {
+			t.Fatalf("round %d: the parts differ", round)
+		}
 		for k := 0; k < 5 && len(block) > 4; k++ {
 			block[3+r.IntN(len(block)-3)] = byte(r.Uint32())
 			if unsnap(got[:len(want)], block) == nil {
@@ -39,4 +43,20 @@ func TestUnsnap(t *testing.T) {
 			t.Fatalf("round %d: bytes behind the end have changed", round)
 		}
 	}
+}
+
+// inParts decompresses a block whose input and output are cut at random places.
+func inParts(t *testing.T, r *rand.Rand, block []byte, size int) []byte {
+	_, header := binary.Uvarint(block)
+	var p Parts
+	dst, d := make([]byte, size), 0
+	for src := block[header:]; len(src) > 0; {
+		room, have := min(size, d+LongestCopy+r.IntN(500)), min(len(src), LongestHeader+r.IntN(500))
+		end, used, err := p.Decode(dst[:room], d, src[:have])
+		if err != nil || used == 0 {
+			t.Fatalf("at byte %d: %d bytes are used: %v", d, used, err)
+		}
+		d, src = end, src[used:]
+	}
+	return dst[:d]
 }

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -214,10 +215,24 @@ func (p *columnarScan) nextBatch(ctx context.Context) (arrow.Record, error) {
 
 // firstRows returns the numbers from 0 to n-1.
 func (p *columnarScan) firstRows(n int) []int32 {
-	for len(p.sequence) < n {
-		p.sequence = append(p.sequence, int32(len(p.sequence)))
+	if n <= scanBatchRows {
+		return usualRows()[:n]
+	}
+	if len(p.sequence) < n {
+		p.sequence = sequence(n)
 	}
 	return p.sequence[:n]
+}
+
+// usualRows is shared by all scans, and never changed.
+var usualRows = sync.OnceValue(func() []int32 { return sequence(scanBatchRows) })
+
+func sequence(n int) []int32 {
+	rows := make([]int32, n)
+	for i := range rows {
+		rows[i] = int32(i)
+	}
+	return rows
 }
 
 // filtered returns the rows of the reader's current batch that pass the row filters, or nil if no row passes.
