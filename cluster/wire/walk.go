@@ -2,21 +2,40 @@ package wire
 
 import (
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/reflect/protopath"
-	"google.golang.org/protobuf/reflect/protorange"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // EachMessage calls f with m and all messages in it, in the order of their fields, until f returns false.
-func EachMessage(m proto.Message, f func(proto.Message) bool) {
-	_ = protorange.Options{Stable: true}.Range(m.ProtoReflect(), func(at protopath.Values) error { // there is no error but the end
-		if in, ok := at.Index(-1).Value.Interface().(protoreflect.Message); ok && !f(in.Interface()) {
-			return protorange.Terminate
+func EachMessage(m proto.Message, f func(proto.Message) bool) { eachMessage(m.ProtoReflect(), f) }
+
+func eachMessage(m protoreflect.Message, f func(proto.Message) bool) bool {
+	goesOn, fields := f(m.Interface()), m.Descriptor().Fields()
+	for i := 0; goesOn && i < fields.Len(); i++ {
+		switch field := fields.Get(i); {
+		case field.Message() == nil || !m.Has(field):
+		case field.IsMap():
+			goesOn = field.MapValue().Message() == nil || eachValue(m.Get(field).Map(), f)
+		case field.IsList():
+			list := m.Get(field).List()
+			for k := 0; goesOn && k < list.Len(); k++ {
+				goesOn = eachMessage(list.Get(k).Message(), f)
+			}
+		default:
+			goesOn = eachMessage(m.Get(field).Message(), f)
 		}
-		return nil
-	}, nil)
+	}
+	return goesOn
+}
+
+func eachValue(m protoreflect.Map, f func(proto.Message) bool) bool {
+	for _, v := range m.Range {
+		if !eachMessage(v.Message(), f) {
+			return false
+		}
+	}
+	return true
 }
 
 // EachNode calls f with n and all operators below it.

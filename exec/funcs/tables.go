@@ -86,7 +86,11 @@ func (f Window) names() []string    { return append([]string{f.Name}, f.Aliases.
 func (f Table) names() []string     { return append([]string{f.Name}, f.Aliases...) }
 
 func index[F any](families []family[F], names func(F) []string) map[string]*F {
-	m := map[string]*F{}
+	n := 0
+	for _, family := range families {
+		n += len(family.list)
+	}
+	m := make(map[string]*F, n+n/4) // with aliases
 	for _, family := range families {
 		for i, f := range family.list {
 			for _, n := range names(f) {

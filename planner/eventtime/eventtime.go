@@ -87,6 +87,9 @@ func (e *Time) Columns() (names []string) {
 
 // find returns the field of t with a dotted name. The names of columns and fields may contain dots themselves.
 func find(t *catalog.Table, name string) (Field, bool) {
+	if name == "" {
+		return Field{}, false
+	}
 	all := fieldsOf(t)
 	if i := slices.IndexFunc(all, func(f Field) bool { return strings.EqualFold(f.Name(), name) }); i >= 0 {
 		return all[i], true
@@ -106,13 +109,20 @@ func (f Field) child(name string, t arrow.DataType) Field {
 
 // fieldsOf returns the columns of t, followed by the fields of its structs, level by level.
 func fieldsOf(t *catalog.Table) (all []Field) {
+	all = make([]Field, 0, len(t.Columns)+len(t.Partition))
+	hasShapes := false
+	for key := range t.Props {
+		hasShapes = hasShapes || property.Shape.Names(key)
+	}
 	for _, c := range t.AllColumns() {
 		all = append(all, Field{Column: c.Name, Type: c.Type})
 	}
 	for i := 0; i < len(all); i++ {
 		typ := all[i].Type
-		if shape, ok := t.Props[property.Shape.For(all[i].Name()).Key]; ok && datatype.IsText(typ) {
-			typ, _ = datatype.Parse(shape) // the definition of the table has checked it
+		if hasShapes && datatype.IsText(typ) {
+			if shape, ok := t.Props[property.Shape.For(all[i].Name()).Key]; ok {
+				typ, _ = datatype.Parse(shape) // the definition of the table has checked it
+			}
 		}
 		if s, ok := typ.(*arrow.StructType); ok && !datatype.HasUnion(s) {
 			for _, f := range s.Fields() {

@@ -34,13 +34,9 @@ type InProcess struct{ Base op.Env }
 
 // Run implements Runner.
 func (r InProcess) Run(ctx context.Context, t *winnowpb.Task, l *Local, emit worker.Emit) error {
-	b, err := proto.Marshal(t)
+	task, err := received(t, l.Shared)
 	if err != nil {
-		return diag.Errorf(diag.Internal, "encode task: %w", err)
-	}
-	task := &winnowpb.Task{}
-	if err := proto.Unmarshal(b, task); err != nil {
-		return diag.Errorf(diag.Internal, "decode task: %w", err)
+		return err
 	}
 	pool := r.Base.Slots
 	if l.Root {
@@ -56,4 +52,37 @@ func (r InProcess) Run(ctx context.Context, t *winnowpb.Task, l *Local, emit wor
 		env.Refusal = l.Refusal
 	}
 	return worker.Run(ctx, env, emit)
+}
+
+// stageKey is the key in op.Shared of the decoded copy of a stage.
+type stageKey struct{ *winnowpb.Stage }
+
+// received returns t as a worker would get it. As on a worker, the tasks of a stage share one copy of its plan.
+func received(t *winnowpb.Task, shared *op.Shared) (*winnowpb.Task, error) {
+	stage, err := shared.Do(nil, stageKey{t.Stage}, func() (any, error) {
+		stage := &winnowpb.Stage{}
+		return stage, transmit(stage, t.Stage)
+	})
+	if err != nil {
+		return nil, err
+	}
+	rest, task := &winnowpb.Task{}, &winnowpb.Task{}
+	for field, value := range t.ProtoReflect().Range {
+		rest.ProtoReflect().Set(field, value)
+	}
+	rest.Stage = nil
+	err = transmit(task, rest)
+	task.Stage = stage.(*winnowpb.Stage)
+	return task, err
+}
+
+func transmit(to, from proto.Message) error {
+	b, err := proto.Marshal(from)
+	if err != nil {
+		return diag.Errorf(diag.Internal, "encode task: %w", err)
+	}
+	if err := proto.Unmarshal(b, to); err != nil {
+		return diag.Errorf(diag.Internal, "decode task: %w", err)
+	}
+	return nil
 }

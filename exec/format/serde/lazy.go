@@ -85,6 +85,13 @@ func newTexts(s *spec, t textvalue.Parser) (textvalue.Parser, error) {
 func notationsOf(s *spec) ([]textvalue.Notation, error) {
 	var out []textvalue.Notation
 	stated := property.Stated.Get(s.props)
+	hasAny := len(stated) > 0
+	for key := range s.props {
+		hasAny = hasAny || property.ColumnFormats.Names(key) || property.Currency.Names(key)
+	}
+	if !hasAny {
+		return nil, nil
+	}
 	for i, c := range s.Columns {
 		list, own := property.ColumnFormats.For(c.Name).Text(s.props)
 		n := textvalue.Notation{Stated: len(stated) > 0 && slices.Contains(stated, property.StatedName(c.Name))}
