@@ -34,6 +34,9 @@ const (
 
 // computeDistinct is like compute, but evaluates e only once per distinct value of its source (see notes) if that is faster.
 func computeDistinct(c *funcs.Ctx, e Expr, n *notes, in *input) (funcs.Vec, error) {
+	if values, rows := in.overSource(c, e); values != nil {
+		return funcs.Vec{Array: vec.Take(c.Mem, values, rows)}, nil
+	}
 	d, err := in.dictionary(c, n)
 	if err != nil {
 		return funcs.Vec{}, err

@@ -81,7 +81,7 @@ func (in *input) column(c *funcs.Ctx, col *Column) (arrow.Array, error) {
 		return a, nil
 	}
 	if in.taken[col.Index] == nil {
-		source, rows := in.selected(col.Index)
+		source, rows := in.selected(col)
 		if source == nil || !arrow.TypeEqual(source.DataType(), col.T) {
 			source, rows = in.batch.Column(col.Index), in.rows
 		}

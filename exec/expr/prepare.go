@@ -3,6 +3,7 @@ package expr
 import (
 	"fmt"
 	"strconv"
+	"sync/atomic"
 
 	"google.golang.org/protobuf/proto"
 
@@ -21,8 +22,9 @@ type notes struct {
 	// the expression itself if no smaller one qualifies, and nil for a constant. cost is the cost of computing the value from source.
 	source  Expr
 	cost    int
-	repeats *repeats   // set if the value is worth computing once for each distinct value of source
-	paths   *jsonPaths // set if the value is read from JSON together with others
+	repeats *repeats                     // set if the value is worth computing once for each distinct value of source
+	paths   *jsonPaths                   // set if the value is read from JSON together with others
+	last    atomic.Pointer[sourceValues] // see overSource
 }
 
 func notesOf(e Expr) *notes {

@@ -4,28 +4,92 @@ import (
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/exec/values/vec"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
-// selected returns, for a column of a vec.Selection batch, the underlying Arrow array and the indexes of the input's rows in that array. Both results
-// are nil if the column has already been copied.
-func (in *input) selected(column int) (source arrow.Array, rows []int32) {
-	rec, ok := in.batch.(*vec.Selection)
-	if !ok || column < 0 || int64(column) >= rec.NumCols() || in.taken[column] != nil {
+// Locate returns the selection that has e as a column, and its position there, if e is a column of rec or a field that
+// rec keeps apart (see vec.Selection.Fields). Otherwise it returns nil.
+func Locate(rec arrow.Record, e Expr) (*vec.Selection, int) {
+	switch e := e.(type) {
+	case *Column:
+		if s, ok := rec.(*vec.Selection); ok && e.Index >= 0 && int64(e.Index) < s.NumCols() {
+			return s, e.Index
+		}
+	case *Call:
+		if e.Name != "getfield" {
+			break
+		}
+		if s, i := Locate(rec, e.Args[0]); s != nil && s.Fields(i) != nil {
+			name, _ := LiteralText(e.Args[1])
+			if k := funcs.FieldIndex(e.Args[0].Type().(*arrow.StructType), name); k >= 0 {
+				return s.Fields(i), k
+			}
+		}
+	}
+	return nil, 0
+}
+
+// Selected is vec.Selected for a column or a field; see Locate.
+func Selected(rec arrow.Record, e Expr) (source arrow.Array, rows []int32) {
+	if s, i := Locate(rec, e); s != nil {
+		return vec.Selected(s, i)
+	}
+	return nil, nil
+}
+
+// record returns the batch, or nil if it is only a list of columns.
+func (in *input) record() arrow.Record {
+	rec, _ := in.batch.(arrow.Record)
+	return rec
+}
+
+// selected is Selected for the rows of the input. Both results are nil if these have already been copied.
+func (in *input) selected(e Expr) (source arrow.Array, rows []int32) {
+	if col, ok := e.(*Column); ok && in.taken[col.Index] != nil {
 		return nil, nil
 	}
-	if source, rows = vec.Selected(rec, column); source != nil && in.parent != nil {
-		rows = vec.Pick(rows, in.rows)
+	source, rows = Selected(in.record(), e)
+	return source, in.own(rows)
+}
+
+// own returns those of the values for all rows of the batch that belong to the input.
+func (in *input) own(all []int32) []int32 {
+	if in.parent == nil || all == nil {
+		return all
 	}
-	return source, rows
+	return vec.Pick(all, in.rows)
+}
+
+// keptField returns the values of e if it is a field that the batch keeps apart, and otherwise nil.
+func (in *input) keptField(c *funcs.Ctx, e *Call) arrow.Array {
+	s, k := Locate(in.record(), e)
+	if s == nil {
+		return nil
+	}
+	if in.parent == nil {
+		return datatype.Relabel(s.Column(k), e.T)
+	}
+	source, rows := in.selected(e)
+	if source == nil {
+		source, rows = s.Column(k), in.rows
+	}
+	a := vec.Take(c.Mem, source, rows)
+	defer a.Release()
+	return datatype.Relabel(a, e.T)
 }
 
 // selectedField computes e if it is a field, at any depth, of a struct column whose selected rows have not been copied.
 // Only that field is copied then. Otherwise the result is nil.
 func (in *input) selectedField(c *funcs.Ctx, e *Call) (arrow.Array, error) {
+	if a := in.keptField(c, e); a != nil {
+		return a, nil
+	}
 	var steps []*Call
 	var base Expr = e
 	for call := e; call != nil && call.Name == "getfield" && call.Args[0].Type().ID() == arrow.STRUCT; {
@@ -37,7 +101,7 @@ func (in *input) selectedField(c *funcs.Ctx, e *Call) (arrow.Array, error) {
 		return nil, nil
 	}
 	const mostUnselected = 64 // for each selected row, since the NULLs of all rows are merged
-	a, rows := in.selected(col.Index)
+	a, rows := in.selected(col)
 	if a == nil || a.Len() > mostUnselected*len(rows) || !arrow.TypeEqual(a.DataType(), col.T) {
 		return nil, nil
 	}
@@ -51,18 +115,79 @@ func (in *input) selectedField(c *funcs.Ctx, e *Call) (arrow.Array, error) {
 	return vec.Take(c.Mem, a, rows), nil
 }
 
-// selectedDictionary derives a dictionary encoding of n.source from its row selection. n.source must be a column whose selection refers to the same
+// overSource computes a cheap function of selected strings for the whole array that they come from, such as a
+// dictionary, which takes less time than copying them. rows has the index in values for each row of the input.
+//
+// values needs no release. It is nil if e is no such function, and after an error or a warning, whose string may be in no row.
+func (in *input) overSource(c *funcs.Ctx, e Expr) (values arrow.Array, rows []int32) {
+	n := notesOf(e)
+	if n == nil || n.source == nil || n.source == e || n.cost >= funcs.ParseCost || in.n < minDistinctRows {
+		return nil, nil
+	}
+	source, rows := Selected(in.record(), n.source)
+	_, isFixed := e.Type().(arrow.FixedWidthDataType)
+	if source == nil || !isFixed || !datatype.IsText(n.source.Type()) || !datatype.Equal(source.DataType(), n.source.Type()) {
+		return nil, nil
+	}
+	last := n.last.Load()
+	if last == nil || last.source != source {
+		if source.Len() > 2*in.n {
+			return nil, nil
+		}
+		last = &sourceValues{source, computeQuietly(c, e, n, source)}
+		n.last.Store(last)
+	}
+	if last.values == nil {
+		return nil, nil
+	}
+	return last.values, in.own(rows)
+}
+
+// sourceValues is a result of overSource for the next batches. source only serves as its key, and is not retained.
+type sourceValues struct{ source, values arrow.Array }
+
+// computeQuietly returns the values of e if n.source has those of source, or nil after an error or a warning. Their
+// memory belongs to the garbage collector.
+func computeQuietly(c *funcs.Ctx, e Expr, n *notes, source arrow.Array) arrow.Array {
+	all := &input{batch: columnList{}, n: source.Len(), distinct: true}
+	defer all.release()
+	if col, ok := n.source.(*Column); ok {
+		all.batch = append(make(columnList, col.Index), source)
+	} else {
+		source.Retain()
+		all.keep(n.source, funcs.Vec{Array: source})
+	}
+	trial, warned := *c, false
+	trial.Warn = func(warning.Warning) { warned = true }
+	v, err := compute(&trial, e, all)
+	if err != nil {
+		return nil
+	}
+	defer v.Release()
+	if warned || all.hasLosses || v.Const {
+		return nil
+	}
+	kept := make([]*memory.Buffer, len(v.Data().Buffers()))
+	for i, b := range v.Data().Buffers() {
+		if b != nil {
+			kept[i] = memory.NewBufferBytes(slices.Clone(b.Bytes()))
+		}
+	}
+	return array.MakeFromData(array.NewData(v.DataType(), v.Len(), kept, nil, v.NullN(), v.Data().Offset()))
+}
+
+// selectedDictionary derives a dictionary encoding of n.source from its row selection. n.source must be a column or field whose selection refers to the same
 // underlying rows many times, as happens after a join or with a dictionary-encoded file. Otherwise the result is nil. This encoding needs no hashing and
 // avoids copying the column, so it pays off even for a string comparison.
 func (in *input) selectedDictionary(n *notes) *dictionary {
-	col, ok := n.source.(*Column)
-	if !ok || n.cost < funcs.TextCost && !datatype.IsText(col.T) {
+	col := n.source
+	if col == nil || col == n.of || n.cost < funcs.TextCost && !datatype.IsText(col.Type()) {
 		return nil
 	}
 	if d := in.dictionaries[col]; d != nil {
 		return d
 	}
-	source, rows := in.selected(col.Index)
+	source, rows := in.selected(col)
 	if rows == nil {
 		return nil
 	}

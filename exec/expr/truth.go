@@ -10,6 +10,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -104,9 +105,7 @@ func (t truth) without(other truth) truth {
 // take returns a new bitmap that consists of the bits of t at the given rows.
 func (t truth) take(rows []int32) truth {
 	out := allFalse(len(rows))
-	for i, r := range rows {
-		out.words[i>>6] |= t.words[r>>6] >> (r & 63) & 1 << (i & 63)
-	}
+	vec.PickBits(out.words, arrow.GetBytes(t.words), 0, t.n, rows)
 	return out
 }
 

@@ -29,7 +29,18 @@ const sparse = 8
 // test returns the undecided rows of s.in for which e is true. It first restricts s.in to the undecided rows, unless e can harmlessly be evaluated for
 // the other rows too.
 func (s *cursor) test(c *funcs.Ctx, e Expr) (truth, error) {
-	if count := s.open.count(); count < s.in.n && (count*sparse < s.in.n || !s.in.harmless(e)) {
+	count := s.open.count()
+	if count*sparse >= s.in.n {
+		if values, rows := s.in.overSource(c, e); values != nil {
+			t, err := truthOf(funcs.Vec{Array: values}, values.Len(), e.Span())
+			if err == nil {
+				t = t.take(rows)
+				t.and(s.open)
+			}
+			return t, err
+		}
+	}
+	if count < s.in.n && (count*sparse < s.in.n || !s.in.harmless(e)) {
 		sel := s.open.rows()
 		if s.in != s.top {
 			s.in.releaseColumns()

@@ -14,7 +14,7 @@ import (
 type pairLoop[T any] func(out, a, b []T) bool
 
 // pairRows is the number of rows passed to a pairLoop at a time. A constant operand is expanded to this length.
-const pairRows = 256
+const pairRows = 512
 
 // foldKernel returns a kernel that applies loop to the first two arguments, then to that result and the third argument, and so on. If loop returns
 // false, the batch is computed by the fallback kernel byRow, which may be nil if loop never returns false.
@@ -89,30 +89,6 @@ func shiftLoop[T int32 | int64, U uint32 | uint64](name string, mask U) pairLoop
 		}
 		return true
 	}
-}
-
-// addExactly is the pairLoop for checked addition. It returns false if a sum overflows, which it detects by a sign that differs from the signs of both
-// operands.
-func addExactly[T integer](out, a, b []T) bool {
-	a, b = a[:len(out)], b[:len(out)]
-	var overflow T
-	for i := range out {
-		r := a[i] + b[i]
-		overflow |= (r ^ a[i]) & (r ^ b[i])
-		out[i] = r
-	}
-	return overflow >= 0
-}
-
-func subExactly[T integer](out, a, b []T) bool {
-	a, b = a[:len(out)], b[:len(out)]
-	var overflow T
-	for i := range out {
-		r := a[i] - b[i]
-		overflow |= (a[i] ^ b[i]) & (r ^ a[i])
-		out[i] = r
-	}
-	return overflow >= 0
 }
 
 // mulExactly is the pairLoop for checked multiplication. It returns false if a product overflows.

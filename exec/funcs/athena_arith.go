@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/exec/values/simd"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -104,9 +105,9 @@ func ieee[T floating](op string, t arrow.DataType) Kernel {
 func checked[T integer](op string, t arrow.DataType) Kernel {
 	switch op {
 	case "+":
-		return foldKernel(t, addExactly[T], tryFixed2(t, func(a, b T) (T, bool) { r := a + b; return r, (r >= a) == (b >= 0) }))
+		return foldKernel(t, simd.Add[T], tryFixed2(t, func(a, b T) (T, bool) { r := a + b; return r, (r >= a) == (b >= 0) }))
 	case "-":
-		return foldKernel(t, subExactly[T], tryFixed2(t, func(a, b T) (T, bool) { r := a - b; return r, (r <= a) == (b >= 0) }))
+		return foldKernel(t, simd.Subtract[T], tryFixed2(t, func(a, b T) (T, bool) { r := a - b; return r, (r <= a) == (b >= 0) }))
 	case "*":
 		return foldKernel(t, mulExactly[T], tryFixed2(t, func(a, b T) (T, bool) {
 			r := a * b

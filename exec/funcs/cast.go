@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/exec/values/simd"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -128,13 +129,13 @@ type floating interface{ float32 | float64 }
 func castToInt[R integer](from, to arrow.DataType, bits int) Kernel {
 	switch from.ID() {
 	case arrow.INT8:
-		return mapAll(to, convertAll[int8, R])
+		return mapAll(to, convertIntegers[int8, R])
 	case arrow.INT16:
-		return mapAll(to, convertAll[int16, R])
+		return mapAll(to, convertIntegers[int16, R])
 	case arrow.INT32:
-		return mapAll(to, convertAll[int32, R])
+		return mapAll(to, convertIntegers[int32, R])
 	case arrow.INT64:
-		return mapAll(to, convertAll[int64, R])
+		return mapAll(to, convertIntegers[int64, R])
 	case arrow.FLOAT32:
 		return mapFixed(to, func(v float32) R { return R(saturate(float64(v), bits)) })
 	case arrow.FLOAT64:
@@ -159,6 +160,8 @@ func castToInt[R integer](from, to arrow.DataType, bits int) Kernel {
 	}
 	return nil
 }
+
+func convertIntegers[A, R integer](out []R, in []A) { simd.Convert(out, in, 0) }
 
 func convertAll[A, R realNumber](out []R, in []A) {
 	out = out[:len(in)]

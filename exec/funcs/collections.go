@@ -285,20 +285,30 @@ func bindGetField(args []Arg) (Bound, error) {
 	if _, union := datatype.UnionMembers(s); union {
 		return Bound{}, diag.Errorf(diag.Type, "%s is not a struct, so it has no field %q", datatype.Name(s), name).WithHint("write extract_union(x).tag_0")
 	}
-	var names []string
-	for k, f := range s.Fields() {
-		if foldName(f.Name) != foldName(name) {
-			names = append(names, f.Name)
-			continue
-		}
+	if k := FieldIndex(s, name); k >= 0 {
+		f := s.Field(k)
 		if isList {
 			return Bound{Type: datatype.Array(f.Type), Kernel: fieldOfList(k, datatype.Array(f.Type))}, nil
 		}
 		return Bound{Type: f.Type, Kernel: fieldOfStruct(k)}, nil
 	}
+	var names []string
+	for _, f := range s.Fields() {
+		names = append(names, f.Name)
+	}
 	err := diag.Errorf(diag.Unknown, "no field %q in %s", name, datatype.Name(s))
 	err.Hint, err.Missing = diag.DidYouMean(name, names), name
 	return Bound{}, err
+}
+
+// FieldIndex returns the position of the field that getfield finds by this name, or -1.
+func FieldIndex(s *arrow.StructType, name string) int {
+	for k := range s.NumFields() {
+		if foldName(s.Field(k).Name) == foldName(name) {
+			return k
+		}
+	}
+	return -1
 }
 
 // fieldOfStruct returns a kernel that extracts field k of a struct. The result is NULL if the struct is NULL.

@@ -8,6 +8,8 @@ import (
 	"io"
 	"os"
 	"slices"
+
+	"github.com/winnowdb/winnow/connectors/stores/pagecache"
 )
 
 // The file of an entry has these parts. All numbers are little-endian.
@@ -119,21 +121,32 @@ func (e *Entry) readIndex() error {
 
 // read returns n bytes from offset. They are valid until the next call.
 func (e *Entry) read(offset, n int64) ([]byte, error) {
+	return e.readWith(offset, n, max(0, readAhead-n))
+}
+
+// readWith is read with a choice of how many more bytes to fetch, if the file has to be read.
+func (e *Entry) readWith(offset, n, more int64) ([]byte, error) {
 	if e.f == nil || offset < 0 || n > e.info.Size()-offset {
 		return nil, ErrDamaged
 	}
 	w := *e.window
 	if offset < e.start || offset+n > e.start+int64(len(w)) {
-		// The read includes the header of the next block, so a large block takes one read.
-		length := int(min(max(n+blockHeaderBytes, readAhead), e.info.Size()-offset))
+		length := int(min(n+more, e.info.Size()-offset))
 		w = slices.Grow(w[:0], length)[:length]
-		if _, err := e.f.ReadAt(w, offset); err != nil {
+		if err := e.readAt(w, offset); err != nil {
 			*e.window = w[:0]
 			return nil, err
 		}
 		*e.window, e.start = w, offset
 	}
 	return w[offset-e.start:][:n:n], nil
+}
+
+func (e *Entry) readAt(p []byte, offset int64) (err error) {
+	if n := pagecache.Read(e.f.Fd(), p, offset); n < len(p) {
+		_, err = e.f.ReadAt(p[n:], offset+int64(n))
+	}
+	return err
 }
 
 // damaged closes and deletes a corrupt entry, and returns ErrDamaged. The read buffer is not returned to the pool, because the caller may still be using
@@ -182,11 +195,12 @@ func (e *Entry) Close() {
 	}
 }
 
-// Blocks reads the blocks of one member in order.
+// Blocks reads the blocks of one member, in order or by their offsets.
 type Blocks struct {
 	e *Entry
 	extent
-	done int64 // bytes of the member that were read
+	done int64 // the end of the last block that was read
+	run  int64 // bytes that were read up to there without a gap
 }
 
 // Next returns the next block. The error is io.EOF after the last block, and ErrDamaged if the block is corrupt. The block is valid until Next is called
@@ -199,14 +213,65 @@ func (b *Blocks) Next() ([]byte, error) {
 	if err != nil {
 		return nil, b.e.damaged()
 	}
-	n, sum := int64(binary.LittleEndian.Uint32(header)), binary.LittleEndian.Uint32(header[4:])
-	if n > b.length-b.done-blockHeaderBytes {
+	return b.Between(b.done, b.done+blockHeaderBytes+int64(binary.LittleEndian.Uint32(header)))
+}
+
+// Size returns the bytes that the blocks take.
+func (b *Blocks) Size() int64 { return b.length }
+
+// Between is like Next for the block between two results of Writer.Offset. It reads ahead only as far as the caller
+// has been reading without gaps.
+func (b *Blocks) Between(from, to int64) ([]byte, error) {
+	if !b.mayHave(from, to) {
 		return nil, b.e.damaged()
 	}
-	data, err := b.e.read(b.offset+b.done+blockHeaderBytes, n)
-	if err != nil || blockSum(b.e.seed, b.Member, b.done, data) != sum {
+	if from != b.done {
+		b.run = 0
+	}
+	n := to - from
+	whole := max(0, min(b.run, readAhead-n)) / n * n // the next blocks have similar sizes
+	block, err := b.e.readWith(b.offset+from, n, whole+whole/16+blockHeaderBytes)
+	if err != nil {
 		return nil, b.e.damaged()
 	}
-	b.done += blockHeaderBytes + n
+	b.done, b.run = to, b.run+n
+	return b.checked(block, from)
+}
+
+// ReadInto is Between with the result in buf, which has the length of the range.
+func (b *Blocks) ReadInto(buf []byte, from int64) ([]byte, error) {
+	to := from + int64(len(buf))
+	if b.length <= readAhead { // Last has fetched it
+		data, err := b.Between(from, to)
+		return append(buf[:0], data...), err
+	}
+	if !b.mayHave(from, to) || b.e.readAt(buf, b.offset+from) != nil {
+		return nil, b.e.damaged()
+	}
+	return b.checked(buf, from)
+}
+
+func (b *Blocks) mayHave(from, to int64) bool {
+	return b.e.f != nil && 0 <= from && from <= to-blockHeaderBytes && to <= b.length
+}
+
+// checked returns the block at an offset without its header.
+func (b *Blocks) checked(block []byte, from int64) ([]byte, error) {
+	data, le := block[blockHeaderBytes:], binary.LittleEndian
+	if int(le.Uint32(block)) != len(data) || le.Uint32(block[4:]) != blockSum(b.e.seed, b.Member, from, data) {
+		return nil, b.e.damaged()
+	}
 	return data, nil
+}
+
+// Last returns the last block, which must have n bytes, and its offset.
+func (b *Blocks) Last(n int) ([]byte, int64, error) {
+	if b.length <= readAhead { // one read serves this member and the next ones
+		if _, err := b.e.read(b.offset, b.length); err != nil {
+			return nil, 0, b.e.damaged()
+		}
+	}
+	from := b.length - blockHeaderBytes - int64(n)
+	data, err := b.Between(from, b.length)
+	return data, from, err
 }

@@ -73,6 +73,9 @@ func (w *Writer) Block(b []byte) {
 	w.current.length += blockHeaderBytes + int64(len(b))
 }
 
+// Offset returns where the next block begins within the current member.
+func (w *Writer) Offset() int64 { return w.current.length }
+
 // End completes the current member, which may have no blocks.
 func (w *Writer) End() {
 	if w.Active() && w.begun {

@@ -6,6 +6,7 @@ package row
 
 import (
 	"context"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -17,8 +18,9 @@ import (
 
 type project struct {
 	op.BatchMapper
-	exprs   []expr.Expr
-	columns []int // see onlyColumns
+	exprs      []expr.Expr
+	columns    []int // see onlyColumns
+	fitsSchema bool  // otherwise NewRecord reports the faulty plan
 }
 
 // NewProject returns the operator of a Project node.
@@ -32,7 +34,8 @@ func NewProject(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, err
 		return nil, err
 	}
 	mapper := op.BatchMapper{Unary: op.Unary{Env: env, Input: in, OutSchema: schema}, BatchSize: op.NewBatchSize(env, es)}
-	return &project{mapper, es, onlyColumns(es, in.Schema(), schema)}, nil
+	fits := func(e expr.Expr, f arrow.Field) bool { return op.StoredAlike(e.Type(), f.Type) }
+	return &project{mapper, es, onlyColumns(es, in.Schema(), schema), slices.EqualFunc(es, schema.Fields(), fits)}, nil
 }
 
 // onlyColumns returns the input column index of each expression if the projection only selects columns. Otherwise it returns nil.
@@ -78,9 +81,33 @@ func (p *project) compute(rec arrow.Record) (arrow.Record, error) {
 		out.Add(rec, p.columns, nil)
 		return out, nil
 	}
+	if s, ok := rec.(*vec.Selection); ok && p.fitsSchema {
+		return p.computeSelected(s)
+	}
 	cols, err := op.EvalAll(p.Env, p.exprs, rec)
 	if err != nil {
 		return nil, err
 	}
 	return op.NewRecord(p.OutSchema, cols, int(rec.NumRows()))
+}
+
+// computeSelected passes on the columns and fields that are only selected without copying them.
+func (p *project) computeSelected(rec *vec.Selection) (arrow.Record, error) {
+	var common expr.Common
+	defer common.Done()
+	out := vec.NewSelection(p.Env.Mem, p.OutSchema, int(rec.NumRows()))
+	defer out.Release()
+	for i, e := range p.exprs {
+		if from, column := expr.Locate(rec, e); from != nil {
+			out.Add(from, []int{column}, nil)
+			continue
+		}
+		computed, err := common.EvalAll(p.Env.Funcs, p.exprs[i:i+1], rec)
+		if err != nil {
+			return nil, err
+		}
+		out.AddArray(computed[0])
+	}
+	out.Retain()
+	return out, nil
 }

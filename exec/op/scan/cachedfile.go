@@ -2,19 +2,18 @@ package scan
 
 import (
 	"context"
-	"errors"
 
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/winnowdb/winnow/connectors/stores/diskcache"
-	"github.com/winnowdb/winnow/exec/values/colbuf"
+	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // cachedFile holds the state of a file range whose columns are read from the column cache.
 type cachedFile struct {
-	found   *winnowpb.Findings // of the scan that stored it
-	columns []*diskcache.Blocks
+	found *winnowpb.Findings // of the scan that stored it
 }
 
 // openCached opens f for reading from the column cache. It returns false if the cache does not contain everything that the scan needs.
@@ -27,9 +26,12 @@ func (s *scan) openCached(f *openFile) bool {
 		return false
 	}
 	for i, e := range s.cache.entries[:s.cache.records()] {
-		c.columns = append(c.columns, e.Blocks(Member(f.rng)))
-		p := &s.unfiltered.parts[i]
-		p.at, p.rows = 0, 0
+		blocks := e.Blocks(Member(f.rng))
+		if err := s.unfiltered.parts[i].reader.Open(blocks, s.cols.Cols[i], c.found.Rows); err != nil {
+			s.cache.lost(i)
+			return false
+		}
+		s.cache.used.Add(blocks.Size())
 	}
 	f.cached, f.summarize = c, s.summaries.begin(f.rng, everySummary)
 	s.file = f
@@ -53,60 +55,109 @@ func (c *columnCache) findings(f *winnowpb.FileRange) *winnowpb.Findings {
 	return found
 }
 
+// cachedRows returns how many of the next rows of the open file lie within one block of each column.
+func (s *scan) cachedRows() int {
+	n := int(min(s.file.cached.found.Rows-s.file.found.Rows, int64(s.batchRows())))
+	for i := 0; i < len(s.unfiltered.parts) && n > 0; i++ {
+		n = min(n, s.unfiltered.parts[i].reader.Left())
+	}
+	return n
+}
+
+// endsCachedBatch reports whether the batch had better end before the next rows from the cache: because they may not
+// fit, or because they have another dictionary, so that the batch could not keep its codes.
+func (s *scan) endsCachedBatch() bool {
+	const leastPart = 32 // of a full batch; fewer strings are copied faster than a batch is processed
+	rows, full := s.cols.Rows(), s.batchRows()
+	if s.file.cached == nil || rows*leastPart < full {
+		return false
+	}
+	for i, c := range s.cols.Cols {
+		if c.HasCodes() && s.unfiltered.parts[i].reader.HasLeftDictionaries() {
+			return true
+		}
+	}
+	return 2*rows > full && rows+s.cachedRows() > full
+}
+
 // stepCached adds the next rows of the open file from the cache, or closes the file at its end.
 func (s *scan) stepCached(ctx context.Context) error {
-	f := s.file
-	n := int(min(f.cached.found.Rows-f.found.Rows, int64(s.batchRows())))
+	start, u := s.cols.Rows(), &s.unfiltered
+	n := min(s.cachedRows(), s.batchRows()-start)
 	if n == 0 {
 		return s.endCached()
 	}
-	for i := range s.unfiltered.parts {
-		p := &s.unfiltered.parts[i]
-		if p.at == p.rows {
-			if err := s.nextBlock(i); err != nil {
-				s.cache.lost(i)
-				return s.readInstead(ctx)
-			}
-		}
-		n = min(n, p.rows-p.at)
+	if len(u.parts) == 0 && !s.file.summarize {
+		s.cols.AddRows(n)
+	} else if s.learning.saved.Save(s.cols); !s.addCached(n) {
+		s.learning.saved.Undo(s.cols, start)
+		return s.readInstead(ctx)
 	}
-	if start := s.cols.Rows(); f.summarize {
-		for _, i := range s.summaries.decoded {
-			s.unfiltered.parts[i].block.AppendRange(s.cols.Cols[i], s.unfiltered.parts[i].at, n)
-		}
-		s.summaries.add(s, start, start+n)
-	}
-	f.found.Rows += int64(n)
-	s.addRun(s.unfiltered.add(s.cols, n, 0))
+	s.file.found.Rows += int64(n)
+	s.addRun(s.cols.Rows() - start)
 	return nil
 }
 
-var errEmptyBlock = errors.New("a block has no rows")
+// addCached adds those of the next n rows that meet the predicates. It returns false if a block is damaged.
+func (s *scan) addCached(n int) bool {
+	u := &s.unfiltered
+	if s.file.summarize {
+		for _, i := range s.summaries.decoded {
+			if !u.parts[i].load() {
+				return false
+			}
+			u.parts[i].reader.AppendValues(s.cols.Cols[i], n)
+		}
+		s.summaries.add(s, s.cols.Rows(), s.cols.Rows()+n)
+	}
+	rows, ok := u.matching(s.cols, n, 0)
+	for i := 0; ok && len(rows) > 0 && i < len(u.parts); i++ {
+		ok = u.parts[i].load()
+	}
+	if !ok {
+		return false
+	}
+	u.add(s.cols, rows)
+	for i := range u.parts {
+		u.parts[i].reader.Skip(n)
+	}
+	return true
+}
 
-// nextBlock reads the next block of decoded column i.
-func (s *scan) nextBlock(i int) error {
-	p := &s.unfiltered.parts[i]
-	b, err := s.file.cached.columns[i].Next()
-	if err != nil {
-		return err
+// codedBatch is batch for columns with codes.
+func (s *scan) codedBatch() (arrow.Record, error) {
+	rows := s.cols.Rows()
+	decoded := s.cols.FinishSelection(s.env.Mem)
+	defer decoded.Release()
+	out := vec.NewSelection(s.env.Mem, s.schema, rows)
+	for i, from := range s.columns.from {
+		switch {
+		case from.decoded < 0:
+			a, err := s.column(i, s.spec.Columns[i], nil, rows)
+			if err != nil {
+				out.Release()
+				return nil, err
+			}
+			out.AddArray(a)
+		case from.mapKey < 0:
+			out.Add(decoded, []int{from.decoded}, nil)
+		case decoded.Fields(from.decoded) != nil:
+			out.Add(decoded.Fields(from.decoded), []int{from.mapKey}, nil)
+		default:
+			out.AddArray(vec.Field(s.env.Mem, decoded.Column(from.decoded).(*array.Struct), from.mapKey))
+		}
 	}
-	s.cache.used.Add(int64(len(b)))
-	if p.oddities, b, err = colbuf.ReadOddities(p.oddities[:0], b); err != nil {
-		return err
-	}
-	if err := p.block.Open(b, s.cols.Cols[i]); err != nil {
-		return err
-	}
-	if p.at, p.rows = 0, p.block.Len(); p.rows == 0 {
-		return errEmptyBlock
-	}
-	return nil
+	s.runs = s.runs[:0]
+	return out, nil
 }
 
 // endCached closes the open file after its last row from the cache.
 func (s *scan) endCached() error {
 	f := s.file
 	f.found = f.cached.found
+	for i := range s.unfiltered.parts {
+		s.unfiltered.parts[i].reader.Close()
+	}
 	s.learned()
 	s.closeFile()
 	return s.limits.addBytes(int(f.found.TextBytes))
@@ -114,6 +165,12 @@ func (s *scan) endCached() error {
 
 // readInstead falls back to reading the file itself after a cache entry has turned out to be damaged. It skips the rows already returned from the cache.
 func (s *scan) readInstead(ctx context.Context) error {
+	for i := range s.unfiltered.parts {
+		if p := &s.unfiltered.parts[i]; p.damaged {
+			p.damaged = false
+			s.cache.lost(i)
+		}
+	}
 	s.flushCounts()
 	s.summaries.reset()
 	f := s.file

@@ -17,8 +17,7 @@ import (
 // columnCache reads the decoded columns of a scan from the disk cache, and writes them to it.
 //
 // File ranges are cached in groups called packs. A pack has one cache entry for each decoded column, and one for the row counts and warnings (Findings).
-// Each range is a member of all these entries. Each block of a column covers some rows, and contains their decoding anomalies (colbuf.Oddity) followed
-// by their values.
+// Each range is a member of all these entries. colbuf.Writer describes the blocks of a column.
 type columnCache struct {
 	store *diskcache.Cache // nil: the scan uses none
 	table string

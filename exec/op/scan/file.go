@@ -165,6 +165,7 @@ func (s *scan) openWhole(f *openFile) (err error) {
 }
 
 func (s *scan) begin(f *openFile, src io.Reader, rng textfile.Range) error {
+	s.cols.Expand()
 	s.file, f.found.Named = f, s.table.MatchesByName()
 	s.table.DateBy(f.rng.Path, object(f.rng).ModTime)
 	if err := s.followForm(); err != nil {

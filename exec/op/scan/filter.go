@@ -66,6 +66,7 @@ func (s *scan) predicate(f expr.Expr) (p colbuf.Predicate, ok bool, err error) {
 			args, p.Op = []expr.Expr{args[1], args[0]}, cmp.flipped
 		}
 	}
+	args = unwidened(args)
 	column, isColumn := args[0].(*expr.Column)
 	if !isColumn {
 		return p, false, nil
@@ -99,6 +100,27 @@ func (s *scan) predicate(f expr.Expr) (p colbuf.Predicate, ok bool, err error) {
 		return p, ok, nil
 	}
 	return p, false, nil
+}
+
+// unwidened returns the operands of a comparison in the type of an integer column, if that column is cast to the wider
+// type of constants that also fit in its own. Otherwise it returns args.
+func unwidened(args []expr.Expr) []expr.Expr {
+	cast, ok := args[0].(*expr.Call)
+	if !ok || cast.Name != expr.CastName || !datatype.IsInteger(cast.T) || !datatype.IsInteger(cast.Args[0].Type()) {
+		return args
+	}
+	narrow := cast.Args[0].Type().(arrow.FixedWidthDataType)
+	if narrow.BitWidth() > cast.T.(arrow.FixedWidthDataType).BitWidth() {
+		return args
+	}
+	out, constant := []expr.Expr{cast.Args[0]}, colbuf.NewColumn(narrow, memory.DefaultAllocator)
+	for _, a := range args[1:] {
+		if v, ok := expr.IntOf(a); !ok || !constant.AppendInt(v) {
+			return args
+		}
+		out = append(out, &expr.Literal{Value: constant.Finish()})
+	}
+	return out
 }
 
 // timeOrNull is predicate for "a OR b", if a compares a timestamp and b tests it for NULL.

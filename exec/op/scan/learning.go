@@ -23,7 +23,7 @@ type learning struct {
 	before  int                 // bytes of the batch without them
 	writers []*diskcache.Writer // of the open file, by entry of the column cache; empty if it is not stored
 	decoder serde.Decoder       // without predicates; nil until it is needed
-	encoder colbuf.Encoder
+	encoder columnEncoder
 	buf     []byte
 	saved   colbuf.SavedCounts
 }
@@ -115,6 +115,7 @@ func (s *scan) beginLearning() error {
 		if store = slices.ContainsFunc(l.writers, (*diskcache.Writer).Active); !store {
 			s.dropColumns()
 		}
+		l.encoder.begin(l.writers)
 	}
 	if !store && !f.summarize && f.skip == 0 {
 		return nil
@@ -192,24 +193,22 @@ func (s *scan) settle() {
 		return
 	}
 	start := s.cols.Rows() - n
-	for i, c := range s.cols.Cols {
+	for i := range s.cols.Cols {
 		p := &s.unfiltered.parts[i]
 		p.at, p.oddities = 0, s.cols.TakeOddities(p.oddities[:0], i, start)
-		if len(l.writers) > 0 && l.writers[i].Active() {
-			l.buf = l.encoder.Append(colbuf.AppendOddities(l.buf[:0], p.oddities), c, start, start+n)
-			l.writers[i].Block(l.buf)
-			s.cache.used.Add(int64(len(l.buf)))
-		}
 	}
+	s.encodeBlocks(start, start+n)
 	f.found.BadBytes += s.cols.Counts.BadUTF8
 	if f.summarize {
 		s.summaries.add(s, start, start+n)
 	}
 	skip := int(min(f.skip, int64(n)))
 	s.cols.AddRows(-n)
-	kept := s.unfiltered.add(s.cols, n, skip)
+	rows, _ := s.unfiltered.matching(s.cols, n, skip) // it reads no block
+	s.unfiltered.add(s.cols, rows)
+	kept := len(rows)
 	if kept < n {
-		s.records.compact(start, s.unfiltered.rows[:kept])
+		s.records.compact(start, rows)
 	}
 	f.skip, l.pending = f.skip-int64(skip), 0
 	s.addRun(kept)
@@ -241,6 +240,7 @@ func (s *scan) storeFindings(f *openFile) {
 	if l.buf, err = (proto.MarshalOptions{}).MarshalAppend(l.buf[:0], f.found); err != nil {
 		return // a warning is not UTF-8: the file is not stored
 	}
+	s.encodeEach(func(_ int, w *colbuf.Writer) { w.End() })
 	l.writers[s.cache.records()].Block(l.buf)
 	for _, w := range l.writers {
 		w.End()

@@ -139,16 +139,17 @@ func (s *scan) openTable() error {
 	if s.format, err = serde.Lookup(s.spec.Format); err != nil {
 		return err
 	}
+	props := lowerKeys(s.spec.Properties)
+	s.bad = newBadData(s.spec, props)
+	s.exact = property.Exact.Get(props)
+	if s.acquireBuffers() {
+		return s.pushFilters()
+	}
 	spec, err := serdeSpec(s.spec)
 	if err != nil {
 		return err
 	}
-	s.bad = newBadData(s.spec, spec.Props)
-	s.exact = property.Exact.Get(spec.Props)
 	s.decodeAsPlanned(&spec)
-	if s.acquireBuffers() {
-		return s.pushFilters()
-	}
 	if s.table, err = s.format.Open(spec); err != nil {
 		return err
 	}
@@ -167,11 +168,16 @@ func (s *scan) openTable() error {
 	return s.openDecoder()
 }
 
-func serdeSpec(scan *winnowpb.Scan) (serde.Spec, error) {
-	spec := serde.Spec{Props: map[string]string{}}
-	for k, v := range scan.Properties {
-		spec.Props[strings.ToLower(k)] = v
+func lowerKeys(props map[string]string) map[string]string {
+	out := make(map[string]string, len(props))
+	for k, v := range props {
+		out[strings.ToLower(k)] = v
 	}
+	return out
+}
+
+func serdeSpec(scan *winnowpb.Scan) (serde.Spec, error) {
+	spec := serde.Spec{Props: lowerKeys(scan.Properties), Columns: make([]serde.Column, 0, len(scan.DataColumns))}
 	for _, f := range scan.DataColumns {
 		t, err := datatype.Parse(f.Type)
 		if err != nil {
@@ -305,6 +311,9 @@ func (s *scan) fill(ctx context.Context) error {
 			if s.cols.Rows() >= max(1, full/minRun) && !s.sameValues() {
 				return nil
 			}
+		}
+		if s.endsCachedBatch() {
+			return nil
 		}
 		s.memory.Advance()
 		if err := s.need("summaries", s.summaries.memory()); err != nil {
@@ -506,6 +515,9 @@ func (s *scan) noteRecord(before int, off int64, rec []byte) {
 func (s *scan) batch() (arrow.Record, error) {
 	rows := s.cols.Rows()
 	s.flushCounts()
+	if s.cols.HasCodes() {
+		return s.codedBatch()
+	}
 	data := s.cols.Finish()
 	defer vec.ReleaseAll(data)
 	cols := make([]arrow.Array, 0, len(s.spec.Columns))
@@ -553,6 +565,9 @@ func (s *scan) take(rec arrow.Record, rows []int32) arrow.Record {
 	n := int64(len(rows))
 	if isPrefix := int64(rows[n-1]) == n-1; isPrefix && n > rec.NumRows()*7/8 {
 		return rec.NewSlice(0, n)
+	}
+	if _, hasCodes := rec.(*vec.Selection); hasCodes {
+		return vec.Select(s.env.Mem, rec, rows)
 	}
 	return vec.TakeRecord(s.env.Mem, rec, rows)
 }

@@ -8,18 +8,30 @@ import (
 
 // unfiltered holds rows to which the decoder's predicates have not been applied: rows read from the cache, and rows decoded in order to fill the cache.
 // It applies the predicates as a decoder would, and counts the same bad or unusual values.
+//
+// If a column holds more values than its batch has rows, the extra values are those of the next rows. Otherwise they are
+// still in the cache.
 type unfiltered struct {
 	conditions []colbuf.Condition
 	parts      []columnPart // by decoded column
 	rows       []uint32     // buffer
+	sequence   []uint32     // 0, 1, 2, …
 }
 
 // columnPart holds the next rows of one column.
 type columnPart struct {
-	block    colbuf.Block // their values, unless they are in the batch already
-	rows     int          // of block
-	at       int          // index of the first of them in block and in oddities
+	reader   colbuf.Reader
 	oddities []colbuf.Oddity
+	at       int  // index of the first row in oddities
+	tested   bool // it has a condition
+	damaged  bool // the reader has failed
+}
+
+// load reads the block with the next rows from the cache, and reports whether it is intact.
+func (p *columnPart) load() bool {
+	p.damaged = p.reader.Load() != nil
+	p.oddities, p.at = p.reader.Oddities()
+	return !p.damaged
 }
 
 // reset prepares for the columns and predicates of s.
@@ -29,58 +41,58 @@ func (u *unfiltered) reset(s *scan) {
 	if len(u.parts) != len(need.Columns) {
 		u.parts = make([]columnPart, len(need.Columns))
 	}
+	for _, cond := range u.conditions {
+		u.parts[cond.Output].tested = true
+	}
 }
 
-// add adds the next n rows to cols and returns the number of rows that it added. It omits rows that a predicate rejects, and skip is the number of
-// leading rows to omit as well. If a column already holds more values than cols has rows, the extra values are the new rows, and add filters them in
-// place.
-func (u *unfiltered) add(cols *colbuf.Columns, n, skip int) int {
-	start, kept := cols.Rows(), n
-	rows := u.rows[:0]
-	if skip > 0 || len(u.conditions) > 0 || slices.ContainsFunc(u.parts, func(p columnPart) bool { return len(p.oddities) > 0 }) {
-		rows = u.matching(cols, n, skip)
-		kept = len(rows)
+// matching returns the indexes of the next rows in [skip, n) that meet all predicates. ok is false if a block is damaged.
+func (u *unfiltered) matching(cols *colbuf.Columns, n, skip int) (rows []uint32, ok bool) {
+	for u.sequence = slices.Grow(u.sequence, max(0, n-len(u.sequence))); len(u.sequence) < n; {
+		u.sequence = append(u.sequence, uint32(len(u.sequence)))
 	}
-	for i, c := range cols.Cols {
-		p := &u.parts[i]
-		switch {
-		case c.N > start && kept < n:
-			c.Compact(start, rows)
-		case c.N > start || kept == 0:
-		case kept < n:
-			p.block.AppendRows(c, p.at, rows)
-		default:
-			p.block.AppendRange(c, p.at, n)
-		}
-		if !slices.ContainsFunc(u.conditions, func(cond colbuf.Condition) bool { return cond.Output == i }) {
-			cols.CountValues(i, p.oddities, p.at, rows)
-		}
-		cols.CountTexts(p.oddities, p.at, rows)
-		p.at += n
+	if len(u.conditions) == 0 {
+		return u.sequence[skip:n], true
 	}
-	cols.AddRows(kept)
-	return kept
-}
-
-// matching returns the indexes of the rows in [skip, n) that meet all predicates.
-func (u *unfiltered) matching(cols *colbuf.Columns, n, skip int) []uint32 {
-	u.rows = slices.Grow(u.rows[:0], n)[:n-skip]
+	u.rows = append(u.rows[:0], u.sequence[skip:n]...)
 	rows, start := u.rows, cols.Rows()
-	for i := range rows {
-		rows[i] = uint32(skip + i)
-	}
 	for i := 0; i < len(u.conditions) && len(rows) > 0; i++ {
 		cond := &u.conditions[i]
 		p, c := &u.parts[cond.Output], cols.Cols[cond.Output]
+		inCache := c.N == start
+		if inCache && !p.load() {
+			return nil, false
+		}
 		cols.CountValues(cond.Output, p.oddities, p.at, rows)
-		if c.N == start {
-			if kept, ok := p.block.Keep(cond, p.at, rows); ok {
+		if inCache {
+			if kept, ok := p.reader.Keep(cond, rows); ok {
 				rows = kept
 				continue
 			}
-			p.block.AppendRange(c, p.at, n)
+			p.reader.AppendValues(c, n)
 		}
 		rows = cond.Keep(c, start, rows)
 	}
-	return rows
+	return rows, true
+}
+
+// add adds some of the next rows to cols. Unless there are none, the blocks that have their values must be loaded.
+func (u *unfiltered) add(cols *colbuf.Columns, rows []uint32) {
+	start := cols.Rows()
+	for i, c := range cols.Cols {
+		p := &u.parts[i]
+		if c.N > start {
+			c.Compact(start, rows)
+		} else if len(rows) > 0 {
+			p.reader.AppendRows(c, rows)
+		}
+		if len(p.oddities) == 0 {
+			continue
+		}
+		if !p.tested {
+			cols.CountValues(i, p.oddities, p.at, rows)
+		}
+		cols.CountTexts(p.oddities, p.at, rows)
+	}
+	cols.AddRows(len(rows))
 }

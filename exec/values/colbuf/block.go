@@ -8,34 +8,32 @@ import (
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow/bitutil"
+	"github.com/apache/arrow/go/v15/arrow/memory"
 )
 
 // A block is a serialized range of a column's values, for the column cache. Only the build that wrote a block reads it, on the same machine, so
 // the format has no version and numbers have the byte order of the processor.
 //
-// A block is the number of values and a part. A part is the kind of its column, a byte that says whether a bitmap of the values that are not
+// The values of a block are a part. A part is the kind of its column, a byte that says whether a bitmap of the values that are not
 // NULL follows, that bitmap, and then:
 //
 //	boolean            a bitmap
-//	numbers and times  see numbers
+//	numbers and times  see numbers and rawDoubles
 //	text and binary    see texts
 //	list and map       the numbers of items, and a part for each child
 //	struct             a part for each child
 //
 // The part of an absent field is only its kind.
 
-// Encoder serializes ranges of column values as blocks, which Block decodes. It reuses its memory between blocks, works for any column, and is not safe
-// for concurrent use. The zero value is ready to use.
+// Encoder has the memory in which Writers serialize blocks. It is not safe for concurrent use. The zero value is ready to use.
 type Encoder struct {
 	wide       []int64
-	lengths    []int32
-	dictionary dictionary
+	narrow     []int32
 	compressed []byte
-}
+	piece      []byte
 
-// Append appends the values [from, to) of c to dst as one block.
-func (e *Encoder) Append(dst []byte, c *Column, from, to int) []byte {
-	return e.appendPart(binary.AppendUvarint(dst, uint64(to-from)), c, from, to)
+	dictionaries []dictionaryBuilder // of the fields of the block so far; those of the others follow within the capacity
+	coded        bool                // the block refers to one of them
 }
 
 func (e *Encoder) appendPart(dst []byte, c *Column, from, to int) []byte {
@@ -63,11 +61,11 @@ func (e *Encoder) appendPart(dst []byte, c *Column, from, to int) []byte {
 	case KindFloat32:
 		return append(dst, bytesOf(c.Float32s[from:to])...)
 	case KindFloat64:
-		return append(dst, bytesOf(c.Float64s[from:to])...)
+		return e.appendDoubles(dst, c.Float64s[from:to])
 	case KindDecimal, KindTimestamp, KindZoned, KindDayTime:
 		return e.appendDecimals(dst, c.Decimals[from:to], valid, from)
 	case KindString, KindVarchar, KindChar, KindBinary:
-		return e.appendTexts(dst, c.Data, c.Offsets[from:to+1], &c.history)
+		return e.appendTexts(dst, c.Data, c.Offsets[from:to+1], valid, from)
 	case KindList, KindMap:
 		dst = e.appendLengths(dst, c.Offsets[from:to+1])
 		from, to = int(c.Offsets[from]), int(c.Offsets[to])
@@ -78,36 +76,44 @@ func (e *Encoder) appendPart(dst []byte, c *Column, from, to int) []byte {
 	return dst
 }
 
-// Block decodes a block of column values written by Encoder. It reuses its memory between blocks and is not safe for concurrent use. The zero value is
-// ready for Open.
-type Block struct {
+// block decodes a block of column values. It reuses its memory between blocks.
+type block struct {
 	kind     Kind
-	n        int
+	scale    int    // of doubles
 	valid    []byte // nil if no value is NULL
 	raw      []byte // of booleans, floats, and decimals that need more than 64 bits
 	numbers  numbers
 	texts    texts
 	offsets  []int32 // of a list or map
-	children []Block
-	items    []uint32 // memory for AppendRows
+	children []block
+	items    []uint32 // memory for appendOffsets
 }
 
 var errMalformed = errors.New("malformed block of column values")
 
-// Open prepares b to decode the block in data. The given column serves as a template: the encoded column must have had the same type and the same absent
-// fields. b refers to data until the next call of Open.
-func (b *Block) Open(data []byte, like *Column) error {
-	in := input{rest: data}
-	b.open(&in, like, in.count())
-	if in.failed || len(in.rest) > 0 {
-		b.n = 0
-		return errMalformed
+// openDictionaries reads those of the string fields, for the next blocks.
+func (b *block) openDictionaries(in *input, like *Column, owner *memory.Buffer) {
+	switch like.Kind {
+	case KindString, KindVarchar, KindChar, KindBinary:
+		b.texts.dictionary = readDictionary(in, like, owner)
 	}
-	return nil
+	b.children = resize(b.children, len(like.Children))
+	for i, k := range like.Children {
+		b.children[i].openDictionaries(in, k, owner)
+	}
 }
 
-func (b *Block) open(in *input, like *Column, n int) {
-	b.kind, b.n, b.valid, b.raw = like.Kind, n, nil, nil
+func (b *block) dropDictionaries() {
+	b.texts.dictionary.release()
+	b.texts.dictionary = nil
+	for i := range b.children {
+		b.children[i].dropDictionaries()
+	}
+}
+
+// open prepares b to decode a part with n values, to whose bytes it then refers.
+func (b *block) open(in *input, like *Column, n int) {
+	b.kind, b.valid, b.raw = like.Kind, nil, nil
 	if !in.check(in.byte() == byte(like.Kind)) || b.kind == kindAbsent {
 		return
 	}
@@ -122,7 +128,11 @@ func (b *Block) open(in *input, like *Column, n int) {
 	case KindFloat32:
 		b.raw = in.bytes(4 * n)
 	case KindFloat64:
-		b.raw = in.bytes(8 * n)
+		if b.scale = int(in.byte()); b.scale < rawDoubles {
+			b.numbers.open(in, n)
+		} else {
+			b.raw = in.bytes(8 * n)
+		}
 	case KindDecimal, KindTimestamp, KindZoned, KindDayTime:
 		if in.byte() == narrowDecimals {
 			b.numbers.open(in, n)
@@ -130,7 +140,7 @@ func (b *Block) open(in *input, like *Column, n int) {
 			b.raw = in.bytes(16 * n)
 		}
 	case KindString, KindVarchar, KindChar, KindBinary:
-		b.texts.open(in, n)
+		b.texts.open(in, like, n)
 	case KindList, KindMap:
 		if b.offsets = readOffsets(in, b.offsets, n); in.failed {
 			return
@@ -143,26 +153,23 @@ func (b *Block) open(in *input, like *Column, n int) {
 	}
 }
 
-// Len returns the number of values.
-func (b *Block) Len() int { return b.n }
-
-// AppendRange appends n values, starting at index from, to c.
-func (b *Block) AppendRange(c *Column, from, n int) { b.appendTo(c, selection{from: from, n: n}) }
-
-// AppendRows appends the selected values to c. rows lists their indexes in ascending order, relative to the offset from.
-func (b *Block) AppendRows(c *Column, from int, rows []uint32) {
-	s := selection{from: from, n: len(rows), rows: rows}
-	if s.n > 0 && int(rows[s.n-1]-rows[0]) == s.n-1 {
-		s.from, s.rows = from+int(rows[0]), nil
+// selectRows returns the selection of rows, whose indexes ascend and are relative to from.
+func selectRows(from int, rows []uint32) selection {
+	if isRun(rows) {
+		return selection{from: from + int(rows[0]), n: len(rows)}
 	}
-	b.appendTo(c, s)
+	return selection{from: from, n: len(rows), rows: rows}
 }
+
+// isRun reports whether there are rows, and no gaps between them. They must ascend.
+func isRun(rows []uint32) bool { return len(rows) > 0 && int(rows[len(rows)-1]-rows[0]) == len(rows)-1 }
 
 // selection identifies n values of a block. The field rows lists their indexes, relative to the offset from. If rows is nil, the values are consecutive
 // and start at that offset.
 type selection struct {
 	from, n int
 	rows    []uint32
+	asCodes bool // strings may stay codes
 }
 
 // copyBits copies the selected bits of src to dst, starting at bit at.
@@ -174,7 +181,7 @@ func (s selection) copyBits(dst []byte, at int, src []byte) {
 	}
 }
 
-func (b *Block) appendTo(c *Column, s selection) {
+func (b *block) appendTo(c *Column, s selection) {
 	if s.n == 0 || b.kind == kindAbsent {
 		return
 	}
@@ -198,7 +205,11 @@ func (b *Block) appendTo(c *Column, s selection) {
 	case KindFloat32:
 		c.Float32s = appendRaw(c, c.Float32s, b.raw, s)
 	case KindFloat64:
-		c.Float64s = appendRaw(c, c.Float64s, b.raw, s)
+		if b.raw != nil {
+			c.Float64s = appendRaw(c, c.Float64s, b.raw, s)
+		} else {
+			b.numbers.appendDoubles(c, s, b.scale)
+		}
 	case KindDecimal, KindTimestamp, KindZoned, KindDayTime:
 		if b.raw != nil {
 			c.Decimals = appendRaw(c, c.Decimals, b.raw, s)
@@ -217,7 +228,7 @@ func (b *Block) appendTo(c *Column, s selection) {
 
 // appendValid extends the length and the validity bitmap of c by the selected values. It returns the validity bitmap of c, or nil if none of the
 // selected values is NULL.
-func (b *Block) appendValid(c *Column, s selection) []byte {
+func (b *block) appendValid(c *Column, s selection) []byte {
 	if b.valid == nil {
 		c.AddedMany(s.n)
 		return nil
@@ -238,7 +249,7 @@ func (b *Block) appendValid(c *Column, s selection) []byte {
 }
 
 // appendOffsets appends the offsets of the selected lists or maps to c. It returns the selection of their elements in the child blocks.
-func (b *Block) appendOffsets(c *Column, s selection) selection {
+func (b *block) appendOffsets(c *Column, s selection) selection {
 	offsets := b.offsets[s.from:]
 	ends, end := c.moreOffsets(s.n)
 	if s.rows == nil {
@@ -286,6 +297,14 @@ func (in *input) check(ok bool) bool {
 		in.rest, in.failed = nil, true
 	}
 	return !in.failed
+}
+
+// end returns an error unless all of the input has been read without a failure.
+func (in *input) end() error {
+	if !in.check(len(in.rest) == 0) {
+		return errMalformed
+	}
+	return nil
 }
 
 func (in *input) bytes(n int) []byte {

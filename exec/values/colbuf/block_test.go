@@ -15,6 +15,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/proto/scaletest"
 )
 
@@ -101,6 +102,16 @@ func randomTexts(r *rand.Rand) func() []byte {
 func filler(r *rand.Rand, c *Column, nullable bool) func() {
 	number, text, wide := randomNumbers(r), randomTexts(r), r.IntN(4) == 0
 	nullShare, mostItems := oneOf(r, 0, 0, 0, 0.01, 0.5, 1), oneOf(r, 0, 1, 4)
+	unit := oneOf(r, 0, 1, 10, 1e6, 1e9, 1e10)
+	double := func(v int64) float64 {
+		if unit == 0 {
+			return math.Float64frombits(uint64(v))
+		}
+		if wide && r.IntN(50) == 0 {
+			return oneOf(r, math.NaN(), math.Inf(1), math.Copysign(0, -1), 1<<31, 0.125)
+		}
+		return float64(int32(v)) / unit
+	}
 	var children []func()
 	for i, k := range c.Children {
 		children = append(children, filler(r, k, c.Kind != KindMap || i > 0))
@@ -128,7 +139,7 @@ func filler(r *rand.Rand, c *Column, nullable bool) func() {
 			c.Float32s = append(c.Float32s, math.Float32frombits(uint32(v)))
 			c.Added()
 		case KindFloat64:
-			c.Float64s = append(c.Float64s, math.Float64frombits(uint64(v)))
+			c.Float64s = append(c.Float64s, double(v))
 			c.Added()
 		case KindDecimal, KindTimestamp, KindZoned, KindDayTime:
 			if wide && r.IntN(20) == 0 {
@@ -211,47 +222,182 @@ func randomRows(r *rand.Rand, n int) (rows []uint32) {
 	return rows
 }
 
+// stored is a Sink and a Source in memory.
+type stored struct {
+	data  []byte
+	reads int
+}
+
+func (s *stored) Block(b []byte) { s.data = append(s.data, b...) }
+func (s *stored) Offset() int64  { return int64(len(s.data)) }
+
+func (s *stored) Between(from, to int64) ([]byte, error) {
+	if s.reads++; from < 0 || to < from || to > s.Offset() {
+		return nil, errMalformed
+	}
+	return s.data[from:to:to], nil
+}
+
+func (s *stored) ReadInto(buf []byte, from int64) ([]byte, error) {
+	b, err := s.Between(from, from+int64(len(buf)))
+	return append(buf[:0], b...), err
+}
+
+func (s *stored) Last(n int) ([]byte, int64, error) {
+	from := s.Offset() - int64(n)
+	b, err := s.Between(from, s.Offset())
+	return b, from, err
+}
+
+// file writes columns and reads them back.
+type file struct {
+	stored
+	Reader
+	encoder Encoder
+	writer  Writer
+}
+
+// write stores c in blocks of the given number of rows. If r is not nil, it ends the dictionaries at random.
+func (f *file) write(c *Column, rows int, r *rand.Rand) {
+	f.data = f.data[:0]
+	f.writer.Begin(&f.encoder, &f.stored)
+	for from := 0; from < c.N; from += rows {
+		f.writer.Add(c, from, min(from+rows, c.N), nil)
+		if r != nil && r.IntN(5) == 0 {
+			f.writer.Shrink()
+		}
+	}
+	f.writer.End()
+}
+
+func must(t testing.TB, err error) {
+	if err != nil {
+		t.Helper()
+		t.Fatal(err)
+	}
+}
+
+// readAll appends the n stored values to c.
+func (f *file) readAll(c *Column, n int) error {
+	err := f.Open(&f.stored, c, int64(n))
+	for err == nil && c.N < n {
+		if err = f.Load(); err == nil {
+			f.AppendValues(c, f.Left())
+			f.Skip(f.Left())
+		}
+	}
+	return err
+}
+
+// eachStep stores c, and calls step for random runs of its rows, whose block is loaded.
+func eachStep(t *testing.T, r *rand.Rand, c *Column, step func(f *file, at, n int)) {
+	f := new(file)
+	f.write(c, 1+c.N/(1+r.IntN(4)), r)
+	must(t, f.Open(&f.stored, c, int64(c.N)))
+	defer f.Close()
+	for at := 0; at < c.N; {
+		n := oneOf(r, f.Left(), 1+r.IntN(f.Left()))
+		if r.IntN(4) > 0 {
+			must(t, f.Load())
+			step(f, at, n)
+		}
+		f.Skip(n)
+		at += n
+	}
+}
+
 func TestBlocksReturnTheirValues(t *testing.T) {
-	var e Encoder
-	var b Block
 	for seed := range uint64(scaletest.Count(t, 700)) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		shape := randomShape(r)
 		src, got, want := fill(r, shape(), oneOf(r, 1, 2, 9, 70, 150, 150, 900)), shape(), shape()
-		for range 3 {
-			first := r.IntN(src.N/4 + 1)
-			n := src.N - first - r.IntN(src.N/4+1)
-			if err := b.Open(e.Append([]byte("abc"), src, first, first+n)[3:], got); err != nil || b.Len() != n {
-				t.Fatalf("seed %d, %s: %d of %d values, error %v", seed, src.typ, b.Len(), n, err)
-			}
-			from := r.IntN(n/2 + 1)
-			if r.IntN(2) == 0 {
-				n = r.IntN(n - from + 1)
-				b.AppendRange(got, from, n)
-				for i := range n {
-					copyValue(want, src, first+from+i)
-				}
+		eachStep(t, r, src, func(f *file, at, n int) {
+			rows := randomRows(r, n)
+			if len(rows) == n && r.IntN(2) == 0 {
+				f.AppendValues(got, n)
 			} else {
-				rows := randomRows(r, n-from)
-				b.AppendRows(got, from, rows)
-				for _, i := range rows {
-					copyValue(want, src, first+from+int(i))
+				f.AppendRows(got, rows)
+			}
+			for _, i := range rows {
+				copyValue(want, src, at+int(i))
+			}
+			if r.IntN(3) == 0 { // decoders remove and append values between files
+				for _, c := range []*Column{got, want} {
+					c.expand()
+					c.Truncate(c.N - c.N/9)
+					copyValue(c, src, 0)
 				}
 			}
-			// Decoders remove and append values between blocks.
-			for _, c := range []*Column{got, want} {
-				c.Truncate(c.N - c.N/9)
-				copyValue(c, src, 0)
-			}
-			if string(contents(got)) != string(contents(want)) {
-				t.Fatalf("seed %d, %s: the values differ", seed, src.typ)
-			}
+		})
+		if got.expand(); string(contents(got)) != string(contents(want)) {
+			t.Fatalf("seed %d, %s: the values differ", seed, src.typ)
 		}
-		a := got.Finish()
-		if a.Len() != want.N {
-			t.Fatalf("seed %d, %s: the array has %d values, want %d", seed, src.typ, a.Len(), want.N)
+	}
+}
+
+func TestSelectionsOfCodesHaveTheValues(t *testing.T) {
+	field := func(name string, t arrow.DataType) arrow.Field {
+		return arrow.Field{Name: name, Type: t, Nullable: true}
+	}
+	inner := arrow.StructOf(field("a", datatype.String), field("b", datatype.Int))
+	outer := arrow.StructOf(field("c", inner), field("d", datatype.String), field("e", arrow.ListOf(datatype.String)))
+	mem, coded, apart := memory.NewCheckedAllocator(memory.DefaultAllocator), 0, 0
+	defer mem.AssertSize(t, 0)
+	for seed := range uint64(scaletest.Count(t, 300)) {
+		r := rand.New(rand.NewPCG(seed, 6))
+		typ := oneOf[arrow.DataType](r, datatype.String, inner, outer)
+		cols := NewColumns([]arrow.DataType{typ}, memory.DefaultAllocator)
+		src, want := fill(r, NewColumn(typ, memory.DefaultAllocator), 200), NewColumn(typ, memory.DefaultAllocator)
+		var all []int
+		eachStep(t, r, src, func(f *file, at, n int) {
+			rows := randomRows(r, n)
+			f.AppendRows(cols.Cols[0], rows)
+			cols.AddRows(len(rows))
+			for _, i := range rows {
+				all = append(all, at+int(i))
+			}
+		})
+		whole, from, some := cols.FinishSelection(mem), r.IntN(len(all)/2+1), []int32{}
+		if source, _ := vec.Selected(whole, 0); source != nil {
+			coded++
+		} else if whole.Fields(0) != nil {
+			apart++
 		}
-		a.Release()
+		for _, i := range randomRows(r, len(all)-from) {
+			some = append(some, int32(i))
+			copyValue(want, src, all[from+int(i)])
+		}
+		slice := whole.NewSlice(int64(from), whole.NumRows())
+		got := vec.Gather(vec.Select(mem, slice, some))
+		if want := want.Finish(); !array.Equal(got.Column(0), want) {
+			t.Fatalf("seed %d: %v, want %v", seed, got.Column(0), want)
+		}
+		vec.ReleaseRecords([]arrow.Record{whole, slice, got})
+	}
+	if coded < 20 || apart < 20 {
+		t.Errorf("only %d strings and %d structs kept their codes", coded, apart)
+	}
+}
+
+func TestBlocksShareTheirDictionaryAndAreReadOnDemand(t *testing.T) {
+	var f file
+	c, cols := logColumns()[4].column(1000), NewColumns([]arrow.DataType{datatype.String}, memory.DefaultAllocator)
+	f.write(c, 100, nil)
+	must(t, f.Open(&f.stored, c, 1000))
+	f.reads = 0
+	sources := map[arrow.Array]bool{}
+	for block := range 10 {
+		if block%4 == 1 {
+			must(t, f.Load())
+			f.AppendRows(cols.Cols[0], []uint32{3, 50})
+			cols.AddRows(2)
+			source, _ := vec.Selected(cols.FinishSelection(memory.DefaultAllocator), 0)
+			sources[source] = true
+		}
+		f.Skip(100)
+	}
+	if len(sources) != 1 || sources[nil] || f.reads != 4 {
+		t.Errorf("three blocks took %d reads and select from %v", f.reads, sources)
 	}
 }
 
@@ -297,9 +443,6 @@ func randomTextPredicate(r *rand.Rand, c *Column) Predicate {
 }
 
 func TestKeepOfTextsAgreesWithMatchText(t *testing.T) {
-	var e Encoder
-	var b Block
-	coded := 0
 	for seed := range uint64(scaletest.Count(t, 800)) {
 		r := rand.New(rand.NewPCG(seed, 3))
 		c := fill(r, NewColumn(datatype.String, memory.DefaultAllocator), oneOf(r, 1, 30, 400))
@@ -319,21 +462,44 @@ func TestKeepOfTextsAgreesWithMatchText(t *testing.T) {
 		if got := cond.Keep(c, from, slices.Clone(rows)); !slices.Equal(got, want) {
 			t.Fatalf("seed %d: the column keeps %v, want %v", seed, got, want)
 		}
-		if err := b.Open(e.Append(nil, c, 0, c.N), c); err != nil {
-			t.Fatalf("seed %d: %v", seed, err)
-		}
-		got, ok := b.Keep(cond, from, slices.Clone(rows))
-		if !ok {
-			want = rows
-		} else if b.texts.coded {
-			coded++
-		}
-		if !slices.Equal(got, want) {
-			t.Fatalf("seed %d: the block keeps %v, want %v", seed, got, want)
-		}
 	}
-	if coded < 50 {
-		t.Errorf("only %d blocks were tested by their dictionary", coded)
+}
+
+func TestBlocksKeepWhatColumnsKeep(t *testing.T) {
+	coded, numeric := 0, 0
+	for seed := range uint64(scaletest.Count(t, 2000)) {
+		r := rand.New(rand.NewPCG(seed, 7))
+		typ := oneOf[arrow.DataType](r, datatype.String, datatype.Timestamp, primitiveTypes[1+r.IntN(7)])
+		c := fill(r, NewColumn(typ, memory.DefaultAllocator), oneOf(r, 1, 30, 400))
+		cond := new(Condition)
+		for range 1 + r.IntN(2) {
+			i := r.IntN(c.N)
+			p := Predicate{Op: oneOf(r, PredicateOp(r.IntN(int(In)+1)), IsNotNull, IsNull, NotEqual, Less), Values: c.View(i, i+1)}
+			if p.OrNull = c.Kind == KindTimestamp && r.IntN(4) == 0; c.Kind == KindString {
+				p = randomTextPredicate(r, c)
+			}
+			if test, ok := NewTest(p); ok {
+				cond.Tests = append(cond.Tests, test)
+			}
+		}
+		eachStep(t, r, c, func(f *file, at, n int) {
+			rows := randomRows(r, n)
+			got, ok := f.Keep(cond, slices.Clone(rows))
+			if ok {
+				rows = cond.Keep(c, at, rows)
+			}
+			if !slices.Equal(got, rows) {
+				t.Fatalf("seed %d: the block keeps %v, want %v", seed, got, rows)
+			}
+			if f.block.texts.coded {
+				coded++
+			} else if ok && c.Kind != KindString {
+				numeric++
+			}
+		})
+	}
+	if coded < 100 || numeric < 100 {
+		t.Errorf("only %d blocks were tested by their dictionary, and %d by their steps", coded, numeric)
 	}
 }
 
@@ -357,54 +523,49 @@ func TestKeepComparesDecimals(t *testing.T) {
 	}
 }
 
-// readDamaged opens data, and reads all of it if that succeeds. It reports whether it did.
-func readDamaged(t *testing.T, b *Block, data []byte, c *Column) bool {
-	if b.Open(data, c) != nil {
-		return false
+// readDamaged reads data, which had n values, and reports whether it was accepted.
+func readDamaged(data []byte, c *Column, n int) bool {
+	f := file{stored: stored{data: data}}
+	if f.Open(&f.stored, c, int64(n)) == nil && f.Load() == nil {
+		kept, _ := f.Keep(&Condition{Tests: []Test{{Op: Equal, Texts: [][]byte{nil}}}}, []uint32{0})
+		f.AppendRows(c, kept)
+		c.expand()
+		c.Truncate(0)
 	}
-	n := min(b.Len(), 2000)
-	b.AppendRange(c, b.Len()-n, n)
-	if n >= 3 {
-		b.AppendRows(c, 0, []uint32{0, uint32(b.Len() - 1)})
-		b.Keep(&Condition{Tests: []Test{{Op: Equal, Texts: [][]byte{nil}}}}, 0, []uint32{0, 1, uint32(b.Len() - 1)})
-		n += 2
-	}
-	if c.N != n {
-		t.Fatalf("the column has %d values, want %d", c.N, n)
-	}
-	return true
+	return f.readAll(c, n) == nil
 }
 
 func TestOpenChecksDamagedBlocks(t *testing.T) {
-	var e Encoder
-	var b Block
 	for seed := range uint64(scaletest.Count(t, 300)) {
+		var f file
 		r := rand.New(rand.NewPCG(seed, 4))
 		shape := randomShape(r)
 		c := fill(r, shape(), 1+r.IntN(80))
-		data := e.Append(nil, c, 0, c.N)
-		for _, bad := range [][]byte{data[:r.IntN(len(data))], append(slices.Clone(data), 0)} {
-			if readDamaged(t, &b, bad, shape()) {
-				t.Fatalf("seed %d: %d bytes of a block of %d were accepted", seed, len(bad), len(data))
-			}
+		f.write(c, 50, r)
+		if !readDamaged(f.data, shape(), c.N) || readDamaged(f.data, shape(), c.N+1) {
+			t.Fatalf("seed %d: the number of rows is not checked", seed)
+		}
+		if n := r.IntN(len(f.data)); readDamaged(f.data[:n], shape(), c.N) {
+			t.Fatalf("seed %d: %d of %d bytes were accepted", seed, n, len(f.data))
 		}
 		for range 20 {
-			bad := slices.Clone(data)
+			bad := slices.Clone(f.data)
 			bad[r.IntN(min(len(bad), oneOf(r, 12, len(bad))))] = oneOf(r, 0, 1, 2, 0xff, byte(r.Uint32()))
-			readDamaged(t, &b, bad, shape())
+			readDamaged(bad, shape(), c.N)
 		}
 	}
 }
 
 func FuzzOpen(f *testing.F) {
-	var e Encoder
+	const n = 40
 	for seed := range uint64(40) {
+		var intact file
 		r := rand.New(rand.NewPCG(seed, 5))
-		c := fill(r, randomShape(r)(), 40)
-		f.Add(seed, e.Append(nil, c, 0, c.N))
+		intact.write(fill(r, randomShape(r)(), n), n, nil)
+		f.Add(seed, intact.data)
 	}
-	f.Fuzz(func(t *testing.T, seed uint64, data []byte) {
-		readDamaged(t, new(Block), data, randomShape(rand.New(rand.NewPCG(seed, 5)))())
+	f.Fuzz(func(_ *testing.T, seed uint64, data []byte) {
+		readDamaged(data, randomShape(rand.New(rand.NewPCG(seed, 5)))(), n)
 	})
 }
 
@@ -437,6 +598,10 @@ func logColumns() []logColumn {
 		{"request id", datatype.String, 16.1, text("%016x", math.MaxUint64)},
 		{"few agents", datatype.String, 11, text(agent, 12)},
 		{"many agents", datatype.String, 20, text(agent, 1e6)},
+		{"latency", datatype.Double, 2.1, func(c *Column, i int) {
+			c.Float64s = append(c.Float64s, float64(hash(i)%9000)/1000)
+			c.Added()
+		}},
 	}
 }
 
@@ -449,22 +614,18 @@ func (k logColumn) column(n int) *Column {
 }
 
 func TestBlocksOfLogsAreSmallAndAllocateNothing(t *testing.T) {
-	var e Encoder
-	var b Block
-	var data []byte
+	const fileBytes, fileAllocations = 32, 16 // for the directory and a dictionary
 	for _, k := range logColumns() {
 		for _, n := range []int{150, 7000} {
+			var f file
 			c, got := k.column(n), k.column(0)
 			allocations := testing.AllocsPerRun(20, func() {
-				data = e.Append(data[:0], c, 0, n)
-				if err := b.Open(data, got); err != nil {
-					t.Fatal(err)
-				}
+				f.write(c, 350, nil)
 				got.Truncate(0)
-				b.AppendRange(got, 0, n)
+				must(t, f.readAll(got, n))
 			})
-			if size := float64(len(data)) / float64(n); size > k.bytes || allocations > 0 {
-				t.Errorf("%s, %d values: %.2f bytes for each and %v allocations, want at most %v and none", k.name, n, size, allocations, k.bytes)
+			if size := float64(len(f.data)-fileBytes) / float64(n); size > k.bytes || allocations > fileAllocations {
+				t.Errorf("%s, %d values: %.2f bytes for each and %v allocations, want at most %v bytes", k.name, n, size, allocations, k.bytes)
 			}
 			if string(contents(got)) != string(contents(c)) {
 				t.Errorf("%s, %d values: the values differ", k.name, n)
@@ -473,19 +634,20 @@ func TestBlocksOfLogsAreSmallAndAllocateNothing(t *testing.T) {
 	}
 }
 
-// The items of lists can be more than a dictionary has entries and than constant numbers may be.
+// The items of lists can be more than constant numbers may be, and a dictionary can fill up after or within a block.
 func TestLargeBlocks(t *testing.T) {
-	const n = mostConstant + 2
+	const n = 2*mostEntries + 100
 	for _, k := range []logColumn{logColumns()[0], {name: "large dictionary", typ: datatype.String, add: func(c *Column, i int) {
-		c.AppendBytes(fmt.Appendf(nil, "%32d", min(i/2, mostEntries-1)))
+		c.AppendBytes(fmt.Append(nil, i/2))
 	}}} {
-		c, got := k.column(n), k.column(0)
-		var b Block
-		if err := b.Open(new(Encoder).Append(nil, c, 0, n), got); err != nil {
-			t.Fatalf("%s: %v", k.name, err)
-		}
-		if b.AppendRange(got, 0, n); string(contents(got)) != string(contents(c)) {
-			t.Errorf("%s: the values differ", k.name)
+		c := k.column(n)
+		for _, rows := range []int{n, 2 * mostEntries, n/2 + 1, 9000} {
+			var f file
+			got := k.column(0)
+			f.write(c, rows, nil)
+			if must(t, f.readAll(got, n)); string(contents(got)) != string(contents(c)) {
+				t.Errorf("%s in blocks of %d: the values differ", k.name, rows)
+			}
 		}
 	}
 }
@@ -493,26 +655,22 @@ func TestLargeBlocks(t *testing.T) {
 func BenchmarkBlocks(b *testing.B) {
 	for _, k := range logColumns() {
 		for _, n := range []int{150, 7000} {
-			var e Encoder
-			var block Block
+			var f file
 			c, out := k.column(n), k.column(0)
-			data := e.Append(nil, c, 0, n)
+			f.write(c, n, nil)
 			run := func(name string, do func()) {
 				b.Run(fmt.Sprintf("%s/%d/%s", k.name, n, name), func(b *testing.B) {
 					for b.Loop() {
 						do()
 					}
 					b.ReportMetric(float64(b.Elapsed())/float64(b.N*n), "ns/value")
-					b.ReportMetric(float64(len(data))/float64(n), "B/value")
+					b.ReportMetric(float64(len(f.data))/float64(n), "B/value")
 				})
 			}
-			run("encode", func() { data = e.Append(data[:0], c, 0, n) })
+			run("encode", func() { f.write(c, n, nil) })
 			run("decode", func() {
-				if err := block.Open(data, out); err != nil {
-					b.Fatal(err)
-				}
 				out.Truncate(0)
-				block.AppendRange(out, 0, n)
+				must(b, f.readAll(out, n))
 			})
 		}
 	}

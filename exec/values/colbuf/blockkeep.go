@@ -1,53 +1,173 @@
 package colbuf
 
-// Keep is like Condition.Keep, but tests the values in the block without decoding them into a column. The row indexes in sel are relative to the offset
-// from, and sel is overwritten. If ok is false, nothing was tested; the caller must then append the values to a column and test them there.
-func (b *Block) Keep(cond *Condition, from int, sel []uint32) (kept []uint32, ok bool) {
-	t := &b.texts
-	if b.kind != KindString || t.coded && len(sel) < len(t.offsets)-1 {
-		return sel, false
-	}
-	if !t.coded {
+import (
+	"slices"
+
+	"github.com/winnowdb/winnow/exec/values/simd"
+)
+
+// keep is like Condition.Keep, but tests the values without decoding them. The indexes in sel are relative to from. If
+// ok is false, nothing was tested.
+func (b *block) keep(cond *Condition, from int, sel []uint32) (kept []uint32, ok bool) {
+	if t := &b.texts; b.kind == KindString && !t.coded {
 		return cond.Keep(&Column{Kind: KindString, valid: b.valid, Offsets: t.offsets, Data: t.data}, from, sel), true
 	}
-	nulls := Column{Kind: KindString, valid: b.valid}
 	for i := range cond.Tests {
-		test := &cond.Tests[i]
-		if test.Idle {
+		if !b.canTest(&cond.Tests[i]) {
+			return sel, false
+		}
+	}
+	for i := 0; i < len(cond.Tests) && len(sel) > 0; i++ {
+		test, n := &cond.Tests[i], len(sel)
+		switch {
+		case test.Idle:
 			continue
+		case test.Op == IsNull || test.Op == IsNotNull:
+		case b.kind == KindString:
+			sel = b.texts.keepCoded(test, from, sel)
+		default:
+			sel = b.numbers.keepCompared(test, from, sel)
 		}
-		n := len(sel)
-		if sel = nulls.keepNull(test.Op == IsNull, from, sel); test.Op != IsNull && test.Op != IsNotNull {
-			sel = t.keepCoded(test, from, sel)
-		}
+		sel = keepNull(b.valid, test.Op == IsNull, from, sel)
 		test.Note(n, len(sel))
 	}
 	return sel, true
 }
 
-// keepCoded returns the row indexes in sel whose dictionary-encoded values pass test. It tests each dictionary entry only once.
-func (t *texts) keepCoded(test *Test, from int, sel []uint32) []uint32 {
-	entries := len(t.offsets) - 1
-	t.chosen = resize(t.chosen, entries)
+func (b *block) canTest(t *Test) bool {
+	switch b.kind {
+	case KindInt8, KindInt16, KindInt32, KindInt64, KindDate, KindDecimal, KindTimestamp, KindZoned:
+		keepsNulls := t.orNull && b.valid != nil
+		return b.raw == nil && t.Op != In && t.Op != InKeySet && !keepsNulls
+	}
+	return b.kind == KindString
+}
+
+// keepCompared returns the rows in sel whose numbers pass a comparison.
+func (p *numbers) keepCompared(t *Test, from int, sel []uint32) []uint32 {
+	lo, hi := max(t.lo, int64(p.base)), min(t.lo+int64(t.width), int64(p.base+p.factor*p.most))
+	r := stepRange{first: 1, not: t.not}
+	if lo <= hi {
+		r.first, r.last = (uint64(lo)-p.base)/p.factor, (uint64(hi)-p.base)/p.factor
+		if (uint64(lo)-p.base)%p.factor != 0 {
+			r.first++
+		}
+	}
+	return p.keepRange(r, from, sel)
+}
+
+// stepRange is the steps from first to last, or all others.
+type stepRange struct {
+	first, last uint64
+	not         bool
+}
+
+// keepRange returns the rows in sel, which is not empty, whose steps are in r.
+func (p *numbers) keepRange(r stepRange, from int, sel []uint32) []uint32 {
+	r.last = min(r.last, p.most)
+	if all, none := r.first == 0 && r.last == p.most, r.first > r.last; all || none {
+		if all == r.not {
+			return sel[:0]
+		}
+		return sel
+	}
+	lo, width := r.first, r.last-r.first
+	if r.not { // the others are a range that wraps around
+		lo, width = r.last+1, ^width-1
+	}
+	switch p.width {
+	case 1:
+		return keepNarrow(p.steps[from:], lo, width, sel)
+	case 2:
+		return keepNarrow(inBytes[uint16](p.steps)[from:], lo, width, sel)
+	case 4:
+		return keepNarrow(inBytes[uint32](p.steps)[from:], lo, width, sel)
+	}
+	return keepSteps(inBytes[uint64](p.steps)[from:], lo, width, sel)
+}
+
+func keepNarrow[U simd.Narrow](steps []U, lo, width uint64, sel []uint32) []uint32 {
+	if isRun(sel) {
+		return simd.Within(sel, steps[sel[0]:][:len(sel)], sel[0], uint32(lo), uint32(width))
+	}
+	return keepSteps(steps, lo, width, sel)
+}
+
+func keepSteps[U unsigned](steps []U, lo, width uint64, sel []uint32) []uint32 {
+	n := 0
+	for _, i := range sel {
+		sel[n] = i
+		in := 0
+		if uint64(steps[i])-lo <= width {
+			in = 1
+		}
+		n += in
+	}
+	return sel[:n]
+}
+
+// answers has the outcome of a test for the entries of a dictionary.
+type answers struct {
+	test    *Test
+	asked   int    // rows
+	passes  []byte // by entry: 1 or 0; nil: they have not been tested
+	isRange bool   // those that pass are the entries in codes
+	codes   stepRange
+}
+
+// answersTo tests the entries, unless test has so far been applied to only a few rows; n more are to be tested.
+func (t *texts) answersTo(test *Test, n int) *answers {
+	const entriesForRow = 16
+	d := t.dictionary
+	at := slices.IndexFunc(d.answers, func(a answers) bool { return a.test == test })
+	if at < 0 {
+		at, d.answers = len(d.answers), append(d.answers, answers{test: test})
+	}
+	a, size := &d.answers[at], d.len()
+	if a.asked += n; a.passes != nil || a.asked*entriesForRow < size {
+		return a
+	}
+	t.chosen = resize(t.chosen, size)
 	for i := range t.chosen {
 		t.chosen[i] = uint32(i)
 	}
-	matches := test.keepTexts(t.data, t.offsets, t.chosen)
-	switch len(matches) {
-	case 0:
-		return sel[:0]
-	case entries:
-		return sel
-	}
-	t.meets = resize(t.meets, entries)
-	meets, codes, n := t.meets, t.codes[from:], 0
-	clear(meets)
+	matches := test.keepTexts(d.data, d.offsets, t.chosen)
+	a.passes, a.isRange = make([]byte, size), true
 	for _, code := range matches {
-		meets[code] = 1
+		a.passes[code] = 1
 	}
-	for _, i := range sel {
-		sel[n] = i
-		n += int(meets[codes[i]])
+	switch {
+	case len(matches) == 0:
+		a.codes = stepRange{first: 1}
+	case isRun(matches):
+		a.codes = stepRange{first: uint64(matches[0]), last: uint64(matches[len(matches)-1])}
+	case len(matches) == size-1:
+		other := uint64(slices.Index(a.passes, 0))
+		a.codes = stepRange{first: other, last: other, not: true}
+	default:
+		a.isRange = false
+	}
+	return a
+}
+
+// keepCoded returns the rows in sel whose entries in the dictionary pass test.
+func (t *texts) keepCoded(test *Test, from int, sel []uint32) []uint32 {
+	a, d := t.answersTo(test, len(sel)), t.dictionary
+	if a.isRange {
+		return t.codes.keepRange(a.codes, from, sel)
+	}
+	codes, passes, n := t.codesOf(selectRows(from, sel))[:len(sel)], a.passes, 0
+	if passes == nil {
+		for i, code := range codes {
+			if sel[n] = sel[i]; test.MatchText(d.data[d.offsets[code]:d.offsets[code+1]]) {
+				n++
+			}
+		}
+		return sel[:n]
+	}
+	for i, code := range codes {
+		sel[n] = sel[i]
+		n += int(passes[code])
 	}
 	return sel[:n]
 }

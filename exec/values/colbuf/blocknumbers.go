@@ -6,6 +6,8 @@ import (
 	"math/bits"
 
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
+
+	"github.com/winnowdb/winnow/exec/values/simd"
 )
 
 type (
@@ -16,16 +18,16 @@ type (
 )
 
 // numbers is the frame-of-reference encoding of integers in a block. Each value is base + factor × step, and each step is stored in 0, 1, 2, 4 or 8
-// bytes (the width). The block contains the width, the base, the factor and the steps. A NULL reuses the step of another value, so that it does not
-// widen the range.
+// bytes (the width). The block contains the width, the base, the factor, the largest step and the steps. A NULL reuses the step of another value, so
+// that it does not widen the range.
 type numbers struct {
-	width        int
-	base, factor uint64
-	steps        []byte
+	width              int
+	base, factor, most uint64
+	steps              []byte
 }
 
 // mostConstant is the maximum number of values that may be encoded with width 0, that is, as one constant. The limit prevents a few malformed bytes from
-// making Open allocate a lot of memory.
+// making a Reader allocate a lot of memory.
 const mostConstant = 1 << 16
 
 // An encoded sequence of decimals or times begins with one of these bytes.
@@ -59,8 +61,8 @@ func hideNulls[T signed](v []T, valid []byte, from int) {
 
 // appendLengths appends the differences between consecutive offsets to dst, encoded as described at the numbers type.
 func (e *Encoder) appendLengths(dst []byte, offsets []int32) []byte {
-	e.lengths = resize(e.lengths, len(offsets)-1)
-	lengths, at := e.lengths, offsets[0]
+	e.narrow = resize(e.narrow, len(offsets)-1)
+	lengths, at := e.narrow, offsets[0]
 	for i, end := range offsets[1:][:len(lengths)] {
 		lengths[i], at = end-at, end
 	}
@@ -134,6 +136,7 @@ func beginNumbers(dst []byte, n int, base, factor, most uint64) (out, steps []by
 		width = 8
 	}
 	dst = binary.AppendUvarint(binary.AppendUvarint(append(dst, byte(width)), base), factor)
+	dst = binary.AppendUvarint(dst, most)
 	out = extend(dst, n*width)
 	return out, out[len(dst):], width
 }
@@ -202,7 +205,8 @@ func divide[U unsigned](steps []U, v []int64, lo, factor uint64) bool {
 }
 
 func (p *numbers) open(in *input, n int) {
-	p.width, p.base, p.factor = int(in.byte()), in.uvarint(), in.uvarint()
+	p.width, p.base, p.factor, p.most = int(in.byte()), in.uvarint(), in.uvarint(), in.uvarint()
+	in.check(p.factor > 0 && bits.Len64(p.most) <= 8*p.width)
 	in.check(p.width <= 8 && p.width&(p.width-1) == 0 && (p.width > 0 || n <= mostConstant))
 	p.steps = in.bytes(n * p.width)
 }
@@ -211,9 +215,7 @@ func (p *numbers) open(in *input, n int) {
 func unpack[T signed | uint32](dst []T, p *numbers, s selection) {
 	switch p.width {
 	case 0:
-		for i := range dst {
-			dst[i] = T(p.base)
-		}
+		fillWith(dst, T(p.base))
 	case 1:
 		scale(dst, p.steps[s.from:], s.rows, p.base, p.factor)
 	case 2:
@@ -225,7 +227,17 @@ func unpack[T signed | uint32](dst []T, p *numbers, s selection) {
 	}
 }
 
+func fillWith[T any](dst []T, x T) {
+	for n := copy(dst, []T{x}); n < len(dst); n *= 2 {
+		copy(dst[n:], dst[:n])
+	}
+}
+
 func scale[T signed | uint32, U unsigned](dst []T, steps []U, rows []uint32, base, factor uint64) {
+	if rows == nil && factor == 1 {
+		simd.Convert(dst, steps[:len(dst)], T(base))
+		return
+	}
 	if rows == nil {
 		for i, x := range steps[:len(dst)] {
 			dst[i] = T(base + factor*uint64(x))

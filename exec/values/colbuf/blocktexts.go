@@ -7,72 +7,68 @@ import (
 	"unsafe"
 
 	"github.com/klauspost/compress/s2"
+
+	"github.com/winnowdb/winnow/exec/values/simd"
 )
 
-// texts is the encoding of strings or binary values in a block. The block contains, in order: the size of the dictionary (0 if there is none), the
-// lengths of the entries, the compressed size of their bytes (0 if uncompressed), the bytes, and, if there is a dictionary, the entry index of each
-// value. Without a dictionary, the entries are the values themselves. A NULL is stored as an empty string.
+// texts is the encoding of strings or binary values in a block. A byte says whether they are coded. Then follow either
+// their indexes in the dictionary as numbers, or the values as entries, with an empty string for NULL.
 type texts struct {
-	offsets []int32 // of the entries
-	data    []byte
-	coded   bool     // there is a dictionary
-	codes   []uint32 // if coded: the entry of each value
+	entries    // unless coded
+	coded      bool
+	codes      numbers
+	dictionary *dictionary
 
 	buffer []byte   // memory for data
 	chosen []uint32 // memory for indexes of entries
-	meets  []byte   // memory for keepCoded
 }
 
-// textHistory tracks whether dictionary encoding and compression have failed to pay off for the recent blocks of a column.
-type textHistory struct{ dictionary, compression backoff }
-
-// backoff implements exponential backoff for an encoding: after each failed attempt, more blocks are skipped before the next one.
-type backoff struct{ pause, left uint8 }
-
-// longestPause is the largest number of blocks between two attempts.
-const longestPause = 31
-
-// due reports whether the encoding should be attempted for the current block.
-func (b *backoff) due() bool {
-	if b.left == 0 {
-		return true
-	}
-	b.left--
-	return false
+// entries are strings. They are stored as their lengths, the compressed size of their bytes (0 if uncompressed), and the bytes.
+type entries struct {
+	offsets []int32
+	data    []byte
 }
 
-// note records whether an attempt succeeded, and returns ok.
-func (b *backoff) note(ok bool) bool {
-	if b.pause = min(2*b.pause+1, longestPause); ok {
-		b.pause = 0
-	}
-	b.left = b.pause
-	return ok
-}
+func (t *entries) len() int { return len(t.offsets) - 1 }
 
 // Compressing a byte costs more than storing it, so only long strings that compress very well are compressed.
 const (
 	leastCompressed = 24       // bytes for each value of the block
-	mostCompressed  = 64 << 20 // bytes in all; Open allocates no more for them
+	mostCompressed  = 64 << 20 // bytes in all; a Reader allocates no more for them
 	sampleBytes     = 4 << 10
 	leastRatio      = 4 // of the sample
 )
 
-func (e *Encoder) appendTexts(dst, data []byte, offsets []int32, h *textHistory) []byte {
-	n, d := len(offsets)-1, &e.dictionary
-	if n < leastCoded || offsets[0] == offsets[n] || !h.dictionary.due() || !h.dictionary.note(d.build(data, offsets)) {
-		return e.appendEntries(append(dst, 0), data, offsets, n, h)
+func (e *Encoder) appendTexts(dst, data []byte, offsets []int32, valid []byte, from int) []byte {
+	n := len(offsets) - 1
+	e.dictionaries, e.narrow = extend(e.dictionaries, 1), resize(e.narrow, n)
+	d := &e.dictionaries[len(e.dictionaries)-1]
+	if !d.add(e.narrow, data, offsets) {
+		return e.appendEntries(append(dst, 0), data, offsets, n, &d.compression)
 	}
-	entries := len(d.offsets) - 1
-	dst = e.appendEntries(binary.AppendUvarint(dst, uint64(entries)), d.data, d.offsets, n, h)
-	return appendSteps(dst, d.codes, 0, uint64(entries-1))
+	if valid != nil {
+		fillNulls(e.narrow, d.nullCode(), valid, from)
+	}
+	e.coded = true
+	return appendSteps(append(dst, 1), e.narrow, 0, uint64(len(d.keys)-1))
 }
 
-// appendEntries appends the lengths and the bytes of a block's string entries to dst, compressing the bytes if that pays off. n is the number of values
-// in the block.
-func (e *Encoder) appendEntries(dst, data []byte, offsets []int32, n int, h *textHistory) []byte {
+// appendDictionary appends the number of entries and, unless it is 0, d.null, d.values and the entries. It empties d.
+func (e *Encoder) appendDictionary(dst []byte, d *dictionaryBuilder) []byte {
+	defer d.reset()
+	if dst = binary.AppendUvarint(dst, uint64(len(d.keys))); len(d.keys) == 0 {
+		return dst
+	}
+	d.coding.note(d.hasPaid(), d.values)
+	dst = binary.AppendUvarint(binary.AppendUvarint(dst, uint64(d.null)), uint64(d.values))
+	return e.appendEntries(dst, d.data, d.offsets, d.values, &d.compression)
+}
+
+// appendEntries appends the lengths and the bytes of string entries to dst, compressing the bytes if that pays off. n is the number of values
+// that they stand for.
+func (e *Encoder) appendEntries(dst, data []byte, offsets []int32, n int, b *backoff) []byte {
 	dst, data = e.appendLengths(dst, offsets), data[offsets[0]:offsets[len(offsets)-1]]
-	if len(data) > leastCompressed*n && len(data) <= mostCompressed && h.compression.due() && h.compression.note(e.compress(data)) {
+	if len(data) > leastCompressed*n && len(data) <= mostCompressed && b.due(n) && b.note(e.compress(data), n) {
 		return append(binary.AppendUvarint(dst, uint64(len(e.compressed))), e.compressed...)
 	}
 	return append(append(dst, 0), data...)
@@ -92,70 +88,73 @@ func (e *Encoder) compress(data []byte) bool {
 	return len(e.compressed) < len(data)
 }
 
-func (t *texts) open(in *input, n int) {
-	entries := in.count()
-	if t.coded = entries > 0; !t.coded {
-		entries = n
-	}
-	if t.offsets = readOffsets(in, t.offsets, entries); in.failed {
-		return
-	}
-	if t.readData(in, int(t.offsets[entries])); t.coded {
-		t.readCodes(in, n)
+func (t *texts) open(in *input, like *Column, n int) {
+	if t.coded = in.byte() != 0; t.coded {
+		t.codes.open(in, n)
+		in.check(!in.failed && t.dictionary != nil && t.codesFit(n))
+	} else if t.offsets = readOffsets(in, t.offsets, n); !in.failed {
+		t.data = readData(in, int(t.offsets[n]), like, &t.buffer)
 	}
 }
 
-// readData reads the bytes of the string entries and decompresses them if necessary. size is their uncompressed length.
-func (t *texts) readData(in *input, size int) {
-	if compressed := in.count(); compressed > 0 {
-		src := in.bytes(compressed)
-		if said, err := s2.DecodedLen(src); !in.check(err == nil && said == size && size <= mostCompressed) {
-			return
-		}
-		var err error
-		t.buffer = resize(t.buffer, size+textSlack)
-		t.data, err = s2.Decode(t.buffer, src)
-		in.check(err == nil)
-	} else if t.data = in.bytes(size); t.coded {
-		// With room after the entries, gatherTexts takes its fast path for all of them.
-		t.buffer = resize(t.buffer, len(t.data)+textSlack)
-		t.data = t.buffer[:copy(t.buffer, t.data)]
+// readData returns the size bytes of entries. If they are compressed, it uses buffer, which grows in the memory of c.
+func readData(in *input, size int, c *Column, buffer *[]byte) []byte {
+	compressed := in.count()
+	if compressed == 0 {
+		return in.bytes(size)
 	}
+	src := in.bytes(compressed)
+	if said, err := s2.DecodedLen(src); !in.check(err == nil && said == size && size <= mostCompressed) {
+		return nil
+	}
+	*buffer = lengthen(c, (*buffer)[:0], size+textSlack)
+	data, err := s2.Decode(*buffer, src)
+	in.check(err == nil)
+	return data
 }
 
-func (t *texts) readCodes(in *input, n int) {
-	var p numbers
-	if p.open(in, n); in.failed {
-		return
+// codesFit reports whether the dictionary has all n codes, and their strings fit in a column.
+func (t *texts) codesFit(n int) bool {
+	d, p := t.dictionary, &t.codes
+	if p.base != 0 || p.factor != 1 || p.width > 2 {
+		return false
 	}
-	t.codes = resize(t.codes, n)
-	unpack(t.codes, &p, selection{n: n})
-	entries := uint32(len(t.offsets) - 1)
-	for _, code := range t.codes {
-		if code >= entries {
-			in.check(false)
-			return
+	var largest int
+	if p.width == 2 {
+		largest = int(simd.Max(inBytes[uint16](p.steps)))
+	} else {
+		largest = int(simd.Max(p.steps))
+	}
+	if largest >= d.len() {
+		return false
+	}
+	size := n * d.longest
+	if size > math.MaxInt32 {
+		size = 0
+		for _, code := range t.codesOf(selection{n: n}) {
+			size += int(d.offsets[code+1] - d.offsets[code])
 		}
 	}
-	if n*len(t.data) > math.MaxInt32 {
-		size := 0
-		for _, code := range t.codes {
-			size += int(t.offsets[code+1] - t.offsets[code])
-		}
-		in.check(size <= math.MaxInt32)
-	}
+	return size <= math.MaxInt32
+}
+
+// codesOf returns the selected codes, which are valid until the next call.
+func (t *texts) codesOf(s selection) []uint32 {
+	t.chosen = resize(t.chosen, s.n)
+	unpack(t.chosen, &t.codes, s)
+	return t.chosen
 }
 
 func (t *texts) appendTo(c *Column, s selection) {
-	switch {
-	case t.coded && s.rows == nil:
-		t.gatherTexts(c, t.offsets, t.codes[s.from:][:s.n])
-	case t.coded:
-		t.chosen = resize(t.chosen, s.n)
-		for i, r := range s.rows {
-			t.chosen[i] = t.codes[s.from+int(r)]
+	if t.coded && s.asCodes {
+		if codes := c.moreCodes(t.dictionary, s.n); codes != nil {
+			unpack(codes, &t.codes, s)
+			return
 		}
-		t.gatherTexts(c, t.offsets, t.chosen)
+	}
+	switch c.expand(); {
+	case t.coded:
+		t.dictionary.gather(c, t.dictionary.offsets, t.codesOf(s))
 	case s.rows == nil:
 		offsets := t.offsets[s.from:]
 		ends, end := c.moreOffsets(s.n)
@@ -163,15 +162,15 @@ func (t *texts) appendTo(c *Column, s selection) {
 		b := t.data[offsets[0]:offsets[s.n]]
 		c.Data = append(Grow(c, c.Data, len(b)), b...)
 	default:
-		t.gatherTexts(c, t.offsets[s.from:], s.rows)
+		t.gather(c, t.offsets[s.from:], s.rows)
 	}
 }
 
-// gatherTexts appends the bytes and offsets of selected entries to c. The parameter which lists the entries as indexes into offsets, a subslice of
+// gather appends the bytes and offsets of selected entries to c. The parameter which lists the entries as indexes into offsets, a subslice of
 // t.offsets.
-func (t *texts) gatherTexts(c *Column, offsets []int32, which []uint32) {
+func (t *entries) gather(c *Column, offsets []int32, which []uint32) {
 	ends, _ := c.moreOffsets(len(which))
-	data, mean := t.data[:cap(t.data)], len(t.data)/(len(t.offsets)-1)
+	data, mean := t.data[:cap(t.data)], len(t.data)/t.len()
 	// Most strings fit in a piece. Copying a whole piece is faster than a branch on the length, which would be mispredicted.
 	piece := 32 << bits.Len(uint(mean/25))
 	for i := 0; i < len(which); i++ {

@@ -77,9 +77,11 @@ type Column struct {
 	Scale       int
 	IsUnion     bool // a uniontype: the first child is the tag
 
-	keptItems []uint32    // of a list or map: memory for Compact
-	keySlots  []int32     // of the keys of a map: memory for lastOfKeys
-	history   textHistory // for strings: the encodings that an Encoder has tried without success
+	keptItems []uint32 // of a list or map: memory for Compact
+	keySlots  []int32  // of the keys of a map: memory for lastOfKeys
+
+	dictionary *dictionary // if it is not nil, the strings are its entries with these codes
+	codes      []int32
 }
 
 // NewColumn returns an empty column of type t. mem allocates the memory of its batches.
@@ -153,6 +155,9 @@ func (c *Column) start() {
 
 func (c *Column) bytes() int {
 	n := len(c.Data) + 8*c.N
+	if c.dictionary != nil { // the strings may be copied later, but few have the greatest length
+		n += c.N * c.dictionary.longest / 16
+	}
 	for _, k := range c.Children {
 		n += k.bytes()
 	}

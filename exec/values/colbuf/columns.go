@@ -3,7 +3,7 @@
 // A decoder adds a row in one of two ways. It appends one value to each column of Columns.Cols and then calls AddRows(1). Or it calls AddNullRow or
 // AddBadRow for a record without values. A decoder with predicates checks them with Condition.Holds, and calls LeaveOut for a row that they reject.
 //
-// Encoder and Block turn the values of a column into bytes and back, for the column cache.
+// Writer and Reader turn the values of a column into bytes and back, for the column cache.
 //
 // Read Columns first, then Column.
 package colbuf
@@ -18,7 +18,8 @@ import (
 type Columns struct {
 	Cols        []*Column // one per needed column
 	rows        int
-	RejectNulls bool // the filters reject a row of NULLs
+	schema      *arrow.Schema // of FinishSelection
+	RejectNulls bool          // the filters reject a row of NULLs
 	Counts      Counts
 }
 

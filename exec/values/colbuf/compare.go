@@ -203,6 +203,9 @@ func (t *Test) keepTexts(data []byte, offsets []int32, sel []uint32) []uint32 {
 	if n := len(sel); t.Op == Contains && n > 1 && int(sel[n-1]-sel[0]) < sparseRows*n {
 		return t.keepContaining(data[:offsets[sel[n-1]+1]], offsets, sel)
 	}
+	if isEquality := t.Op == Equal || t.Op == NotEqual; isEquality && len(t.Texts[0]) == 0 {
+		return keepEmpty(t.Op == Equal, offsets, sel)
+	}
 	out := sel[:0]
 	if t.codes != nil {
 		out, sel = t.keepCodes(data, offsets, sel)
@@ -213,6 +216,20 @@ func (t *Test) keepTexts(data []byte, offsets []int32, sel []uint32) []uint32 {
 		}
 	}
 	return out
+}
+
+// keepEmpty returns the indexes of the empty strings, or of the others. It does not touch their bytes.
+func keepEmpty(empty bool, offsets []int32, sel []uint32) []uint32 {
+	n := 0
+	for _, i := range sel {
+		sel[n] = i
+		in := 0
+		if offsets[i] == offsets[i+1] == empty {
+			in = 1
+		}
+		n += in
+	}
+	return sel[:n]
 }
 
 // keepContaining is keepTexts for Contains. It searches all strings in one pass, since most of them do not match.
@@ -261,19 +278,25 @@ func (c *Column) keepNull(null bool, start int, sel []uint32) []uint32 {
 		}
 		return sel[:0]
 	}
-	if n := len(sel); c.valid == nil || n > manyRows && allSet(c.valid, start+int(sel[0]), int(sel[n-1]-sel[0])+1) {
+	return keepNull(c.valid, null, start, sel)
+}
+
+func keepNull(valid []byte, null bool, start int, sel []uint32) []uint32 {
+	if n := len(sel); valid == nil || n > manyRows && allSet(valid, start+int(sel[0]), int(sel[n-1]-sel[0])+1) {
 		if null {
 			return sel[:0]
 		}
 		return sel
 	}
-	out := sel[:0]
-	for _, i := range sel {
-		if c.IsNull(start+int(i)) == null {
-			out = append(out, i)
-		}
+	n, flip := 0, byte(0)
+	if null {
+		flip = 1
 	}
-	return out
+	for _, i := range sel {
+		sel[n] = i
+		n += int(bit(valid, start+int(i)) ^ flip)
+	}
+	return sel[:n]
 }
 
 // keepInts returns the entries of sel whose values meet the test. It writes every index and advances only on a match, because a branch would be
@@ -282,6 +305,19 @@ func keepInts[T int8 | int16 | int32 | int64](t *Test, v []T, sel []uint32) []ui
 	n := 0
 	if t.Op == InKeySet {
 		return keepAmong(t.among, v, sel)
+	}
+	if t.Op == In && len(t.keys) <= mostCodes {
+		for _, i := range sel {
+			sel[n] = i
+			in, x := 0, int64(v[i])
+			for _, key := range t.keys {
+				if key == x {
+					in = 1
+				}
+			}
+			n += in
+		}
+		return sel[:n]
 	}
 	if t.Op == In {
 		for _, i := range sel {

@@ -8,133 +8,183 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// dictionary builds the dictionary of the distinct strings of a block for an Encoder. It first guesses a string's entry from a few of its bytes, and
-// hashes the whole string only if the guess is wrong.
-type dictionary struct {
+// dictionaryBuilder collects the distinct strings of a column or field, for consecutive blocks.
+type dictionaryBuilder struct {
 	data    []byte    // of the entries
 	offsets []int32   // of the entries
 	keys    []textKey // of the entries
-	codes   []int32   // the entry of each value
 	slots   []uint16  // a hash table of 1 + the index of an entry; 0 is free
+	null    int       // 1 + the index of the entry that stands for NULL; 0: there is none
+	values  int       // that refer to the entries
+	closed  bool      // it takes no more values
 
-	guesses *[1 << guessBits]uint16 // the last entry for the hash of a key; it may be from another block
+	coding, compression backoff
 }
 
-// textKey is a fixed-size key for a string. For a short string, it holds all bytes and the length. For a longer string, it is derived from only some of
-// the bytes, and never equals the key of a short string.
+// textKey has all bytes and the length of a short string, or the hash of a longer one. The two kinds never are equal.
 type textKey struct{ a, b uint64 }
 
 const (
 	shortText   = 15 // bytes of a string that fit in a textKey
-	guessBits   = 12
-	leastCoded  = 8  // fewer values get no dictionary
-	leastSample = 64 // values after which the search may be given up
+	leastCoded  = 8  // fewer values start no dictionary
 	longText    = 32 // mean length from which a dictionary pays even if it is large
-	mostEntries = math.MaxUint16 / 2
+	leastSlots  = 256
+	mostEntries = math.MaxUint16 - 1 // which leaves one for NULL
+	// A dictionary ends after the block with which it reaches one of these sizes, so that it stays in the CPU's cache.
+	fullEntries, fullBytes = 48 << 10, 1 << 20
+	// A dictionary is begun only if one in leastRepeats of its first sampleValues is a repeat. Evenly distributed values
+	// that fit in it pass this test.
+	sampleValues, leastRepeats = 2048, 64
 )
 
-// build creates the dictionary of the strings and reports whether dictionary encoding pays off. It gives up if the share of distinct values exceeds one
-// eighth for short strings, one half for long strings, or three quarters in an initial sample.
-func (d *dictionary) build(data []byte, offsets []int32) bool {
-	n := len(offsets) - 1
-	most := min(n/8, mostEntries)
-	if int(offsets[n]-offsets[0]) >= longText*n {
-		most = min(n/2, mostEntries)
+// add sets codes to the entries of the strings. It returns false, and adds no entry, if they are better stored plainly.
+func (d *dictionaryBuilder) add(codes []int32, data []byte, offsets []int32) bool {
+	n, had, sample := len(codes), len(d.keys), 0
+	if hasHugeValues := offsets[n]-offsets[0] > 4*fullBytes; hasHugeValues {
+		return false
 	}
-	if d.guesses == nil {
-		d.guesses = new([1 << guessBits]uint16)
-	}
-	d.data, d.offsets, d.keys = d.data[:0], append(d.offsets[:0], 0), d.keys[:0]
-	d.codes, d.slots = resize(d.codes, n), resize(d.slots, 2<<bits.Len(uint(most)))
-	clear(d.slots)
-	sample := min(n, max(n/8, leastSample))
-	return d.encode(d.codes[:sample], data, offsets, min(most, sample*3/4)) && d.encode(d.codes[sample:], data, offsets[sample:], most)
-}
-
-// encode stores the dictionary indexes of the first len(codes) strings in codes, adding an entry for each new string. The parameter most is the maximum
-// number of entries. encode returns false if more would be needed.
-func (d *dictionary) encode(codes []int32, data []byte, offsets []int32, most int) bool {
-	for i := 0; i < len(codes); {
-		if offsets[i+1]-offsets[i] > shortText {
-			i += d.guessLong(codes[i:], data, offsets[i:])
-		}
-		if i += d.guessShort(codes[i:], data[:cap(data)], offsets[i:]); i == len(codes) {
-			break
-		}
-		text := data[offsets[i]:offsets[i+1]]
-		if len(text) > shortText && d.guessLong(codes[i:i+1], data, offsets[i:]) == 1 {
-			i++
-			continue
-		}
-		code := d.find(text, most)
-		if code < 0 {
+	if had == 0 {
+		if n < leastCoded || !d.coding.due(n) {
 			return false
 		}
-		codes[i], d.guesses[d.keys[code].hash()] = int32(code), uint16(code)
-		i++
+		d.offsets = append(d.offsets[:0], 0)
+		d.rehash(leastSlots)
+		sample = min(n, sampleValues)
+	}
+	repeats := !d.closed && d.encode(codes[:sample], data, offsets, sample-sample/leastRepeats-1)
+	if repeats && d.encode(codes[sample:], data, offsets[sample:], mostEntries) {
+		d.values += n
+		d.closed = len(d.keys) >= fullEntries || len(d.data) >= fullBytes
+		return true
+	}
+	d.keys, d.offsets, d.data = d.keys[:had], d.offsets[:had+1], d.data[:d.offsets[had]]
+	if d.closed = had > 0; !d.closed {
+		d.coding.note(false, n)
+	}
+	return false
+}
+
+// nullCode returns the entry that stands for NULL.
+func (d *dictionaryBuilder) nullCode() int32 {
+	if d.null == 0 {
+		d.addEntry(textKey{b: math.MaxUint64}, nil)
+		d.null = len(d.keys)
+	}
+	return int32(d.null - 1)
+}
+
+// hasPaid reports whether the values have repeated often enough to make up for hashing them.
+func (d *dictionaryBuilder) hasPaid() bool {
+	if len(d.data) >= longText*len(d.keys) {
+		return 3*len(d.keys) <= 2*d.values
+	}
+	return 4*len(d.keys) <= d.values
+}
+
+// reset forgets the entries.
+func (d *dictionaryBuilder) reset() {
+	d.data, d.keys = d.data[:0], d.keys[:0]
+	d.null, d.values, d.closed = 0, 0, false
+}
+
+func (d *dictionaryBuilder) memory() int {
+	return cap(d.data) + 4*cap(d.offsets) + 16*cap(d.keys) + 2*cap(d.slots)
+}
+
+// encode is add for the first len(codes) strings. It returns false if they need more than most entries.
+func (d *dictionaryBuilder) encode(codes []int32, data []byte, offsets []int32, most int) bool {
+	if allEmpty := len(codes) > 0 && offsets[0] == offsets[len(codes)]; allEmpty {
+		fillWith(codes, d.find(nil, most))
+		return codes[0] >= 0
+	}
+	for i := 0; i < len(codes); i++ {
+		if offsets[i+1]-offsets[i] <= shortText {
+			if i += d.findShort(codes[i:], data[:cap(data)], offsets[i:]); i == len(codes) {
+				break
+			}
+		}
+		if codes[i] = d.find(data[offsets[i]:offsets[i+1]], most); codes[i] < 0 {
+			return false
+		}
 	}
 	return true
 }
 
-// guessShort is the fast path of encode. It fills codes until it reaches a long string or makes a wrong guess, and returns the number of codes set. Its
-// loop contains no function calls.
-func (d *dictionary) guessShort(codes []int32, data []byte, offsets []int32) int {
-	keys, guesses, from := d.keys, d.guesses, int(offsets[0])
+// findShort is the fast path of encode, whose loop contains no calls. It stops at a string that is long or new, and
+// returns the number of codes that it has set.
+func (d *dictionaryBuilder) findShort(codes []int32, data []byte, offsets []int32) int {
+	keys, slots, from := d.keys, d.slots, int(offsets[0])
 	for i, end := range offsets[1:][:len(codes)] {
 		size := uint(int(end) - from)
 		if size > shortText || from+16 > len(data) {
 			return i
 		}
 		key := shortKey((*[16]byte)(data[from:from+16]), size)
-		code := int(guesses[key.hash()])
-		if code >= len(keys) || keys[code] != key {
-			return i
+		for at := key.hash(); ; at++ {
+			code := uint(slots[at&uint64(len(slots)-1)]) - 1
+			if code >= uint(len(keys)) {
+				return i
+			}
+			if keys[code] == key {
+				codes[i], from = int32(code), int(end)
+				break
+			}
 		}
-		codes[i], from = int32(code), int(end)
 	}
 	return len(codes)
 }
 
-// guessLong is guessShort for longer strings.
-func (d *dictionary) guessLong(codes []int32, data []byte, offsets []int32) int {
-	for i := range codes {
-		text := data[offsets[i]:offsets[i+1]]
-		if len(text) <= shortText {
-			return i
-		}
-		code := int(d.guesses[longKey(text).hash()])
-		if code >= len(d.keys) || string(text) != string(d.entry(code)) {
-			return i
-		}
-		codes[i] = int32(code)
-	}
-	return len(codes)
-}
-
-// find returns the dictionary index of text, adding an entry if text is new. The parameter most is the maximum number of entries. find returns -1 if
-// text is new and the dictionary is full.
-func (d *dictionary) find(text []byte, most int) int {
-	mask := uint64(len(d.slots) - 1)
-	at := xxh3.Hash(text) & mask
+// find returns the entry of text, which it adds if it is new. It returns -1 if there are already most entries.
+func (d *dictionaryBuilder) find(text []byte, most int) int32 {
+	key, mask := keyOfText(text), uint64(len(d.slots)-1)
+	at := key.hash() & mask
 	for ; d.slots[at] != 0; at = (at + 1) & mask {
-		if code := int(d.slots[at]) - 1; string(text) == string(d.entry(code)) {
+		code := int32(d.slots[at]) - 1
+		if d.keys[code] == key && string(text) == string(d.data[d.offsets[code]:d.offsets[code+1]]) {
 			return code
 		}
 	}
-	code := len(d.keys)
-	if code == most {
+	if len(d.keys) >= most {
 		return -1
 	}
-	d.slots[at], d.keys, d.data = uint16(code+1), append(d.keys, keyOfText(text)), append(d.data, text...)
-	d.offsets = append(d.offsets, int32(len(d.data)))
-	return code
+	d.addEntry(key, text)
+	d.slots[at] = uint16(len(d.keys))
+	if 4*len(d.keys) > len(d.slots) {
+		d.rehash(4 * len(d.slots))
+	}
+	return int32(len(d.keys) - 1)
 }
 
-func (d *dictionary) entry(code int) []byte { return d.data[d.offsets[code]:d.offsets[code+1]] }
+func (d *dictionaryBuilder) addEntry(key textKey, text []byte) {
+	d.keys = append(withRoom(d.keys, 1), key)
+	d.data = append(withRoom(d.data, len(text)), text...)
+	d.offsets = append(withRoom(d.offsets, 1), int32(len(d.data)))
+}
+
+// withRoom doubles the capacity of s if n more values do not fit. append would leave four times as much garbage.
+func withRoom[T any](s []T, n int) []T {
+	if len(s)+n <= cap(s) {
+		return s
+	}
+	return append(make([]T, 0, 2*len(s)+n), s...)
+}
+
+func (d *dictionaryBuilder) rehash(slots int) {
+	d.slots = resize(d.slots, slots)
+	clear(d.slots)
+	mask := uint64(slots - 1)
+	for code, key := range d.keys {
+		at := key.hash() & mask
+		for d.slots[at] != 0 {
+			at = (at + 1) & mask
+		}
+		d.slots[at] = uint16(code + 1)
+	}
+}
 
 func keyOfText(text []byte) textKey {
 	if len(text) > shortText {
-		return longKey(text)
+		return textKey{xxh3.Hash(text), 1 << 63}
 	}
 	var padded [16]byte
 	copy(padded[:], text)
@@ -147,14 +197,31 @@ func shortKey(b *[16]byte, n uint) textKey {
 	return textKey{binary.LittleEndian.Uint64(b[:]) & (mask | second), binary.LittleEndian.Uint64(b[8:])&mask&second | uint64(n)<<56}
 }
 
-// longKey returns the key of a long string, computed from its length and four 8-byte words. Most of the words are taken from near the end, where paths
-// and user agents tend to differ.
-func longKey(text []byte) textKey {
-	n, le := len(text), binary.LittleEndian
-	end := le.Uint64(text[n-8:]) + 3*le.Uint64(text[n-16:]) + 5*le.Uint64(text[max(n-24, 0):])
-	return textKey{end + uint64(n), le.Uint64(text[n/2-4:]) | 1<<63}
+func (k textKey) hash() uint64 {
+	high, low := bits.Mul64(k.a^0x9e3779b97f4a7c15, k.b^0x589965cc75374cc3)
+	return high ^ low>>32
 }
 
-func (k textKey) hash() uint64 {
-	return (k.a*0x9e3779b97f4a7c15 + k.b*0x589965cc75374cc3) >> (64 - guessBits)
+// backoff spaces out the attempts at an encoding: after each failed one, more values are stored without it.
+type backoff struct{ pause, left int }
+
+// longestPause is the most values between two attempts, as a multiple of those of an attempt.
+const longestPause = 31
+
+// due reports whether the encoding should be attempted for the next n values.
+func (b *backoff) due(n int) bool {
+	if b.left <= 0 {
+		return true
+	}
+	b.left -= n
+	return false
+}
+
+// note records whether an attempt for n values has succeeded, and returns ok.
+func (b *backoff) note(ok bool, n int) bool {
+	if b.pause = min(2*b.pause+1, longestPause); ok {
+		b.pause = 0
+	}
+	b.left = b.pause * n
+	return ok
 }

@@ -317,8 +317,8 @@ func eachAmong(oddities []Oddity, start int, rows []uint32, f func(*Oddity)) {
 	}
 }
 
-// AppendOddities serializes a result of TakeOddities and appends it to dst.
-func AppendOddities(dst []byte, oddities []Oddity) []byte {
+// appendOddities serializes a result of TakeOddities and appends it to dst.
+func appendOddities(dst []byte, oddities []Oddity) []byte {
 	dst = binary.AppendUvarint(dst, uint64(len(oddities)))
 	row := int32(0)
 	for _, o := range oddities {
@@ -334,9 +334,9 @@ func AppendOddities(dst []byte, oddities []Oddity) []byte {
 
 var errOddities = errors.New("malformed list of unparsed values")
 
-// ReadOddities decodes the oddities that AppendOddities wrote at the start of b and appends them to dst. It also returns the rest of b. The strings in
+// readOddities decodes the oddities that appendOddities wrote at the start of b and appends them to dst. It also returns the rest of b. The strings in
 // the oddities share memory with b.
-func ReadOddities(dst []Oddity, b []byte) ([]Oddity, []byte, error) {
+func readOddities(dst []Oddity, b []byte) ([]Oddity, []byte, error) {
 	ok := true
 	number := func() uint64 {
 		v, n := binary.Uvarint(b)

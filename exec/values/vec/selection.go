@@ -5,6 +5,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/bitutil"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/values/datatype"
@@ -21,6 +22,8 @@ type Selection struct {
 	refs   int
 	arrays []arrow.Array
 	rows   []*memory.Buffer // per column: the rows of its array, as int32; nil: all of them. Columns share these lists.
+	// fields has those of the struct columns that AddStruct has added, until they are read. Their arrays have only the NULLs.
+	fields map[int]*Selection
 }
 
 // NewSelection returns a Selection of n rows with no columns yet. The caller must append every column of schema with Add, AddRows or AddArray.
@@ -31,7 +34,11 @@ func NewSelection(mem memory.Allocator, schema *arrow.Schema, n int) *Selection 
 
 // Select returns the given rows of rec without copying them. The caller releases the result and remains responsible for releasing rec.
 func Select(mem memory.Allocator, rec arrow.Record, rows []int32) arrow.Record {
-	s := NewSelection(mem, rec.Schema(), len(rows))
+	return selectAll(mem, rec, rows, len(rows))
+}
+
+func selectAll(mem memory.Allocator, rec arrow.Record, rows []int32, n int) *Selection {
+	s := NewSelection(mem, rec.Schema(), n)
 	columns := make([]int, rec.NumCols())
 	for i := range columns {
 		columns[i] = i
@@ -53,7 +60,7 @@ func Gather(rec arrow.Record) arrow.Record {
 // Selected returns the source array of column i of rec and the rows selected from it, or nil if the column has been copied. Columns that select the same
 // rows share the list. Both results are valid until the column is read.
 func Selected(rec arrow.Record, i int) (source arrow.Array, rows []int32) {
-	if s, ok := rec.(*Selection); ok && s.rows[i] != nil {
+	if s, ok := rec.(*Selection); ok && s.rows[i] != nil && s.fields[i] == nil {
 		return s.arrays[i], rowList(s.rows[i])
 	}
 	return nil, nil
@@ -71,6 +78,9 @@ func (s *Selection) Add(rec arrow.Record, columns []int, rows []int32) {
 		var list *memory.Buffer
 		if from != nil {
 			a, list = from.arrays[c], from.rows[c]
+			if fields := from.fields[c]; fields != nil {
+				s.setFields(len(s.arrays), selectAll(s.mem, fields, rows, s.n))
+			}
 		} else {
 			a = rec.Column(c)
 		}
@@ -106,6 +116,48 @@ func (s *Selection) AddRows(a arrow.Array, rows []int32) {
 	s.arrays, s.rows = append(s.arrays, a), append(s.rows, s.compose(nil, rows))
 }
 
+// AddStruct appends a column of structs, and takes ownership of their fields. valid is the bitmap of the structs that
+// are not NULL, or nil for all. The fields of the others must be NULL too.
+func (s *Selection) AddStruct(valid *memory.Buffer, fields *Selection) {
+	nulls := 0
+	if valid != nil {
+		nulls = s.n - bitutil.CountSetBits(valid.Bytes(), 0, s.n)
+	}
+	d := array.NewData(arrow.StructOf(), s.n, []*memory.Buffer{valid}, nil, nulls, 0)
+	defer d.Release()
+	s.setFields(len(s.arrays), fields)
+	s.AddArray(array.MakeFromData(d))
+}
+
+// Fields returns the fields of column i if AddStruct has added it, and otherwise nil. They are valid until it is read.
+func (s *Selection) Fields(i int) *Selection { return s.fields[i] }
+
+func (s *Selection) setFields(i int, fields *Selection) {
+	if s.fields == nil {
+		s.fields = map[int]*Selection{}
+	}
+	s.fields[i] = fields
+}
+
+// structs returns the rows of s as an array of structs of type t, which are NULL where nulls is.
+func (s *Selection) structs(t *arrow.StructType, nulls arrow.Array) arrow.Array {
+	children := make([]arrow.ArrayData, len(s.arrays))
+	for k, a := range s.Columns() {
+		a = datatype.Relabel(a, t.Field(k).Type)
+		defer a.Release()
+		children[k] = a.Data()
+	}
+	var valid *memory.Buffer
+	if nulls.NullN() > 0 {
+		valid = newBuffer(s.mem, (s.n+7)/8)
+		defer valid.Release()
+		bitutil.CopyBitmap(nulls.NullBitmapBytes(), nulls.Data().Offset(), s.n, valid.Bytes(), 0)
+	}
+	d := array.NewData(t, s.n, []*memory.Buffer{valid}, children, nulls.NullN(), 0)
+	defer d.Release()
+	return array.MakeFromData(d)
+}
+
 // compose returns a new buffer with the entries of list at the indexes in rows. If list is nil, the buffer holds a copy of rows.
 func (s *Selection) compose(list *memory.Buffer, rows []int32) *memory.Buffer {
 	out := newBuffer(s.mem, 4*len(rows))
@@ -125,6 +177,11 @@ func (s *Selection) Column(i int) arrow.Array {
 		s.replace(i, Take(s.mem, s.arrays[i], rowList(list)))
 		s.rows[i] = nil
 		list.Release()
+	}
+	if fields := s.fields[i]; fields != nil {
+		s.replace(i, fields.structs(s.schema.Field(i).Type.(*arrow.StructType), s.arrays[i]))
+		delete(s.fields, i)
+		fields.Release()
 	}
 	// Types that are stored alike can have different names, such as varchar and string.
 	if have, want := s.arrays[i].DataType(), s.schema.Field(i).Type; have != want && !arrow.TypeEqual(have, want) {
@@ -153,6 +210,9 @@ func (s *Selection) NewSlice(from, to int64) arrow.Record {
 		return s
 	}
 	out := NewSelection(s.mem, s.schema, int(to-from))
+	for i, fields := range s.fields {
+		out.setFields(i, fields.NewSlice(from, to).(*Selection))
+	}
 	for i, a := range s.arrays {
 		list := s.rows[i]
 		if list == nil {
@@ -173,6 +233,9 @@ func (s *Selection) NewSlice(from, to int64) arrow.Record {
 
 // size estimates the bytes of all columns without copying them.
 func (s *Selection) size() (n int64) {
+	for _, fields := range s.fields {
+		n += fields.size()
+	}
 	for _, a := range s.arrays {
 		if a.Len() > 0 {
 			n += ArraySize(a) * int64(s.n) / int64(a.Len())
@@ -223,5 +286,8 @@ func (s *Selection) Release() {
 			s.rows[i].Release()
 		}
 	}
-	s.arrays, s.rows = nil, nil
+	for _, fields := range s.fields {
+		fields.Release()
+	}
+	s.arrays, s.rows, s.fields = nil, nil, nil
 }

@@ -136,7 +136,12 @@ func takeValid(mem memory.Allocator, n nulls, length int, idx []int32) (*memory.
 // first. A nil bitmap is treated as all ones. Index -1 gives 0.
 func takeBitmap(mem memory.Allocator, bitmap []byte, first, n int, idx []int32) *memory.Buffer {
 	buf := newBuffer(mem, (len(idx)+63)/64*8)
-	words := arrow.GetData[uint64](buf.Bytes())
+	PickBits(arrow.GetData[uint64](buf.Bytes()), bitmap, first, n, idx)
+	return buf
+}
+
+// PickBits is takeBitmap with the result in words, of which there is one for every 64 indexes.
+func PickBits(words []uint64, bitmap []byte, first, n int, idx []int32) {
 	if bitmap != nil && 4*n <= len(idx) { // bits that are read often are faster to read as bytes
 		flags := make([]byte, n+1)
 		for i := range n {
@@ -149,7 +154,6 @@ func takeBitmap(mem memory.Allocator, bitmap []byte, first, n int, idx []int32) 
 	for w := range words {
 		words[w] = takeWord(bitmap, first, idx[64*w:min(64*w+64, len(idx))])
 	}
-	return buf
 }
 
 // packFlags returns a word whose bit k is flags[idx[k]+1].

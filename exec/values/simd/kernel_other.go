@@ -1,0 +1,13 @@
+//go:build !amd64 || purego
+
+package simd
+
+func convertVectors[D, S Integer]([]D, []S, D) (done int) { return 0 }
+
+func divideVectors([]float64, []int32, float64) (done int) { return 0 }
+
+func withinVectors[U Narrow](_ []uint32, _ []U, _, _, _ uint32) (done, n int) { return 0, 0 }
+
+func addVectors[T Signed](_, _, _ []T, _ bool) (done int, ok bool) { return 0, true }
+
+func maxVectors[U uint8 | uint16]([]U) (done int, most U) { return 0, 0 }
