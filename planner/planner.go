@@ -26,6 +26,7 @@ type Config struct {
 	Size           func(ctx context.Context, s *logical.Scan) (int64, bool)        // optimize.Env.Size
 	Statistics     func(ctx context.Context, s *logical.Scan) *optimize.Statistics // optimize.Env.Statistics
 	Sizes          func(ctx context.Context, s *logical.Scan) ([]int64, bool)      // optimize.Env.Sizes
+	IsSheet        func(s *logical.Scan) bool                                      // optimize.Env.IsSheet
 	Slots          int                                                             // number of concurrent tasks
 	Partitions     int                                                             // readers of a hash exchange
 	Workers        int                                                             // number of workers that run the plan
@@ -77,18 +78,17 @@ func Plan(ctx context.Context, n logical.Node, session *funcs.Session, cfg Confi
 	env := &optimize.Env{
 		Source: cfg.Source, Session: session, Size: cfg.Size, Sizes: cfg.Sizes, Slots: cfg.Slots, BroadcastBytes: cfg.BroadcastBytes, Workers: cfg.Workers,
 		Statistics: cfg.Statistics, Row: cfg.Row, Files: cfg.Files, Warn: cfg.Warn, WarnValues: cfg.WarnValues,
-		NewID: func() uint32 { last++; return last }, Meter: effort.New(ctx, cfg.Memory),
+		NewID: func() uint32 { last++; return last }, Meter: effort.New(ctx, cfg.Memory), IsSheet: cfg.IsSheet,
 	}
 	n, err := optimize.Run(ctx, env, n, cfg.RulesOff, cfg.EachRule)
 	if err != nil {
 		return nil, err
 	}
-	// With two slots, one task that receives all rows keeps up. Other processes may be too old to send distinct values.
-	mergeDistinct := cfg.Local && cfg.Slots > 2 && !slices.Contains(cfg.RulesOff, "distinct")
+	mergeDistinct := !slices.Contains(cfg.RulesOff, "distinct")
 	writers, writerBytes := chooseWriters(ctx, n, cfg)
 	plan, err := fragment.Cut(n, fragment.Config{
 		Meter: env.Meter, Session: session,
-		Partitions: max(1, cfg.Partitions), MergeDistinct: mergeDistinct, Writers: writers,
+		Partitions: max(1, cfg.Partitions), MergeDistinct: mergeDistinct, Slots: cfg.Slots, Writers: writers,
 	})
 	if err != nil {
 		return nil, err

@@ -6,6 +6,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -34,7 +35,7 @@ func (c *cutter) aggregate(n *logical.Aggregate) (*stageBuilder, error) {
 	}
 	if in.distribution != single && distinct {
 		switch {
-		case c.mergesDistinct(n):
+		case c.mergesDistinct(n, in, keys):
 			return c.twoPhase(n, in, keys)
 		case len(keys) == 0:
 			in = c.gather(in, nil)
@@ -51,13 +52,28 @@ func (c *cutter) aggregate(n *logical.Aggregate) (*stageBuilder, error) {
 	return c.twoPhase(n, in, keys)
 }
 
-// mergesDistinct reports whether each task sends only its distinct arguments to the one that computes n. They arrive in
+// mergesDistinct reports whether each task sends only its distinct arguments to those that compute n. They arrive in
 // another order, which a collected list would show.
-func (c *cutter) mergesDistinct(n *logical.Aggregate) bool {
+func (c *cutter) mergesDistinct(n *logical.Aggregate, in *stageBuilder, keys []*winnowpb.Expr) bool {
 	mayShowOrder := func(call logical.AggCall) bool {
 		return call.Distinct && (len(call.Args) == 0 || !call.Traits().IgnoresOrder)
 	}
-	return c.cfg.MergeDistinct && len(n.Keys) == 0 && !slices.ContainsFunc(n.Calls, mayShowOrder)
+	switch {
+	case !c.cfg.MergeDistinct || slices.ContainsFunc(n.Calls, mayShowOrder):
+		return false
+	case len(keys) > 0:
+		return in.distribution == splits && !in.satisfies(keys)
+	}
+	// With two slots, one task that receives all rows keeps up. But the partial states of logs are worth caching.
+	return c.cfg.Slots > 2 || scansText(in.root)
+}
+
+// scansText reports whether n or an operator below it in its stage reads text files.
+func scansText(n *winnowpb.Node) bool {
+	if scan := n.GetScan(); scan != nil {
+		return serde.HasRecords(scan.Format)
+	}
+	return slices.ContainsFunc(n.Inputs, scansText)
 }
 
 func (c *cutter) complete(n *logical.Aggregate, in *stageBuilder, keys []*winnowpb.Expr) (*stageBuilder, error) {

@@ -18,8 +18,9 @@ import (
 // Config holds the limits for the stages.
 type Config struct {
 	Partitions int // number of partitions of a hash exchange; at least 1
-	// MergeDistinct allows two phases for DISTINCT calls without keys.
+	// MergeDistinct allows two phases for DISTINCT calls.
 	MergeDistinct bool
+	Slots         int // tasks that can run at the same time
 	Writers       Writers
 	Meter         *effort.Meter  // may be nil
 	Session       *funcs.Session // nil: scans record no times

@@ -51,7 +51,7 @@ type Statistics struct {
 	Column func(index int) (least, largest arrow.Array, distinct int64)
 }
 
-// estimate is an estimated number of rows. known is false if it is not based on the size of files.
+// estimate is an estimated number of rows. known is false if the number may be far larger.
 type estimate struct {
 	rows  float64
 	known bool
@@ -133,6 +133,9 @@ func (s *estimator) bytes(n logical.Node) (int64, bool) {
 func (s *estimator) stored(n *logical.Scan) estimate { return remembered(s.tables, n, s.computeStored) }
 
 func (s *estimator) computeStored(n *logical.Scan) estimate {
+	if n.Table.Handler != "" && s.env.IsSheet != nil {
+		return estimate{unknownRows, s.env.IsSheet(n)}
+	}
 	if n.Table.Handler != "" || s.env.Size == nil {
 		return estimate{unknownRows, false}
 	}

@@ -26,6 +26,8 @@ type Env struct {
 	Session *funcs.Session
 	// Size returns the estimated bytes in the pruned partitions of a scan. ok is false if they are not known.
 	Size func(ctx context.Context, s *logical.Scan) (bytes int64, ok bool)
+	// IsSheet reports whether s reads a spreadsheet, which is taken to be small. It may be nil.
+	IsSheet func(s *logical.Scan) bool
 	// Statistics returns the statistics stored in the files of a scan, or nil. The function itself may be nil.
 	Statistics func(ctx context.Context, s *logical.Scan) *Statistics
 	// Sizes returns the bytes of each pruned partition of a scan, in their order. ok is false if it would take too long to list them. If Sizes is nil,

@@ -9,11 +9,12 @@
 package winnowpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -3967,7 +3968,7 @@ type AggCall struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Args          []*Expr                `protobuf:"bytes,2,rep,name=args,proto3" json:"args,omitempty"`                            // FINAL, MERGE: one column, the partial state
-	Distinct      bool                   `protobuf:"varint,3,opt,name=distinct,proto3" json:"distinct,omitempty"`                   // with keys: COMPLETE only
+	Distinct      bool                   `protobuf:"varint,3,opt,name=distinct,proto3" json:"distinct,omitempty"`                   // not in MERGE
 	Filter        *Expr                  `protobuf:"bytes,4,opt,name=filter,proto3" json:"filter,omitempty"`                        // FILTER (WHERE …), or unset
 	ArgTypes      []string               `protobuf:"bytes,5,rep,name=arg_types,json=argTypes,proto3" json:"arg_types,omitempty"`    // FINAL, MERGE: the types the call was bound with
 	ConstArgs     []*Expr                `protobuf:"bytes,6,rep,name=const_args,json=constArgs,proto3" json:"const_args,omitempty"` // FINAL, MERGE: constants among the arguments, unset where not constant

@@ -71,6 +71,13 @@ func (l *Lister) Size(ctx context.Context, scan *logical.Scan) (int64, bool) {
 	return 0, false
 }
 
+// IsSheet implements optimize.Env.IsSheet.
+func (l *Lister) IsSheet(scan *logical.Scan) bool {
+	handler, _ := l.stores.Handler(scan.Table.Handler) // the scan reports an unknown one
+	_, isSheet := handler.(connectors.Documents)
+	return isSheet
+}
+
 // Statistics implements optimize.Env.Statistics using the footer of the largest columnar file. The file's row count is scaled to the size of the scan.
 // Its column statistics are taken to represent the other files only if it holds most of the scan's bytes.
 func (l *Lister) Statistics(ctx context.Context, scan *logical.Scan) *optimize.Statistics {

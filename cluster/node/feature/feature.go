@@ -50,6 +50,7 @@ var all = []Feature{
 	Warnings,
 	{"the corrected results of 0.2.0", 12, differsIn11},
 	RecordedTimes,
+	{"partial states of DISTINCT calls", 13, sendsDistinct},
 	{"numbers and times in the text cells of workbooks", 13, parsesCells},
 	{"leading NUL bytes are skipped", 13, skipsHoles},
 	{"times under keys that the sample lacked", 13, readsOwnTime},
@@ -82,6 +83,12 @@ func Needed(plan *winnowpb.Plan) (protocol int) {
 
 func calls(functions ...string) func(proto.Message) bool {
 	return func(part proto.Message) bool { return slices.Contains(functions, functionOf(part)) }
+}
+
+func sendsDistinct(part proto.Message) bool {
+	agg, _ := part.(*winnowpb.Aggregate)
+	isPartial := agg.GetPhase() == winnowpb.Aggregate_PARTIAL
+	return isPartial && slices.ContainsFunc(agg.Calls, (*winnowpb.AggCall).GetDistinct)
 }
 
 func sumsStrings(part proto.Message) bool {

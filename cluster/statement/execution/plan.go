@@ -54,7 +54,7 @@ func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(opti
 		Size: s.files.Size, Sizes: s.files.PartitionSizes, Slots: slots, Partitions: partitions(slots),
 		Workers: len(workers), BroadcastBytes: s.executor.BroadcastBytes, Statistics: s.files.Statistics,
 		RulesOff: settings.RulesOff.Get(s.Session.Settings), EachRule: each, Memory: s.planMemory,
-		Local: s.executor.Remote.AllHere(workers), SplitBytes: s.Splits().TargetBytes,
+		Local: s.executor.Remote.AllHere(workers), SplitBytes: s.Splits().TargetBytes, IsSheet: s.files.IsSheet,
 	}
 	cfg.WarnValues = s.Warn
 	if !s.hidden {

@@ -18,23 +18,23 @@ type distinctArgs struct {
 	types        []arrow.DataType // of the arguments
 	grouped      bool             // there are keys, and each row of the set has its group after the arguments
 
-	// For the two phases of an aggregation without keys.
+	// For the two phases of an aggregation.
 	sends      bool             // this is the first
+	passed     []arrow.Array    // if each row is a group: the arguments, which then need no set
 	stateBytes int64            // at least the size of the partial state
-	shards     []*hashtable.Set // the second has the arguments here
+	shards     []*hashtable.Set // without keys, the second has the arguments here
 }
 
 func newDistinctArgs(env *op.Env, spec *aggSpec, call int) *distinctArgs {
 	s := &distinctArgs{env: env, grouped: len(spec.keys) > 0, sends: spec.partialOutput}
+	s.groupMemory = acquireMemory(env, groupMemoryKey{call + 1})
 	args := spec.calls[call].args
 	if spec.partialInput {
-		s.groupMemory = &groupMemory{key: groupMemoryKey{call + 1}}
 		for _, f := range elemOf(elemOf(args[0].Type())).(*arrow.StructType).Fields() {
 			s.types = append(s.types, f.Type)
 		}
 		return s
 	}
-	s.groupMemory = acquireMemory(env, groupMemoryKey{call + 1})
 	for _, e := range args {
 		s.types = append(s.types, e.Type())
 	}
@@ -42,7 +42,8 @@ func newDistinctArgs(env *op.Env, spec *aggSpec, call int) *distinctArgs {
 }
 
 // add adds a batch of argument values, where row i belongs to group ids[i]. NULLs are included; the aggregate's state may ignore them later.
-func (s *distinctArgs) add(ids []uint32, args []funcs.Vec) error {
+// onePerGroup says that these are the only arguments of a partial state, and that row i is group i.
+func (s *distinctArgs) add(ids []uint32, args []funcs.Vec, onePerGroup bool) error {
 	cols := make([]arrow.Array, 0, len(args)+1)
 	defer func() { vec.ReleaseAll(cols) }()
 	for _, v := range args {
@@ -52,12 +53,16 @@ func (s *distinctArgs) add(ids []uint32, args []funcs.Vec) error {
 		}
 		cols = append(cols, a)
 	}
+	if onePerGroup {
+		s.passed = vec.RetainAll(cols)
+		return nil
+	}
 	if s.grouped {
 		cols = append(cols, vec.IDColumn(ids))
 	}
 	s.ids = vec.Sized(s.ids, len(ids))
 	if fresh := s.keys.Add(cols, s.ids); s.sends {
-		s.assignShards(cols, fresh)
+		s.assignShards(ids, cols[:len(args)], fresh)
 	}
 	return nil
 }

@@ -13,24 +13,31 @@ import (
 	"github.com/winnowdb/winnow/exec/values/vec"
 )
 
-// Without keys, a DISTINCT call can run in two phases. Its partial state has the distinct arguments that a task has
-// seen, divided into shards by their hash; see funcs.DistinctType. The final task merges the shards in parallel.
+// A DISTINCT call can run in two phases. Its partial state has the distinct arguments that a task has seen; see
+// funcs.DistinctType. Without keys they are divided into shards by their hash, which the one final task merges in
+// parallel. With keys, each group is one shard.
 const (
 	distinctShards = 32
-	// fullDistinctState is the size in bytes at which such states are returned early, since they are sent as one row.
+	// fullDistinctState is the size in bytes at which such states are returned early, since they may be one row.
 	fullDistinctState = 4 << 20
 	// Fewer arguments than this are not worth waking other slots.
 	leastParallelMerge = 1 << 12
 )
 
 // assignShards records the shards of the rows that the last Add found to be new.
-func (s *distinctArgs) assignShards(cols []arrow.Array, fresh []int32) {
+func (s *distinctArgs) assignShards(groups []uint32, cols []arrow.Array, fresh []int32) {
 	if len(fresh) == 0 {
 		return
 	}
-	hashes := s.keys.Hashes()
-	for _, i := range fresh {
-		s.partitionOf = append(s.partitionOf, uint32(hashes[i]%distinctShards))
+	if s.grouped {
+		for _, i := range fresh {
+			s.partitionOf = append(s.partitionOf, groups[i])
+		}
+	} else {
+		hashes := s.keys.Hashes()
+		for _, i := range fresh {
+			s.partitionOf = append(s.partitionOf, uint32(hashes[i]%distinctShards))
+		}
 	}
 	for _, c := range cols {
 		s.stateBytes += min(vec.ArraySize(c), vec.Longest(c)*int64(len(fresh)))
@@ -51,13 +58,36 @@ func (g *groupTable) sendsDistinct() bool {
 	return n >= fullDistinctState
 }
 
-// partial returns the partial state.
-func (s *distinctArgs) partial() arrow.Array {
-	offsets := make([]int32, distinctShards+1)
+// partial returns the partial states of that many groups.
+func (s *distinctArgs) partial(groups int) arrow.Array {
+	firstShards := []int32{0, distinctShards}
+	if s.grouped {
+		firstShards = arrow.GetData[int32](arrow.GetBytes(inSequence(nil, 0, groups+1)))
+	}
+	cols, offsets := s.passed, firstShards
+	if s.passed = nil; cols == nil {
+		offsets = s.sortByShard(firstShards[groups])
+		cols = s.keys.Columns(s.env.Mem, s.types, s.order)
+	}
+	var fields []arrow.ArrayData
+	for _, col := range cols {
+		defer col.Release()
+		fields = append(fields, col.Data())
+	}
+	t := funcs.DistinctType(s.types)
+	args := array.NewData(elemOf(elemOf(t)), cols[0].Len(), []*memory.Buffer{nil}, fields, 0, 0)
+	state := listData(t, firstShards, listData(elemOf(t), offsets, args))
+	defer state.Release()
+	return array.MakeFromData(state)
+}
+
+// sortByShard sets s.order to the numbers of the arguments, and returns the offsets of the shards in it.
+func (s *distinctArgs) sortByShard(shards int32) []int32 {
+	offsets := make([]int32, shards+1)
 	for _, shard := range s.partitionOf {
 		offsets[shard+1]++
 	}
-	for shard := range distinctShards {
+	for shard := range shards {
 		offsets[shard+1] += offsets[shard]
 	}
 	next := slices.Clone(offsets)
@@ -66,16 +96,7 @@ func (s *distinctArgs) partial() arrow.Array {
 		s.order[next[shard]] = uint32(number)
 		next[shard]++
 	}
-	var fields []arrow.ArrayData
-	for _, col := range s.keys.Columns(s.env.Mem, s.types, s.order) {
-		defer col.Release()
-		fields = append(fields, col.Data())
-	}
-	t := funcs.DistinctType(s.types)
-	args := array.NewData(elemOf(elemOf(t)), len(s.order), []*memory.Buffer{nil}, fields, 0, 0)
-	state := listData(t, []int32{0, distinctShards}, listData(elemOf(t), offsets, args))
-	defer state.Release()
-	return array.MakeFromData(state)
+	return offsets
 }
 
 func elemOf(list arrow.DataType) arrow.DataType { return list.(*arrow.ListType).Elem() }
@@ -87,13 +108,17 @@ func listData(t arrow.DataType, offsets []int32, elems arrow.ArrayData) arrow.Ar
 	return array.NewData(t, len(offsets)-1, buffers, []arrow.ArrayData{elems}, 0, 0)
 }
 
-// merge adds the arguments in partial states.
-func (s *distinctArgs) merge(states *array.List) {
+// merge adds the arguments in partial states, where state i belongs to groups[i].
+func (s *distinctArgs) merge(groups []uint32, states *array.List) {
 	shards := states.ListValues().(*array.List)
 	args := shards.ListValues().(*array.Struct)
 	cols := make([]arrow.Array, args.NumField())
 	for c := range cols {
 		cols[c] = args.Field(c)
+	}
+	if s.grouped {
+		s.mergeGroups(groups, states, cols)
+		return
 	}
 	for len(s.shards) < distinctShards {
 		s.shards = append(s.shards, new(hashtable.Set))
@@ -111,4 +136,27 @@ func (s *distinctArgs) merge(states *array.List) {
 			vec.ReleaseAll(some)
 		}
 	})
+}
+
+// mergeGroups is merge for an aggregation with keys. cols are the arguments that the states refer to.
+func (s *distinctArgs) mergeGroups(groups []uint32, states *array.List, cols []arrow.Array) {
+	if len(groups) == 0 {
+		return
+	}
+	firstShard, _ := states.ValueOffsets(0)
+	offsets := arrow.GetOffsets[int32](states.ListValues().Data(), 1)[firstShard:]
+	row, end := 0, int(offsets[len(groups)])
+	for from := int(offsets[0]); from < end; from += len(s.some) {
+		s.some = vec.Sized(s.some, min(s.env.BatchRows, end-from))
+		for i := range s.some {
+			for from+i >= int(offsets[row+1]) {
+				row++
+			}
+			s.some[i] = groups[row]
+		}
+		some := append(vec.SliceAll(cols, from, from+len(s.some)), vec.IDColumn(s.some))
+		s.ids = vec.Sized(s.ids, len(s.some))
+		s.keys.Add(some, s.ids)
+		vec.ReleaseAll(some)
+	}
 }

@@ -49,7 +49,7 @@ func (g *groupTable) read(schema *arrow.Schema, f stateColumn) (*groupReader, er
 	}
 	for i, s := range g.states {
 		if d := g.distinct[i]; d != nil && d.sends {
-			o.states, g.distinct[i] = append(o.states, d.partial()), nil
+			o.states, g.distinct[i] = append(o.states, d.partial(g.n)), nil
 			releaseMemory(g.env, d.groupMemory)
 			continue
 		}

@@ -280,7 +280,7 @@ func (g *groupTable) merge(i int, c *boundCall, rec arrow.Record) error {
 	defer partial.Release()
 	g.unmeasured += vec.ArraySize(partial)
 	if s := g.distinct[i]; s != nil {
-		s.merge(partial.(*array.List))
+		s.merge(g.ids, partial.(*array.List))
 		return nil
 	}
 	return g.states[i].Merge(g.ids, partial)
@@ -318,7 +318,7 @@ func (g *groupTable) update(i int, c *boundCall, rec arrow.Record) error {
 			continue
 		}
 		if err == nil && g.distinct[i] != nil {
-			err = g.distinct[i].add(ids[at:to], args)
+			err = g.distinct[i].add(ids[at:to], args, g.passes && int(to-at) == g.n)
 		} else if err == nil {
 			err = g.states[i].Update(ids[at:to], args)
 		}
@@ -416,6 +416,11 @@ func (g *groupTable) release() {
 		d.release()
 	}
 	g.dictionaries = nil
+	for _, s := range g.distinct {
+		if s != nil {
+			vec.ReleaseAll(s.passed)
+		}
+	}
 	clear(g.distinct)
 	vec.ReleaseAll(g.passed)
 	g.passed = nil
