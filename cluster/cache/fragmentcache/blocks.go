@@ -11,6 +11,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
+	"github.com/winnowdb/winnow/exec/values/arrowipc"
 	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -19,9 +20,9 @@ import (
 //
 //	counters  a Stats message
 //	layout    for each batch its partition and its number of rows, 4 bytes each
-//	rows      the rows of all batches, as Batch messages
+//	rows      the rows of all batches, as Arrow streams
 //
-// The batches are concatenated because a task often has a few rows for each of many partitions, and each message has a fixed cost.
+// The batches are concatenated because a task often has a few rows for each of many partitions, and each stream has a fixed cost.
 const layoutBytes = 8
 
 // Batch is a part of the output of a task.
@@ -51,9 +52,8 @@ func toBlocks(batches []Batch, stats *winnowpb.Stats) ([][]byte, error) {
 	all := vec.ConcatRecords(memory.DefaultAllocator, records)
 	defer all.Release()
 	err = wire.Encode(all, 0, func(m *winnowpb.Batch) error {
-		block, err := proto.Marshal(m)
-		blocks = append(blocks, block)
-		return err
+		blocks = append(blocks, m.Ipc)
+		return nil
 	})
 	return blocks, err
 }
@@ -88,15 +88,14 @@ func fromBlocks(blocks *diskcache.Blocks) (batches []Batch, stats *winnowpb.Stat
 func readRows(blocks *diskcache.Blocks) (arrow.Record, error) {
 	var records []arrow.Record
 	for {
-		m := &winnowpb.Batch{}
-		err := readMessage(blocks, m)
+		stream, err := blocks.Next()
 		if errors.Is(err, io.EOF) && len(records) > 0 {
 			return vec.ConcatRecords(memory.DefaultAllocator, records), nil
 		}
 		if err != nil {
 			return nil, err
 		}
-		rec, err := wire.Decode(m)
+		rec, err := arrowipc.ReadRecord(stream)
 		if err != nil {
 			return nil, err
 		}

@@ -4,11 +4,12 @@
 //
 // Read Stage first, then Task. Package diskcache has the rules that all keys follow.
 //
-// A task can be cached only if its output depends on nothing but its files (see cacheable). Its key has three parts:
+// A task can be cached only if its output depends on nothing but its files and the rows that are broadcast to its
+// joins (see Cacheable). Its key has three parts:
 //
 //   - The digest of the stage: operators, table definitions, time zone and settings. It leaves out aliases, the IDs of
 //     nodes and the user, so that similar queries share outputs. Row filters and masks are operators, so they are in
-//     it.
+//     it. So are the broadcast rows themselves (see Lookup), which therefore may come from anywhere.
 //   - The filters of the scan (see Task.entry). One that is true for all rows of the split is in the key without the
 //     constants that it compares with. A query over a sliding time window therefore recomputes only the splits at the
 //     edges. The caller determines which filters these are.

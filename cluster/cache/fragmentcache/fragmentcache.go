@@ -39,6 +39,8 @@ type Stage struct {
 	cache   *diskcache.Cache
 	digest  [sha256.Size]byte
 	sources map[uint32]*source
+	// sharesWarnings is set if one task may get a warning that concerns all of them.
+	sharesWarnings bool
 
 	reading sync.Mutex
 	entries map[diskcache.Key]*diskcache.Entry // nil for one that does not exist
@@ -48,16 +50,16 @@ type Stage struct {
 	written int64
 }
 
-// New returns the cache of the tasks of s, or nil if their outputs cannot be cached.
-func New(c *diskcache.Cache, s *winnowpb.Stage, session *winnowpb.Session) (*Stage, error) {
-	if c == nil || !cacheable(s) {
-		return nil, nil
-	}
-	sum, sources, err := digest(s, session)
+// New returns the cache of the tasks of s, which must be Cacheable. lookups has the rows of each of LookupStages.
+func New(c *diskcache.Cache, s *winnowpb.Stage, session *winnowpb.Session, lookups []*Lookup) (*Stage, error) {
+	sum, sources, err := digest(s, session, lookups)
 	if err != nil {
 		return nil, err
 	}
-	return &Stage{cache: c, digest: sum, sources: sources, entries: map[diskcache.Key]*diskcache.Entry{}, writers: map[diskcache.Key]*diskcache.Writer{}}, nil
+	return &Stage{
+		cache: c, digest: sum, sources: sources, sharesWarnings: computesOnLookups(s),
+		entries: map[diskcache.Key]*diskcache.Entry{}, writers: map[diskcache.Key]*diskcache.Writer{},
+	}, nil
 }
 
 // Task is a handle for looking up and storing the cached output of one task.
@@ -137,6 +139,21 @@ func (t *Task) WasHalved() bool {
 func (t *Task) halvedMark() (diskcache.Key, diskcache.Member) {
 	unbounded := slices.Repeat([]skipping.Coverage{skipping.AllRows}, len(t.source.filters))
 	return t.entry(unbounded), diskcache.Member{Name: chain(t.member.Name, 1), Version: t.member.Version}
+}
+
+// NoteWarnings must be called with the counters of each task that has run. If a warning may concern the other tasks
+// too, the stage stores nothing, because a query that reused only those would lack it.
+func (s *Stage) NoteWarnings(stats *winnowpb.Stats) {
+	hasNoFile := func(w warning.Warning) bool { return w.File == "" }
+	if s == nil || !s.sharesWarnings || !slices.ContainsFunc(stats.WarningList(), hasNoFile) {
+		return
+	}
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	for _, w := range s.writers {
+		w.Abort()
+	}
+	s.writers = nil
 }
 
 // Wants reports whether an output of that many bytes is worth caching. stats are the counters of the task.

@@ -149,6 +149,9 @@ func TestSlidingWindowsComputeTheirEdges(t *testing.T) {
 		"select day, min(n), max(url) from t where %s and id <> 4 group by day",
 		"select day, count(distinct id) from t where %s group by day",
 		"select count(distinct id) from t where %s",
+		"select count(*), count(distinct id), sum(distinct n %% 7) from t where %s",
+		"select id %% 2, percentile(id, 0.5), count(distinct id, hour), count(distinct n %% 3) from t where %s group by 1",
+		"select b.k, count(*), count(distinct id) from t join (values (1), (3)) b (k) on id > b.k where %s group by 1",
 		"select percentile(id, 0.5), avg(n) from t where %s",
 		"select id, count(*) from t where %s group by rollup(id)",
 		"select n, url from t where %s order by n desc nulls last limit 3",
@@ -211,13 +214,71 @@ func TestWhatIsTheSameTask(t *testing.T) {
 	a.want(sql, 0)
 }
 
+// teams creates the table teams, and returns a function that replaces its rows.
+func (a *archive) teams() func(rows string) {
+	dir := a.TempDir()
+	file := filepath.Join(dir, "teams.csv")
+	write := func(rows string) {
+		if err := os.WriteFile(file, []byte(rows), 0o644); err != nil {
+			a.Fatal(err)
+		}
+	}
+	a.set("create external table teams (k string, team string) row format delimited fields terminated by ',' " +
+		"location '" + dir + "'")
+	return write
+}
+
+func TestJoinsFollowTheirSmallTables(t *testing.T) {
+	a := newArchive(t)
+	write := a.teams()
+	const teams = "(select cast(k as int) k, team from teams) s"
+	for _, rows := range []string{"3,a\n3,b\n4,a\n\\N,b\n", "3,a\n3,b\n5,a\n\\N,b\n", "3,a\n", ""} {
+		write(rows)
+		for _, sql := range []string{
+			"select team, count(*), avg(n) from t left join " + teams + " on id = k group by 1",
+			"select team, count(*), count(distinct hour) from t join " + teams + " on id = k group by 1",
+			"select count(*) from t where id in (select k from " + teams + " where team = 'a')",
+			"select count(*) from t where not exists (select 1 from " + teams + " where k = id)",
+		} {
+			a.want(sql, 0)
+			if rows != "" { // else an inner join opens no file
+				a.want(sql, days*hours)
+			}
+		}
+	}
+}
+
+func TestBroadcastValuesAreToldApart(t *testing.T) {
+	a := newArchive(t)
+	for _, value := range []string{
+		"double('0.0')", "double('-0.0')", "double(null)", "true", "false", "array('a', '')", "array('', 'a')",
+		"array('a', null)", "map(1, 2, 3, 4)", "map(3, 4, 1, 2)", "struct(1, 2.5)", "struct(1, 2.6)",
+		"timestamp '2024-01-01 00:00:00'", "timestamp '2024-01-01 00:00:01'",
+	} {
+		sql := "select any_value(v) from t join (values (1, " + value + "), (99, null)) s (k, v) on id = k"
+		a.want(sql, 0)
+		a.want(sql, days*hours)
+	}
+}
+
+func TestWarningsAboutSmallTablesAreRepeated(t *testing.T) {
+	a := newArchive(t)
+	a.teams()("3,a\n4x,b\n")
+	for first := range days {
+		_, stats := a.must(a.cached, fmt.Sprint("select count(*) from t join teams on id = k where day > ", first))
+		if !strings.Contains(fmt.Sprint(stats.CodedWarnings), "4x") {
+			t.Errorf("after day %d, the warnings are %v", first, stats.CodedWarnings)
+		}
+	}
+}
+
 func TestWhatIsNotKept(t *testing.T) {
 	a := newArchive(t)
 	for _, sql := range []string{
 		"select n from t where n = 7010",
 		"select count(*) from t where rand() < 2",
 		"select count(*) from t tablesample (bucket 1 out of 2 on id)",
-		"select count(*) from t a join (select 1 as id) b on a.id > b.id",
+		"select count(*) from t a full join (select 1 as id) b on a.id = b.id",
 		"select max(c) from (select n, url, count(*) c from t group by n, url) x", // too large
 	} {
 		a.want(sql, 0)

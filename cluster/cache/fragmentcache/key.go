@@ -23,19 +23,22 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// cacheable reports whether the output of each task of s depends only on its files, and is likely to be small.
-func cacheable(s *winnowpb.Stage) bool {
+// Cacheable reports whether the output of each task of s depends only on its files and on the rows of LookupStages,
+// and is likely to be small.
+func Cacheable(s *winnowpb.Stage) bool {
 	if s.Tasks != 0 || s.Limited || slices.ContainsFunc(s.Scans, func(src *winnowpb.ScanSource) bool { return src.SampleBytes > 0 }) {
 		return false
 	}
 	return onlyFiles(s.Root) && reduces(s.Root) && resultcache.Repeatable(s.Root)
 }
 
-// onlyFiles reports whether n reads its files completely and depends on no other input.
+// onlyFiles reports whether n reads its files completely and depends on no other input but broadcasts.
 func onlyFiles(n *winnowpb.Node) bool {
 	switch op := n.Op.(type) {
 	case *winnowpb.Node_Scan:
 		return op.Scan.Limit == 0
+	case *winnowpb.Node_Join:
+		return op.Join.BroadcastRight && onlyFiles(n.Inputs[0])
 	case *winnowpb.Node_Aggregate:
 		if len(op.Aggregate.Always) > 0 { // which task returns that group depends on its index
 			return false
@@ -62,7 +65,7 @@ type source struct {
 
 // digest returns a hash of everything that determines the output of a task of s, with two exceptions: the task's files, and the comparison constants in
 // scan filters. It also returns the scans, keyed by ID.
-func digest(s *winnowpb.Stage, session *winnowpb.Session) (sum [sha256.Size]byte, sources map[uint32]*source, err error) {
+func digest(s *winnowpb.Stage, session *winnowpb.Session, lookups []*Lookup) (sum [sha256.Size]byte, sources map[uint32]*source, err error) {
 	relevant, err := relevantOf(session)
 	if err != nil {
 		return sum, nil, err
@@ -73,6 +76,8 @@ func digest(s *winnowpb.Stage, session *winnowpb.Session) (sum [sha256.Size]byte
 		switch m := m.(type) {
 		case *winnowpb.Expr:
 			m.Name = ""
+		case *winnowpb.Exchange:
+			m.Stage = 0
 		case *winnowpb.Node:
 			if m.Id = 0; m.GetScan() != nil { // the names of its columns are in warnings
 				scans = append(scans, m.GetScan())
@@ -85,6 +90,9 @@ func digest(s *winnowpb.Stage, session *winnowpb.Session) (sum [sha256.Size]byte
 		return true
 	})
 	h := sha256.New()
+	for _, l := range lookups {
+		h.Write(l.hash.Sum(nil))
+	}
 	sources = map[uint32]*source{}
 	for i, spec := range scans {
 		src := &source{spec: proto.CloneOf(spec), ordinal: i}

@@ -167,6 +167,7 @@ func (q *Query) won(a *attempt, r result, rerun bool) error {
 	}
 	if !rerun {
 		it.keepSummaries(r.stats)
+		it.stage.fragments.NoteWarnings(r.stats)
 		err := q.count(it, r.stats, splits.StoredBytes(it.splits...))
 		if err == nil && q.cfg.Read != nil {
 			err = q.cfg.Read(r.stats.GetBytesRead())

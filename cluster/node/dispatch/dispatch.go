@@ -115,6 +115,7 @@ func New(plan *winnowpb.Plan, cfg Config) *Query {
 	q.store = exchange.NewStore(cfg.Machine, q.budget)
 	q.x = newRootInputs(plan, q.store)
 	q.q = newQueue(newStages(plan, cfg.Remote), cfg.MaxAttempts, time.Now, q)
+	q.findCacheable(q.q.stages)
 	q.x.drained = q.q.fill
 	return q
 }

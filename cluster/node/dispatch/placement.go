@@ -28,7 +28,7 @@ func (a *attempt) returnBytes() *int64 {
 	if s.returned {
 		return nil
 	}
-	a.taken = min(smallOutput, s.allowance)
+	a.taken = min(s.taskAllowance, s.allowance)
 	s.allowance -= a.taken
 	if a.task.committed {
 		return proto.Int64(a.taken)

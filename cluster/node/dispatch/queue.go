@@ -236,6 +236,21 @@ func (q *queue) outputBytes(s *stageState) int64 {
 	return s.bytes
 }
 
+// outputsHere returns the IDs of the outputs of s in the order of its tasks, if all are stored in this process.
+func (q *queue) outputsHere(s *stageState) (ids []uint32, ok bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for _, it := range s.tasks {
+		if it.output.link != nil {
+			return nil, false
+		}
+		if it.output.bytes > 0 {
+			ids = append(ids, it.output.id)
+		}
+	}
+	return ids, s.open == 0 && len(s.lost) == 0
+}
+
 // underWay returns the combined progress of the running tasks and the number of their splits. It omits tasks that have been committed before, because
 // those are already counted.
 func (q *queue) underWay() (sum op.Progress, splits int) {

@@ -7,18 +7,59 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// fragments returns the fragment cache for the task outputs of stage s, or nil if they are not cached.
-func (q *Query) fragments(s *winnowpb.Stage) (*fragmentcache.Stage, error) {
-	if !q.cfg.Fragments || q.cfg.Analyze {
+// findCacheable marks the stages whose outputs may be cached. It has workers return the broadcast inputs of these
+// stages, because their rows are a part of the cache key.
+func (q *Query) findCacheable(stages []*stageState) {
+	if !q.cfg.Fragments || q.cfg.Analyze || q.cfg.Cache == nil {
+		return
+	}
+	for _, s := range stages {
+		s.cacheable = fragmentcache.Cacheable(s.Stage)
+		for _, in := range s.inputs {
+			if s.cacheable && in.allowance > 0 {
+				in.allowance, in.taskAllowance = lookupTasks*fragmentcache.LargestLookup, fragmentcache.LargestLookup
+			}
+		}
+	}
+}
+
+// lookupTasks is the number of tasks of a broadcast input that can run at once and still return their outputs.
+const lookupTasks = 64
+
+// fragments returns the fragment cache for the task outputs of stage s, or nil if they are not cached. The inputs of s
+// must be complete.
+func (q *Query) fragments(s *stageState) (*fragmentcache.Stage, error) {
+	if !s.cacheable {
 		return nil, nil
 	}
-	return fragmentcache.New(q.cfg.Cache, s, q.plan.Session)
+	var lookups []*fragmentcache.Lookup
+	for _, id := range fragmentcache.LookupStages(s.Stage) {
+		l, err := q.lookup(q.q.stages[id])
+		if l == nil {
+			return nil, err
+		}
+		lookups = append(lookups, l)
+	}
+	return fragmentcache.New(q.cfg.Cache, s.Stage, q.plan.Session, lookups)
+}
+
+// lookup returns the digest of the rows of a complete stage, or nil if they are too many or not in this process.
+func (q *Query) lookup(s *stageState) (*fragmentcache.Lookup, error) {
+	ids, allHere := q.q.outputsHere(s)
+	if !allHere || q.q.outputBytes(s) > fragmentcache.LargestLookup {
+		return nil, nil
+	}
+	l := fragmentcache.NewLookup()
+	if err := q.store.Each(ids, 0, l.Add); err != nil {
+		return nil, err
+	}
+	return l, nil
 }
 
 // reuse commits the output of a task from the fragment cache. It returns false if the task has to run.
-func (q *Query) reuse(it *taskState, outputs *fragmentcache.Stage) (bool, error) {
+func (q *Query) reuse(it *taskState) (bool, error) {
 	if len(it.splits) == 1 {
-		it.cached = outputs.Task(it.splits[0])
+		it.cached = it.stage.fragments.Task(it.splits[0])
 	}
 	if it.cached == nil {
 		return false, nil

@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/winnowdb/winnow/cluster/cache/fragmentcache"
 	"github.com/winnowdb/winnow/cluster/files/skipping"
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/cluster/wire"
@@ -18,7 +17,6 @@ type taskMaker struct {
 	stage    *stageState
 	src      *winnowpb.ScanSource
 	skip     *skipping.Scan
-	outputs  *fragmentcache.Stage
 	balance  *balance
 	listing  splits.Listing
 	ahead    bool   // what the tasks read is announced before they begin
@@ -113,7 +111,7 @@ func (m *taskMaker) release(ctx context.Context, all bool) error {
 // add queues the tasks that read l, except for those whose output is in the fragment cache.
 func (m *taskMaker) add(ctx context.Context, l load, order *sequence) error {
 	it := &taskState{stage: m.stage, index: m.index, splits: l.splits, reads: l.reads, skip: m.skip, order: order}
-	reused, err := m.q.reuse(it, m.outputs)
+	reused, err := m.q.reuse(it)
 	if err != nil {
 		return err
 	}

@@ -6,7 +6,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/winnowdb/winnow/cluster/cache/fragmentcache"
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -21,12 +20,12 @@ func (q *Query) stage(ctx context.Context, s *stageState) error {
 		}
 	}
 	if s.Tasks == 0 {
-		outputs, err := q.fragments(s.Stage)
-		if err != nil {
+		var err error
+		if s.fragments, err = q.fragments(s); err != nil {
 			return err
 		}
-		defer outputs.Close()
-		if err := q.scanTasks(ctx, s, outputs); err != nil {
+		defer s.fragments.Close()
+		if err := q.scanTasks(ctx, s); err != nil {
 			return err
 		}
 	}
@@ -38,7 +37,7 @@ func (q *Query) stage(ctx context.Context, s *stageState) error {
 }
 
 // scanTasks creates tasks from the splits while the listing continues.
-func (q *Query) scanTasks(ctx context.Context, s *stageState, outputs *fragmentcache.Stage) error {
+func (q *Query) scanTasks(ctx context.Context, s *stageState) error {
 	var index uint32
 	common := q.newBalance(s)
 	for _, src := range s.Scans {
@@ -49,7 +48,7 @@ func (q *Query) scanTasks(ctx context.Context, s *stageState, outputs *fragmentc
 		}
 		spec := wire.ScanNode(s.Stage, src).GetScan()
 		m := &taskMaker{
-			q: q, stage: s, src: src, skip: skip, outputs: outputs, balance: common.forScan(src, spec),
+			q: q, stage: s, src: src, skip: skip, balance: common.forScan(src, spec),
 			ahead: q.readsAll(s, spec), overlaps: q.mayOverlap(s, spec), least: q.leastTaskBytes(s), index: index,
 		}
 		out := make(chan *winnowpb.Split, 64)

@@ -15,11 +15,14 @@ import (
 // stageState is the scheduling state of a stage other than the root. The fields declared after the channel "whole" are guarded by the queue's mutex.
 type stageState struct {
 	*winnowpb.Stage
-	message         *winnowpb.Stage // as its tasks get it
-	inputs, readers []*stageState   // without the root
-	returned        bool            // workers return all its outputs: see mustReturn
-	outside         bool            // its tasks call services or commands, so their time does not follow from their size
-	whole           chan struct{}   // closed when it is sealed, and each of its tasks has been committed once
+	message         *winnowpb.Stage      // as its tasks get it
+	inputs, readers []*stageState        // without the root
+	returned        bool                 // workers return all its outputs: see mustReturn
+	outside         bool                 // its tasks call services or commands, so their time does not follow from their size
+	cacheable       bool                 // see findCacheable
+	fragments       *fragmentcache.Stage // set before its tasks are made; nil: their outputs are not cached
+	taskAllowance   int64                // see smallOutput
+	whole           chan struct{}        // closed when it is sealed, and each of its tasks has been committed once
 
 	tasks       []*taskState
 	sealed      bool // no more tasks are added
@@ -57,7 +60,7 @@ func newStages(plan *winnowpb.Plan, remote *Remote) []*stageState {
 	for _, s := range stages {
 		s.returned, s.outside = s.returned || mustReturn(s.Stage), callsOutside(s.Root)
 		if !remote.KeepSmall {
-			s.allowance = smallOutputs
+			s.allowance, s.taskAllowance = smallOutputs, smallOutput
 		}
 	}
 	return stages

@@ -10,6 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/proto/budget"
@@ -75,6 +77,19 @@ func (s *Store) output(id uint32) (*Output, error) {
 		return o, nil
 	}
 	return nil, errGone
+}
+
+// Each calls f with the batches of one partition of the published outputs with these IDs.
+func (s *Store) Each(ids []uint32, partition uint32, f func(arrow.Record)) error {
+	r := reader{in: &Inputs{Store: s}, partition: partition, own: ids}
+	for {
+		rec, err := r.nextOwn()
+		if rec == nil {
+			return err
+		}
+		f(rec)
+		rec.Release()
+	}
 }
 
 var errGone = diag.Errorf(diag.Lost, "the output of a task is no longer available")

@@ -19,7 +19,8 @@ import (
 // ReadRecord decodes an Arrow IPC stream that consists of a schema and one record batch. It validates the data, so reading the record's values cannot
 // panic, whatever b contains. The caller must release the record.
 func ReadRecord(b []byte) (rec arrow.Record, err error) {
-	if err := checkStream(b); err != nil {
+	list, err := checkStream(b)
+	if err != nil {
 		return nil, err
 	}
 	defer func() {
@@ -27,7 +28,7 @@ func ReadRecord(b []byte) (rec arrow.Record, err error) {
 			rec, err = nil, fmt.Errorf("cannot read the Arrow stream: %v", r)
 		}
 	}()
-	r, err := ipc.NewReader(bytes.NewReader(b), ipc.WithAllocator(memory.DefaultAllocator))
+	r, err := ipc.NewReaderFromMessageReader(&list, ipc.WithAllocator(memory.DefaultAllocator))
 	if err != nil {
 		return nil, err
 	}
@@ -49,34 +50,51 @@ func ReadRecord(b []byte) (rec arrow.Record, err error) {
 // continuation is the marker at the start of each message in an Arrow IPC stream. The length of the message header follows it.
 const continuation = 0xffffffff
 
-// checkStream checks each message of an IPC stream up to its end mark.
-func checkStream(b []byte) error {
+// messageList is an ipc.MessageReader. Unlike Arrow's own, it does not copy a message before its buffers are copied.
+type messageList [][2][]byte // header and body
+
+func (*messageList) Retain()  {}
+func (*messageList) Release() {}
+
+func (m *messageList) Message() (*ipc.Message, error) {
+	if len(*m) == 0 {
+		return nil, io.EOF
+	}
+	next := (*m)[0]
+	*m = (*m)[1:]
+	header := bytes.Clone(next[0]) // the schema may refer to it
+	return ipc.NewMessage(memory.NewBufferBytes(header), memory.NewBufferBytes(next[1])), nil
+}
+
+// checkStream checks and returns each message of an IPC stream up to its end mark.
+func checkStream(b []byte) (list messageList, _ error) {
 	var k Checker
 	for len(b) > 0 {
 		if len(b) < 8 || binary.LittleEndian.Uint32(b) != continuation {
-			return fmt.Errorf("invalid Arrow stream: a message does not begin with the expected marker")
+			return nil, fmt.Errorf("invalid Arrow stream: a message does not begin with the expected marker")
 		}
 		size := int64(binary.LittleEndian.Uint32(b[4:]))
 		b = b[8:]
 		if size == 0 {
-			return nil
+			return list, nil
 		}
 		if size > int64(len(b)) {
-			return fmt.Errorf("truncated Arrow stream: a header declares %d bytes, but only %d follow", size, len(b))
+			return nil, fmt.Errorf("truncated Arrow stream: a header declares %d bytes, but only %d follow", size, len(b))
 		}
 		header := b[:size]
 		b = b[size:]
 		body, err := bodyLength(header)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if body < 0 || body > int64(len(b)) {
-			return fmt.Errorf("truncated Arrow stream: a message declares %d bytes, but only %d follow", body, len(b))
+			return nil, fmt.Errorf("truncated Arrow stream: a message declares %d bytes, but only %d follow", body, len(b))
 		}
 		if err := k.Message(header, b[:body]); err != nil {
-			return err
+			return nil, err
 		}
+		list = append(list, [2][]byte{header, b[:body]})
 		b = b[body:]
 	}
-	return nil
+	return list, nil
 }
