@@ -78,8 +78,8 @@ func (t *Table) storeAt(k *Keys, rows []int32, first int) {
 // longBytes returns the total length of the strings that are not stored inline.
 func (k *Keys) longBytes() (total int) {
 	for _, c := range k.columns {
-		for i := 1; i < len(c.offsets); i++ {
-			n := int(c.offsets[i] - c.offsets[i-1])
+		for i, end := range c.ends {
+			n := int(end - c.starts[i])
 			total += n * one(n > maxInline)
 		}
 	}

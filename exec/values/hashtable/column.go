@@ -113,9 +113,9 @@ func gather[T any, I int32 | uint32](to, from []T, rows []I) {
 }
 
 func addStrings(to []pair, from *keyColumn, rows []int32, long *arena) {
-	offsets, data := from.offsets, from.data
+	starts, ends, data := from.starts, from.ends, from.data
 	for j, i := range rows {
-		at, end := int(offsets[i]), int(offsets[i+1])
+		at, end := int(starts[i]), int(ends[i])
 		switch n := end - at; {
 		case n > maxInline:
 			to[j] = pair{long.add(data[at:end]), longString | uint64(n)}
@@ -167,12 +167,12 @@ func compareValues[T comparable](s *step, keys, values []T) {
 
 func compareStrings(s *step, keys []pair, from *keyColumn, long *arena) {
 	var later rowList
-	offsets, data, k := from.offsets[s.from:], from.data, 0
+	starts, ends, data, k := from.starts[s.from:], from.ends[s.from:], from.data, 0
 	for _, i := range s.matched.all() {
 		s.pairs[i] = keys[s.numbers[i]]
 	}
 	for _, i := range s.matched.all() {
-		at, end, p := int(offsets[i]), int(offsets[int(i)+1]), s.pairs[i]
+		at, end, p := int(starts[i]), int(ends[i]), s.pairs[i]
 		var equal bool
 		switch n := end - at; {
 		case n > maxInline:
@@ -198,7 +198,7 @@ func compareStrings(s *step, keys []pair, from *keyColumn, long *arena) {
 		s.touched = sum
 	}
 	for _, i := range later.rows[:k] {
-		if string(long.at(s.pairs[i])) != string(data[offsets[i]:offsets[int(i)+1]]) {
+		if string(long.at(s.pairs[i])) != string(data[starts[i]:ends[i]]) {
 			s.reject(i)
 		}
 	}

@@ -7,40 +7,64 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 )
 
-// denseIndex maps an integer key to its key number through an array indexed by the key's offset from the smallest key. It needs no hashing and no
-// comparisons, and sorted keys access the array sequentially.
+// denseIndex maps a key of integers to its number through an array that has a dimension for each column. It needs no
+// hashing and no comparisons, and sorted keys access the array sequentially.
 type denseIndex struct {
-	// numbers has the number of each key plus one, or 0. The last two entries are for keys outside of the range, always 0, and for NULL.
-	numbers []uint32
-	base    int64 // the key of the first entry
-	retryAt int   // a table that uses slots considers the index again when it has so many keys
+	numbers []uint32 // the number of each key plus one, or 0
+	axes    []axis
+	retryAt int // a table that uses slots considers the index again when it has so many keys
 }
 
+// axis is a dimension of a denseIndex. The positions of its values are followed by one for all values outside of the
+// range, whose entries stay 0, and one for NULL.
+type axis struct {
+	base int64 // the first value
+	size uint64
+}
+
+func (a axis) positions() uint64 { return a.size + 2 }
+
 const (
-	// The range of the keys may be up to minDense, or densePerKey per key, but never more than maxDense.
-	minDense    = 1 << 12
-	densePerKey = 16
-	maxDense    = 1 << 28
+	// An index may have minDense entries, or densePerKey per key of one column, but never more than maxDense.
+	minDense    = 7 << 10
+	densePerKey = 28
+	maxDense    = 7 << 26
+	// denseSample is the number of rows that rule out an index for most keys that are too far apart.
+	denseSample = 64
 )
 
 // insertDense implements Insert with the dense index. It returns false if the dense index cannot be used and the keys must be inserted into the hash
 // slots.
 func (t *Table) insertDense(k *Keys, ids []uint32) bool {
-	if len(k.columns) != 1 || k.columns[0].width == stringWidth || k.columns[0].width > 8 {
+	d := &t.dense
+	if len(d.numbers) == 0 && (t.count < d.retryAt || !k.areIntegers()) {
 		return false
 	}
-	d, c := &t.dense, &k.columns[0]
-	if len(d.numbers) == 0 && t.count < d.retryAt {
-		return false
-	}
-	if len(d.numbers) == 0 || !d.locate(c, ids) {
-		if !t.reindex(c, k.rows) {
+	if len(d.numbers) == 0 || !d.locate(k.columns, ids) {
+		if !t.reindex(k) {
 			return false
 		}
-		d.locate(c, ids)
+		d.locate(k.columns, ids)
 	}
-	numbers, fresh, count, n := d.numbers, t.fresh[:len(ids)+1], uint32(t.count), 0
-	for i, at := range ids {
+	t.fresh = t.fresh[:numberEntries(ids, d.numbers, t.fresh[:len(ids)], uint32(t.count))]
+	t.store(k, t.fresh)
+	return true
+}
+
+func (k *Keys) areIntegers() bool {
+	for c := range k.columns {
+		if width := k.columns[c].width; width == stringWidth || width > 8 {
+			return false
+		}
+	}
+	return len(k.columns) > 0
+}
+
+// numberEntries replaces each entry by its number. The n rows in fresh have got new ones, from count on.
+//
+//go:noinline
+func numberEntries(entries, numbers []uint32, fresh []int32, count uint32) (n int) {
+	for i, at := range entries {
 		number := numbers[at]
 		if number == 0 {
 			fresh[n] = int32(i)
@@ -48,49 +72,75 @@ func (t *Table) insertDense(k *Keys, ids []uint32) bool {
 			number = count + uint32(n)
 			numbers[at] = number
 		}
-		ids[i] = number - 1
+		entries[i] = number - 1
 	}
-	t.fresh = fresh[:n]
-	t.store(k, t.fresh)
-	return true
+	return n
 }
 
-// reindex rebuilds the dense index so that it covers both the stored keys and the keys in c. If the range of the keys is too wide, it builds the hash
+// reindex rebuilds the dense index so that it covers both the stored keys and k. If the range of the keys is too wide, it builds the hash
 // slots instead and returns false.
-func (t *Table) reindex(c *keyColumn, rows int) bool {
-	d, stored := &t.dense, keyColumn{width: c.width, data: t.columns[0].data, null: as[int8](t.columns[0].null)}
-	least, most := stored.bounds(c.bounds(math.MaxInt64, math.MinInt64))
-	if least > most { // only NULLs
-		least, most = 0, 0
+func (t *Table) reindex(k *Keys) bool {
+	d, stored, sample := &t.dense, make([]keyColumn, len(k.columns)), slices.Clone(k.columns)
+	for c, col := range t.columns {
+		width := k.columns[c].width
+		stored[c] = keyColumn{width: width, data: col.data, null: as[int8](col.null)}
+		sample[c].data = sample[c].data[:width*min(k.rows, denseSample)]
 	}
-	span := uint64(most - least)
-	if span >= uint64(min(maxDense, max(minDense, densePerKey*(t.count+rows)))) {
-		d.retryAt = 2 * (t.count + rows)
+	limit := uint64(min(maxDense, max(minDense, densePerKey*(t.count+k.rows)/len(stored))))
+	size := d.cover(limit, sample)
+	if size <= limit {
+		size = d.cover(limit, k.columns, stored)
+	}
+	if size > limit {
+		d.retryAt = 2 * (t.count + k.rows)
 		if len(d.numbers) > 0 {
 			d.numbers = d.numbers[:0]
-			t.hashStored(&stored)
+			t.hashStored(stored)
 		}
 		return false
 	}
-	// Spare entries on both sides make the range grow by a factor each time. The base may wrap around, as the distances from it do.
-	below, above := span/4+1, span/2+1
-	d.base, d.numbers = least-int64(below), zeroed(d.numbers, int(below+span+above+2))
+	d.numbers = zeroed(d.numbers, int(size))
 	if t.count == 0 {
 		return true
 	}
 	t.slots = t.slots[:0]
 	entries := make([]uint32, t.count)
-	d.locate(&stored, entries)
+	d.locate(stored, entries)
 	for number, at := range entries {
 		d.numbers[at] = uint32(number + 1)
 	}
 	return true
 }
 
-// hashStored inserts the keys already stored in the table into the hash slots. c is the table's only key column.
-func (t *Table) hashStored(c *keyColumn) {
+// cover sets the axes for the given keys, and returns the number of entries. It stops once that exceeds limit.
+func (d *denseIndex) cover(limit uint64, keys ...[]keyColumn) (size uint64) {
+	columns := len(keys[0])
+	d.axes, size = d.axes[:0], 1
+	for c := 0; c < columns && size <= limit; c++ {
+		least, most := int64(math.MaxInt64), int64(math.MinInt64)
+		for _, some := range keys {
+			least, most = some[c].bounds(least, most)
+		}
+		if least > most { // only NULLs
+			least, most = 0, 0
+		}
+		// Spare positions on both sides make the range grow by a factor each time. The base may wrap around, as the
+		// distances from it do.
+		span := min(uint64(most-least), limit) + 1
+		spare := span / uint64(2*columns)
+		a := axis{base: least - int64(spare/2), size: spare/2 + span + spare}
+		d.axes = append(d.axes, a)
+		size *= a.positions()
+	}
+	return size
+}
+
+// hashStored inserts the keys already stored in the table into the hash slots.
+func (t *Table) hashStored(stored []keyColumn) {
 	entries := make([]uint64, t.count)
-	c.hash(entries)
+	for c := range stored {
+		stored[c].hash(entries)
+	}
 	for number, h := range entries {
 		entries[number] = h>>32<<32 | uint64(number+1)
 	}
@@ -99,38 +149,53 @@ func (t *Table) hashStored(c *keyColumn) {
 }
 
 // find implements Table.Find for the dense index.
-func (d *denseIndex) find(c *keyColumn, ids []int32) {
+func (d *denseIndex) find(columns []keyColumn, ids []int32) {
 	entries := arrow.GetData[uint32](arrow.GetBytes(ids))
-	d.locate(c, entries)
+	d.locate(columns, entries)
 	numbers := d.numbers
 	for i, at := range entries {
 		entries[i] = numbers[at] - 1
 	}
 }
 
-// locate sets entries[i] to the index in d.numbers for row i of c. It reports whether all keys are within the range that d covers.
-func (d *denseIndex) locate(c *keyColumn, entries []uint32) bool {
-	outside := uint32(len(d.numbers) - 2)
-	switch c.width {
-	case 1:
-		distances(entries, as[int8](c.data), d.base, outside)
-	case 2:
-		distances(entries, as[int16](c.data), d.base, outside)
-	case 4:
-		distances(entries, as[int32](c.data), d.base, outside)
-	default:
-		distances(entries, as[int64](c.data), d.base, outside)
+// locate sets entries[i] to the index in d.numbers for row i. It reports whether all keys are within the range that d covers.
+func (d *denseIndex) locate(columns []keyColumn, entries []uint32) bool {
+	covered := true
+	for c, a := range d.axes {
+		scale, last := uint32(a.positions())*uint32(one(c > 0)), uint64(0)
+		switch col := &columns[c]; col.width {
+		case 1:
+			last = addPositions(entries, scale, as[int8](col.data), col.null, a)
+		case 2:
+			last = addPositions(entries, scale, as[int16](col.data), col.null, a)
+		case 4:
+			last = addPositions(entries, scale, as[int32](col.data), col.null, a)
+		default:
+			last = addPositions(entries, scale, as[int64](col.data), col.null, a)
+		}
+		covered = covered && last < a.size
 	}
-	for i, is := range c.null {
-		entries[i] = max(entries[i], (outside+1)*uint32(is))
-	}
-	return !slices.Contains(entries, outside)
+	return covered
 }
 
-func distances[T integer](to []uint32, keys []T, base int64, most uint32) {
-	for i, v := range keys[:len(to)] {
-		to[i] = uint32(min(uint64(int64(v)-base), uint64(most)))
+// addPositions multiplies each entry by scale and adds the position of its key. It returns the last position of a value.
+func addPositions[T integer](entries []uint32, scale uint32, keys []T, null []int8, a axis) (last uint64) {
+	keys = keys[:len(entries)]
+	if len(null) == 0 {
+		for i, v := range keys {
+			at := min(uint64(int64(v)-a.base), a.size)
+			entries[i] = entries[i]*scale + uint32(at)
+			last = max(last, at)
+		}
+		return last
 	}
+	for i, is := range null[:len(entries)] {
+		isNull := uint64(-int64(is))
+		at := min(uint64(int64(keys[i])-a.base), a.size) &^ isNull
+		entries[i] = entries[i]*scale + uint32(at|(a.size+1)&isNull)
+		last = max(last, at)
+	}
+	return last
 }
 
 // bounds widens the range [least, most] to include all non-NULL values of c and returns the new range.

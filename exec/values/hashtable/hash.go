@@ -26,9 +26,10 @@ func hashPairs(hashes []uint64, values []pair) {
 	}
 }
 
-func hashStrings(hashes []uint64, offsets []int32, data []byte) {
-	from := int(offsets[0])
-	for i, end := range offsets[1 : len(hashes)+1] {
+func hashStrings(hashes []uint64, starts, ends []int32, data []byte) {
+	starts = starts[:len(hashes)]
+	for i, end := range ends[:len(hashes)] {
+		from := int(starts[i])
 		var p pair
 		switch n := int(end) - from; {
 		case n > maxInline:
@@ -38,7 +39,7 @@ func hashStrings(hashes []uint64, offsets []int32, data []byte) {
 		default:
 			p = inlineCopy(data[from:end])
 		}
-		hashes[i], from = wordsHash(hashes[i], p.a, p.b), int(end)
+		hashes[i] = wordsHash(hashes[i], p.a, p.b)
 	}
 }
 

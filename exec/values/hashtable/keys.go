@@ -19,14 +19,20 @@ type Keys struct {
 	columns []keyColumn
 	hashes  []uint64
 	hashed  bool
+
+	freshHashed bool // see freshHashes
+	runs        runs
+	some        *Keys     // buffer of subset
+	whole       keyColumn // buffer of SetSelected
 }
 
 // keyColumn is a key column normalized so that equal values have equal bytes. A NULL is stored as zero or as the empty string.
 type keyColumn struct {
-	width   int     // bytes of a value, or stringWidth
-	data    []byte  // the values
-	offsets []int32 // of strings in data
-	null    []int8  // 1 for each NULL; empty: there is none
+	width  int     // bytes of a value, or stringWidth
+	data   []byte  // the values
+	starts []int32 // of strings in data
+	ends   []int32
+	null   []int8 // 1 for each NULL; empty: there is none
 
 	// Memory for values that cannot be used as they are.
 	ownData    []byte
@@ -51,14 +57,11 @@ func as[T integer | pair](b []byte) []T {
 }
 
 // Set replaces the keys with the n rows of cols. Their hashes are computed later, and only if a table needs them.
-func (k *Keys) Set(cols []arrow.Array, n int) {
-	k.rows, k.hashed, k.columns = n, false, vec.Sized(k.columns, len(cols))
-	if n == 0 {
-		return
-	}
-	for c, col := range cols {
-		k.columns[c].set(col, n)
-	}
+func (k *Keys) Set(cols []arrow.Array, n int) { k.SetSelected(cols, nil, n) }
+
+func (k *Keys) reset(columns, rows int) {
+	k.rows, k.columns = rows, vec.Sized(k.columns, columns)
+	k.hashed, k.freshHashed = false, false
 }
 
 // Hash replaces the keys with the n rows of cols and returns their hashes.
@@ -83,7 +86,7 @@ func (k *Keys) Hashes() []uint64 {
 func (c *keyColumn) hash(hashes []uint64) {
 	switch c.width {
 	case stringWidth:
-		hashStrings(hashes, c.offsets, c.data)
+		hashStrings(hashes, c.starts, c.ends, c.data)
 	case 1:
 		hashNumbers(hashes, as[int8](c.data))
 	case 2:
@@ -181,29 +184,31 @@ func zeroNulls[T integer](to, from []T, null []int8) {
 func (c *keyColumn) setStrings(d arrow.ArrayData, n int) {
 	c.width, c.data = stringWidth, nil
 	if d.NullN() == d.Len() { // an array of NULLs may lack offsets
-		c.ownOffsets = vec.Zeroed(c.ownOffsets, n+1)
-		c.offsets = c.ownOffsets
+		c.ownOffsets = vec.Zeroed(c.ownOffsets, n)
+		c.starts, c.ends = c.ownOffsets, c.ownOffsets
 		return
 	}
+	offsets := arrow.GetOffsets[int32](d, 1)
+	c.data, c.starts, c.ends = stringBytes(d), offsets[:n], offsets[1:n+1]
+	if len(c.null) > 0 {
+		c.ownOffsets = vec.Sized(c.ownOffsets, n)
+		emptyNulls(c.ownOffsets, c.starts, c.ends, c.null)
+		c.ends = c.ownOffsets
+	}
+}
+
+func stringBytes(d arrow.ArrayData) []byte {
 	if b := d.Buffers()[2]; b != nil {
-		c.data = b.Bytes()
+		return b.Bytes()
 	}
-	c.offsets = arrow.GetOffsets[int32](d, 1)[:n+1]
-	hidden := int32(0) // bytes of NULLs
-	for i, is := range c.null {
-		hidden += (c.offsets[i+1] - c.offsets[i]) * int32(is)
+	return nil
+}
+
+// emptyNulls copies the ends of strings, and cuts off the bytes that NULLs hide.
+func emptyNulls(to, starts, ends []int32, null []int8) {
+	for i, is := range null {
+		to[i] = ends[i] - (ends[i]-starts[i])*int32(is)
 	}
-	if hidden == 0 {
-		return
-	}
-	c.ownData, c.ownOffsets = c.ownData[:0], append(c.ownOffsets[:0], 0)
-	for i, is := range c.null {
-		if is == 0 {
-			c.ownData = append(c.ownData, c.data[c.offsets[i]:c.offsets[i+1]]...)
-		}
-		c.ownOffsets = append(c.ownOffsets, int32(len(c.ownData)))
-	}
-	c.data, c.offsets = c.ownData, c.ownOffsets
 }
 
 func (c *keyColumn) setInstants(col arrow.Array, n int) {
@@ -227,7 +232,8 @@ func (c *keyColumn) setNested(col arrow.Array, n int) {
 	for i, end := range c.nested.Ends {
 		c.ownOffsets[i] = int32(end)
 	}
-	c.width, c.data, c.offsets, c.null = stringWidth, c.nested.Data, c.ownOffsets, c.null[:0]
+	c.width, c.data, c.null = stringWidth, c.nested.Data, c.null[:0]
+	c.starts, c.ends = c.ownOffsets[:n], c.ownOffsets[1:]
 }
 
 // one returns 1 for true and 0 for false, without a branch.

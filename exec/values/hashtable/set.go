@@ -33,8 +33,11 @@ type firstValues struct {
 const smallChunk = 16 << 10
 
 // Add inserts the rows of cols, with the same results as Table.Insert. The number of rows is len(ids).
-func (s *Set) Add(cols []arrow.Array, ids []uint32) []int32 {
-	s.keys.Set(cols, len(ids))
+func (s *Set) Add(cols []arrow.Array, ids []uint32) []int32 { return s.AddSelected(cols, nil, ids) }
+
+// AddSelected is Add for the rows that Keys.SetSelected describes. Only columns of strings may be selected.
+func (s *Set) AddSelected(cols []arrow.Array, rows [][]int32, ids []uint32) []int32 {
+	s.keys.SetSelected(cols, rows, len(ids))
 	fresh := s.table.Insert(&s.keys, ids)
 	if len(fresh) == 0 {
 		return fresh
@@ -69,10 +72,14 @@ func (f *firstValues) add(a arrow.Array) {
 	f.chunks = append(f.chunks, a)
 }
 
-// Hashes returns the hashes of the rows passed to the last call of Add. The columns passed to that call must not have been released.
-func (s *Set) Hashes() []uint64 { return s.keys.Hashes() }
+// Hashes has an entry for each row of the last call of Add, which is its hash if the row was new.
+// The columns passed to that call must not have been released.
+func (s *Set) Hashes() []uint64 { return s.keys.freshHashes(s.table.fresh) }
 
-// AlwaysHash disables the dense index of the underlying table; see Table.AlwaysHash.
+// IsDense reports whether the rows so far are integers that are found without hashing.
+func (s *Set) IsDense() bool { return len(s.table.dense.numbers) > 0 }
+
+// AlwaysHash is Table.AlwaysHash.
 func (s *Set) AlwaysHash(always bool) { s.table.AlwaysHash(always) }
 
 // Len returns the number of distinct rows.

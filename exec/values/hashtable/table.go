@@ -14,7 +14,7 @@ import (
 )
 
 // Table is an open-addressing hash table that maps keys to their numbers. The upper half of a slot holds the tag, which is the upper half of the key's
-// hash. The lower half holds the key's number plus one. The keys are stored column by column. If the keys are single integers that are close together, a
+// hash. The lower half holds the key's number plus one. The keys are stored column by column. If the keys are integers that are close together, a
 // denseIndex is used instead of the slots.
 //
 // Insert and Find are vectorized: each loop processes many rows before the next loop starts, and no branch depends on a key. They first find slots by
@@ -24,7 +24,7 @@ type Table struct {
 	slots   []uint64 // empty while dense is used
 	shift   uint     // 32 minus the number of bits of a slot's index
 	dense   denseIndex
-	hashes  bool // dense is never used
+	hashes  bool // every row is hashed
 	count   int
 	columns []column
 	long    arena // the long strings of all columns
@@ -43,7 +43,7 @@ const (
 // New returns a table without keys.
 func New() *Table { return &Table{} }
 
-// AlwaysHash disables the dense index of an empty table, so that tests can compare both methods.
+// AlwaysHash disables the dense index and the search for runs in an empty table, so that tests can compare the methods.
 func (t *Table) AlwaysHash(always bool) { t.hashes = always }
 
 // Len returns the number of keys.
@@ -132,9 +132,18 @@ func (t *Table) Insert(k *Keys, ids []uint32) []int32 {
 	if t.count == 0 {
 		t.columns = vec.Sized(t.columns, len(k.columns))
 	}
-	if !t.hashes && t.insertDense(k, ids[:k.rows]) {
-		return t.fresh
+	switch ids = ids[:k.rows]; {
+	case !t.hashes && t.insertDense(k, ids):
+	case !t.hashes && k.hasRuns(ids):
+		t.insertRuns(k, ids)
+	default:
+		t.insertHashed(k, ids)
 	}
+	return t.fresh
+}
+
+// insertHashed implements Insert by looking up every row in the slots.
+func (t *Table) insertHashed(k *Keys, ids []uint32) {
 	var s step
 	hashes := k.Hashes()
 	for s.from = 0; s.from < k.rows; s.from += stepRows {
@@ -153,7 +162,6 @@ func (t *Table) Insert(k *Keys, ids []uint32) []int32 {
 			to[i] = uint32(s.numbers[uint8(i)])
 		}
 	}
-	return t.fresh
 }
 
 // Find sets ids[i] to the number of the key in row i, or to -1 if the table does not contain that key.
@@ -166,7 +174,7 @@ func (t *Table) Find(k *Keys, ids []int32) {
 		}
 		return
 	case len(t.slots) == 0:
-		t.dense.find(&k.columns[0], ids)
+		t.dense.find(k.columns, ids)
 		return
 	}
 	var s step

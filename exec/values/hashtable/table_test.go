@@ -72,32 +72,47 @@ func typedColumn(t *testing.T, typ arrow.DataType, n int, nulls bool, value func
 }
 
 // TestSet compares the numbers with those of a Go map, and the columns made of the numbers with the rows. The set is emptied and used for
-// other types, as the aggregations of one query do. Integers move between the dense index and the slots, and some rounds have few hashes.
+// other types, as the aggregations of one query do. Integers move between the dense index and the slots, and some rounds have few hashes,
+// or runs of equal keys.
 func TestSet(t *testing.T) {
 	r := rand.New(rand.NewPCG(21, 22))
 	all := []arrow.DataType{
 		datatype.BigInt, datatype.Int, datatype.String, arrow.PrimitiveTypes.Int8, datatype.Bool, datatype.Double, datatype.Decimal(20, 0), datatype.Array(datatype.Int),
 	}
 	var set Set
-	for round := range 80 {
+	for round := range 120 {
 		types := []arrow.DataType{all[r.IntN(3)]}
 		for range r.IntN(2) * r.IntN(4) {
 			types = append(types, all[r.IntN(len(all))])
+		}
+		integers, run := round%3 == 1, 1+r.IntN(2)*r.IntN(20)
+		if integers {
+			types = []arrow.DataType{all[0], all[3], all[1], all[4]}[:2+r.IntN(3)]
 		}
 		set.AlwaysHash(round%4 == 3)
 		numbers, base := map[string]uint32{}, []int64{0, -500, math.MaxInt64 - 2000, math.MinInt64}[r.IntN(4)]
 		for _, n := range []int{1, 0, 5, stepRows, 1501, 100} {
 			var cols []arrow.Array
 			span := []int64{3, 1000, 20_000, math.MaxInt64}[r.IntN(4)]
+			if integers && r.IntN(8) > 0 {
+				span = 1 + r.Int64N(30)
+			}
+			last := base
+			value := func() int64 {
+				if r.IntN(run) == 0 {
+					last = base + r.Int64N(span)
+				}
+				return last
+			}
 			for _, typ := range types {
-				cols = append(cols, typedColumn(t, typ, n, r.IntN(3) == 0, func() int64 { return base + r.Int64N(span) }))
+				cols = append(cols, typedColumn(t, typ, n, r.IntN(3) == 0, value))
 			}
 			var k Keys
 			var want, got vec.KeyBuffer
 			vec.AppendKeyBytes(cols, n, &want)
 			found, ids, known := make([]int32, n), make([]uint32, n), set.Len()
 			k.Set(cols, n)
-			collide := round%5 == 0 && len(types) > 1 && !slices.ContainsFunc(types, func(t arrow.DataType) bool { return !isExact(t) })
+			collide := round%5 == 0 && slices.Contains(types, arrow.DataType(datatype.String)) && len(types) > 1 && !slices.ContainsFunc(types, func(t arrow.DataType) bool { return !isExact(t) })
 			for i := 0; collide && i < n; i++ {
 				k.Hashes()[i] &= 63 << 40
 			}
@@ -109,6 +124,9 @@ func TestSet(t *testing.T) {
 				fresh = set.Add(cols, ids)
 			}
 			for j, i := range fresh {
+				if !collide && set.Hashes()[i] != k.Hashes()[i] {
+					t.Fatalf("%v: row %d has a wrong hash", types, i)
+				}
 				if _, ok := numbers[string(want.Key(int(i)))]; ok {
 					t.Fatalf("%v: row %d is not new", types, i)
 				}
@@ -130,6 +148,29 @@ func TestSet(t *testing.T) {
 			t.Errorf("%v: %d keys, want %d", types, set.Len(), len(numbers))
 		}
 		set.Reset()
+	}
+}
+
+func TestSelectedRowsHashLikeTheirCopies(t *testing.T) {
+	r := rand.New(rand.NewPCG(3, 4))
+	list := datatype.Array(datatype.Int)
+	var k Keys
+	for range 20 {
+		var cols, copies []arrow.Array
+		var lists [][]int32
+		for _, typ := range []arrow.DataType{list, datatype.String, datatype.Double, list, datatype.Bool, datatype.Int} {
+			col, rows := typedColumn(t, typ, 50, r.IntN(2) == 0, r.Int64), make([]int32, 70)
+			if r.IntN(5) == 0 {
+				col = datatype.Nulls(memory.DefaultAllocator, typ, 50)
+			}
+			for i := range rows {
+				rows[i] = r.Int32N(50)
+			}
+			cols, lists, copies = append(cols, col), append(lists, rows), append(copies, vec.Take(memory.DefaultAllocator, col, rows))
+		}
+		if k.SetSelected(cols, lists, 70); !slices.Equal(k.Hashes(), new(Keys).Hash(copies, 70)) {
+			t.Fatalf("rows %v of %v have other hashes than their copies", lists, cols)
+		}
 	}
 }
 
