@@ -1,6 +1,7 @@
 package funcs
 
 import (
+	"bytes"
 	"encoding/binary"
 	"math/bits"
 	"strconv"
@@ -153,6 +154,12 @@ func grow[T any](s []T, n int) []T {
 	return s
 }
 
+// Reuser is a State that can take over the memory of another, since new memory costs more than aggregating into it.
+type Reuser interface {
+	// Reuse is called before the first Grow. old is not used again, and is ignored if it is of another kind.
+	Reuse(old State)
+}
+
 // sizeOf returns the size of s in bytes, without the memory that its elements point to.
 func sizeOf[T any](s []T) int64 {
 	var t T
@@ -209,12 +216,7 @@ func bufferOf(mem memory.Allocator, b []byte) *memory.Buffer {
 
 // validityOf converts valid to an Arrow validity bitmap and returns it with the number of NULLs. The bitmap is nil if there are no NULLs.
 func validityOf(mem memory.Allocator, valid []bool) (*memory.Buffer, int) {
-	nulls := 0
-	for _, ok := range valid {
-		if !ok {
-			nulls++
-		}
-	}
+	nulls := bytes.Count(unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(valid))), len(valid)), []byte{0})
 	if nulls == 0 {
 		return nil, 0
 	}

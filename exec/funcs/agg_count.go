@@ -59,6 +59,12 @@ func wantBool(name string, args []Arg) error {
 // countState counts the rows in which no argument is NULL.
 type countState struct{ n []int64 }
 
+func (s *countState) Reuse(old State) {
+	if o, ok := old.(*countState); ok {
+		s.n = o.n[:0]
+	}
+}
+
 func (s *countState) Grow(n int) { s.n = grow(s.n, n) }
 
 func (s *countState) Update(groups []uint32, args []Vec) error {
@@ -67,8 +73,9 @@ func (s *countState) Update(groups []uint32, args []Vec) error {
 	case len(views) == 0 && len(s.n) == 1:
 		s.n[0] += int64(len(groups))
 	case len(views) == 0:
+		n := s.n
 		for _, g := range groups {
-			s.n[g]++
+			n[g]++
 		}
 	case len(views) == 1:
 		w := views[0]

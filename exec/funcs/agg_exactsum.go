@@ -66,6 +66,12 @@ func boundExact(out arrow.DataType, casts []arrow.DataType, read readSums) AggBo
 	}
 }
 
+func (s *exactSum) Reuse(old State) {
+	if o, ok := old.(*exactSum); ok {
+		s.groups = o.groups[:0]
+	}
+}
+
 func (s *exactSum) Grow(n int) { s.groups = grow(s.groups, n) }
 
 func (s *exactSum) addRest(g uint32, v int192) {
@@ -207,6 +213,10 @@ func (s *exactSum) Partial(mem memory.Allocator) (arrow.Array, error) {
 		}
 	})
 	rest := vec.StringColumn(mem, datatype.Binary, n, wide*int192Bytes, nil, func(offsets []int32, data []byte) {
+		if wide == 0 {
+			clear(offsets)
+			return
+		}
 		data, offsets[0] = data[:0], 0
 		for g := range n {
 			for w := 0; !s.isNarrow(g) && w < len(int192{}); w++ {
@@ -234,17 +244,21 @@ func (s *exactSum) total(g int) int192 {
 
 // bigintSum returns the sums as bigints. A sum that does not fit is an error.
 func bigintSum(s *exactSum, mem memory.Allocator) (arrow.Array, error) {
-	out, valid := make([]int64, len(s.groups)), make([]bool, len(s.groups))
-	for g, v := range s.groups {
-		out[g], valid[g] = v.sum, v.n > 0
-	}
 	for g := range s.rest {
-		t := s.total(g)
-		if out[g] = int64(t[0]); t != int192Of(t[0], out[g]>>63) {
+		if t := s.total(g); t != int192Of(t[0], int64(t[0])>>63) {
 			return nil, diag.Errorf(diag.Type, "sum overflow: %s does not fit bigint", t.big()).WithHint("write sum(cast(x as decimal(38,0))) for a larger range")
 		}
 	}
-	return fixedArray(mem, datatype.BigInt, out, valid), nil
+	null := make([]int8, len(s.groups))
+	return vec.FixedColumn(mem, datatype.BigInt, len(null), 8*len(null), null, func(b []byte) {
+		out := arrow.GetData[int64](b)
+		for g, v := range s.groups {
+			out[g], null[g] = v.sum, int8(b2i(v.n == 0))
+		}
+		for g := range s.rest {
+			out[g] = int64(s.total(g)[0])
+		}
+	}), nil
 }
 
 // decimalResults returns a decimal column of type t that holds value(g) for each group g. The result is NULL for a group without rows and, as in Hive,

@@ -3,6 +3,8 @@ package funcs
 import (
 	"bytes"
 	"cmp"
+	"math"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -41,17 +43,17 @@ func bindExtreme(name string, args []Arg, greatest bool) (AggBound, error) {
 	case arrow.BOOL:
 		b.New = func(*Ctx) State { return &boolState{all: !greatest} }
 	case arrow.INT8:
-		b.New = newExtreme[int8](t, greatest)
+		b.New = integerExtreme[int8](t, greatest, math.MinInt8)
 	case arrow.INT16:
-		b.New = newExtreme[int16](t, greatest)
+		b.New = integerExtreme[int16](t, greatest, math.MinInt16)
 	case arrow.INT32, arrow.DATE32, arrow.INTERVAL_MONTHS:
-		b.New = newExtreme[int32](t, greatest)
+		b.New = integerExtreme[int32](t, greatest, math.MinInt32)
 	case arrow.INT64:
-		b.New = newExtreme[int64](t, greatest)
+		b.New = integerExtreme[int64](t, greatest, math.MinInt64)
 	case arrow.FLOAT32:
-		b.New = newExtreme[float32](t, greatest)
+		b.New = floatExtreme[float32](t, greatest)
 	case arrow.FLOAT64:
-		b.New = newExtreme[float64](t, greatest)
+		b.New = floatExtreme[float64](t, greatest)
 	case arrow.DECIMAL128:
 		b.New = func(*Ctx) State { return &extremeDecimal{t: t, greatest: greatest} }
 	case arrow.STRING, arrow.BINARY:
@@ -92,37 +94,92 @@ type ordered interface {
 
 // minMax is the state of min or max over fixed-width values.
 type minMax[T ordered] struct {
-	t        arrow.DataType
-	greatest bool
-	val      []T
-	seen     []bool
+	t      arrow.DataType
+	start  T // the value of a group without rows, which any value replaces
+	update func(best []T, seen []bool, groups []uint32, values []T)
+	val    []T
+	seen   []bool
 }
 
-func newExtreme[T ordered](t arrow.DataType, greatest bool) func(*Ctx) State {
-	return func(*Ctx) State { return &minMax[T]{t: t, greatest: greatest} }
+func integerExtreme[T int8 | int16 | int32 | int64](t arrow.DataType, greatest bool, lowest T) func(*Ctx) State {
+	if greatest {
+		return func(*Ctx) State { return &minMax[T]{t: t, start: lowest, update: raiseIntegers[T]} }
+	}
+	return func(*Ctx) State { return &minMax[T]{t: t, start: ^lowest, update: lowerIntegers[T]} }
 }
 
-func (s *minMax[T]) Grow(n int) { s.val, s.seen = grow(s.val, n), grow(s.seen, n) }
+func floatExtreme[T float32 | float64](t arrow.DataType, greatest bool) func(*Ctx) State {
+	update := lowerFloats[T]
+	if greatest {
+		update = raiseFloats[T]
+	}
+	return func(*Ctx) State { return &minMax[T]{t: t, start: T(math.NaN()), update: update} }
+}
 
-// Update updates the minimum or maximum of each group. The test v != v detects NaN, which is greater than every number.
+func (s *minMax[T]) Reuse(old State) {
+	if o, ok := old.(*minMax[T]); ok {
+		s.val, s.seen = o.val[:0], o.seen[:0]
+	}
+}
+
+func (s *minMax[T]) Grow(n int) {
+	had := len(s.val)
+	s.val, s.seen = grow(s.val, n), grow(s.seen, n)
+	for g := had; g < n; g++ {
+		s.val[g] = s.start
+	}
+}
+
 func (s *minMax[T]) Update(groups []uint32, args []Vec) error {
-	eachPresent(groups, args[0], func(groups []uint32, values []T) {
-		best, seen := s.val, s.seen
-		if s.greatest {
-			for i, g := range groups {
-				if v := values[i]; !seen[g] || v > best[g] || v != v {
-					best[g], seen[g] = v, true
-				}
-			}
-			return
-		}
-		for i, g := range groups {
-			if v := values[i]; !seen[g] || v < best[g] || best[g] != best[g] {
-				best[g], seen[g] = v, true
-			}
-		}
-	})
+	eachPresent(groups, args[0], func(groups []uint32, values []T) { s.update(s.val, s.seen, groups, values) })
 	return nil
+}
+
+func raiseIntegers[T ordered](best []T, seen []bool, groups []uint32, values []T) {
+	if len(best) == 1 && len(values) > 0 {
+		best[0], seen[0] = max(best[0], slices.Max(values)), true
+		return
+	}
+	seen = seen[:len(best)]
+	for i, g := range groups[:len(values)] {
+		best[g], seen[g] = max(best[g], values[i]), true
+	}
+}
+
+func lowerIntegers[T ordered](best []T, seen []bool, groups []uint32, values []T) {
+	if len(best) == 1 && len(values) > 0 {
+		best[0], seen[0] = min(best[0], slices.Min(values)), true
+		return
+	}
+	seen = seen[:len(best)]
+	for i, g := range groups[:len(values)] {
+		best[g], seen[g] = min(best[g], values[i]), true
+	}
+}
+
+// raiseFloats needs one comparison for most rows. It fails for a new group and for NaN, which is above every number.
+func raiseFloats[T ordered](best []T, seen []bool, groups []uint32, values []T) {
+	for i, g := range groups[:len(values)] {
+		v := values[i]
+		if v <= best[g] {
+			continue
+		}
+		if isNumber := best[g] == best[g]; isNumber || !seen[g] {
+			best[g], seen[g] = v, true
+		}
+	}
+}
+
+func lowerFloats[T ordered](best []T, seen []bool, groups []uint32, values []T) {
+	for i, g := range groups[:len(values)] {
+		v := values[i]
+		if v >= best[g] {
+			continue
+		}
+		if isNumber := v == v; isNumber || !seen[g] {
+			best[g], seen[g] = v, true
+		}
+	}
 }
 
 func (s *minMax[T]) Merge(groups []uint32, partial arrow.Array) error {
@@ -132,7 +189,16 @@ func (s *minMax[T]) Merge(groups []uint32, partial arrow.Array) error {
 func (s *minMax[T]) Partial(mem memory.Allocator) (arrow.Array, error) { return s.Final(mem) }
 
 func (s *minMax[T]) Final(mem memory.Allocator) (arrow.Array, error) {
-	return fixedArray(mem, s.t, s.val, s.seen), nil
+	out := fixedArray(mem, s.t, s.val, s.seen)
+	if out.NullN() > 0 { // a kernel that also computes the rows that are NULL would overflow on start
+		values := arrow.GetValues[T](out.Data(), 1)
+		for g, seen := range s.seen {
+			if !seen {
+				clear(values[g : g+1])
+			}
+		}
+	}
+	return out, nil
 }
 
 func (s *minMax[T]) Size() int64 { return sizeOf(s.val) + sizeOf(s.seen) }
@@ -143,6 +209,12 @@ type extremeDecimal struct {
 	greatest bool
 	val      []decimal128.Num
 	seen     []bool
+}
+
+func (s *extremeDecimal) Reuse(old State) {
+	if o, ok := old.(*extremeDecimal); ok {
+		s.val, s.seen = o.val[:0], o.seen[:0]
+	}
 }
 
 func (s *extremeDecimal) Grow(n int) { s.val, s.seen = grow(s.val, n), grow(s.seen, n) }

@@ -167,19 +167,32 @@ type momentState struct {
 	result func(Moment) (float64, bool)
 }
 
+func (s *momentState) Reuse(old State) {
+	if o, ok := old.(*momentState); ok {
+		s.m = o.m[:0]
+	}
+}
+
 func (s *momentState) Grow(n int) { s.m = grow(s.m, n) }
 
 func (s *momentState) Update(groups []uint32, args []Vec) error {
-	first := fixedOf[float64](args[0])
+	all := s.m
 	if len(args) == 1 {
-		for i, g := range groups {
-			if !first.nulls.at(i) {
-				s.m[g].Add(first.at(i))
+		eachPresent(groups, args[0], func(groups []uint32, values []float64) {
+			for i, g := range groups[:len(values)] {
+				all[g].Add(values[i])
 			}
+		})
+		return nil
+	}
+	first, second := fixedOf[float64](args[0]), fixedOf[float64](args[1])
+	if isPlain := len(nullViews(args)) == 0 && !args[0].Const && !args[1].Const; isPlain {
+		ys, xs := first.vals[:len(groups)], second.vals[:len(groups)]
+		for i, g := range groups {
+			all[g].AddPair(ys[i], xs[i])
 		}
 		return nil
 	}
-	second := fixedOf[float64](args[1])
 	for i, g := range groups {
 		if !first.nulls.at(i) && !second.nulls.at(i) {
 			s.m[g].AddPair(first.at(i), second.at(i))

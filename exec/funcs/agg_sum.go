@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -63,17 +64,35 @@ type sumDouble struct {
 	seen []bool
 }
 
+func (s *sumDouble) Reuse(old State) {
+	if o, ok := old.(*sumDouble); ok {
+		s.sum, s.seen = o.sum[:0], o.seen[:0]
+	}
+}
+
 func (s *sumDouble) Grow(n int) { s.sum, s.seen = grow(s.sum, n), grow(s.seen, n) }
 
 func (s *sumDouble) Update(groups []uint32, args []Vec) error {
 	eachPresent(groups, args[0], func(groups []uint32, values []float64) {
-		sum, seen := s.sum, s.seen
-		for i, g := range groups {
+		sum, seen := s.sum, s.seen[:len(s.sum)]
+		if len(sum) == 1 && len(values) > 0 {
+			sum[0], seen[0] = addInOrder(sum[0], values), true
+			return
+		}
+		for i, g := range groups[:len(values)] {
 			sum[g] += values[i]
 			seen[g] = true
 		}
 	})
 	return nil
+}
+
+// addInOrder keeps the sum of a lone group in a register. Through memory, each addition waits several times as long.
+func addInOrder(sum float64, values []float64) float64 {
+	for _, v := range values {
+		sum += v
+	}
+	return sum
 }
 
 func (s *sumDouble) Merge(groups []uint32, partial arrow.Array) error {
@@ -180,12 +199,23 @@ type avgDouble struct {
 	n   []int64
 }
 
+func (s *avgDouble) Reuse(old State) {
+	if o, ok := old.(*avgDouble); ok {
+		s.sum, s.n = o.sum[:0], o.n[:0]
+	}
+}
+
 func (s *avgDouble) Grow(n int) { s.sum, s.n = grow(s.sum, n), grow(s.n, n) }
 
 func (s *avgDouble) Update(groups []uint32, args []Vec) error {
 	eachPresent(groups, args[0], func(groups []uint32, values []float64) {
-		sum, n := s.sum, s.n
-		for i, g := range groups {
+		sum, n := s.sum, s.n[:len(s.sum)]
+		if len(sum) == 1 {
+			sum[0] = addInOrder(sum[0], values)
+			n[0] += int64(len(values))
+			return
+		}
+		for i, g := range groups[:len(values)] {
 			sum[g] += values[i]
 			n[g]++
 		}
@@ -209,13 +239,13 @@ func (s *avgDouble) Partial(mem memory.Allocator) (arrow.Array, error) {
 }
 
 func (s *avgDouble) Final(mem memory.Allocator) (arrow.Array, error) {
-	out, valid := make([]float64, len(s.n)), make([]bool, len(s.n))
-	for g, n := range s.n {
-		if n > 0 {
-			out[g], valid[g] = s.sum[g]/float64(n), true
+	null := make([]int8, len(s.n))
+	return vec.FixedColumn(mem, datatype.Double, len(s.n), 8*len(s.n), null, func(b []byte) {
+		out := arrow.GetData[float64](b)
+		for g, n := range s.n {
+			out[g], null[g] = s.sum[g]/float64(max(n, 1)), int8(b2i(n == 0))
 		}
-	}
-	return fixedArray(mem, datatype.Double, out, valid), nil
+	}), nil
 }
 
 func (s *avgDouble) Size() int64 { return sizeOf(s.sum) + sizeOf(s.n) }

@@ -37,17 +37,28 @@ const (
 // are repeats. Memory therefore depends on the number of distinct values, yet values that seldom repeat are sorted
 // only once.
 type tally struct {
-	ctx     *Ctx
-	doubles bool // else the values are integers
-	chunks  [][]tallyEntry
-	entries int
-	sorted  int                 // the number of entries after the last compaction
-	sample  map[uint64]struct{} // the low hashes among those of all groups and values
-	groups  int
-	result  sortedFunc
+	ctx      *Ctx
+	doubles  bool // else the values are integers
+	chunks   [][]tallyEntry
+	entries  int
+	sorted   int                 // the number of entries after the last compaction
+	sample   map[uint64]struct{} // the low hashes among those of all groups and values
+	groups   int
+	weighted bool           // a count may be more than 1
+	spare    [][]tallyEntry // unused chunks of an earlier tally
+	words    []uint64       // see readUnsorted
+	ends     []int
+	result   sortedFunc
 }
 
 const signBit = 1 << 63
+
+func (t *tally) Reuse(old State) {
+	if o, ok := old.(*tally); ok {
+		t.spare = slices.DeleteFunc(append(o.spare, o.chunks...), func(c []tallyEntry) bool { return cap(c) != tallyChunk })
+		t.words = o.words[:0]
+	}
+}
 
 func (t *tally) Grow(n int) { t.groups = max(t.groups, n) }
 
@@ -90,13 +101,22 @@ func (t *tally) value(word uint64) float64 {
 func (t *tally) extend(n int) []tallyEntry {
 	last := len(t.chunks) - 1
 	if last < 0 || len(t.chunks[last]) == cap(t.chunks[last]) {
-		t.chunks = append(t.chunks, make([]tallyEntry, 0, min(max(n, t.entries), tallyChunk)))
+		t.chunks = append(t.chunks, t.newChunk(n))
 		last++
 	}
 	chunk := t.chunks[last]
 	n = min(n, cap(chunk)-len(chunk))
 	t.chunks[last], t.entries = chunk[:len(chunk)+n], t.entries+n
 	return t.chunks[last][len(chunk):]
+}
+
+func (t *tally) newChunk(n int) []tallyEntry {
+	if len(t.spare) == 0 {
+		return make([]tallyEntry, 0, min(max(n, t.entries), tallyChunk))
+	}
+	chunk := t.spare[0]
+	t.spare[0], t.spare = nil, t.spare[1:]
+	return chunk[:0]
 }
 
 // observe updates the sample.
@@ -132,6 +152,7 @@ func (t *tally) add(group uint32, words []uint64, counts []int64) {
 	for _, word := range words {
 		t.observe(group, word)
 	}
+	t.weighted = t.weighted || slices.ContainsFunc(counts, func(n int64) bool { return n != 1 })
 	done := 0
 	if whole := len(words) / tallyChunk; whole > 1 && t.groups == 1 { // other tasks have no groups to merge
 		chunks := make([][]tallyEntry, whole)
@@ -160,45 +181,76 @@ func (t *tally) Partial(mem memory.Allocator) (arrow.Array, error) {
 	if 2*t.entries > 3*t.distinct() {
 		t.compact()
 	}
-	next, total := countByGroup(t.chunks, t.groups), 0
-	ends := make([]int32, t.groups)
-	for g, n := range next {
-		next[g], total = total, total+n
-		ends[g] = int32(total)
-	}
 	c := &Ctx{Mem: mem}
-	words, counts := newFixed[uint64](c, datatype.BigInt, total), newFixed[int64](c, datatype.BigInt, total)
+	words, counts := newFixed[uint64](c, datatype.BigInt, t.entries), newFixed[int64](c, datatype.BigInt, t.entries)
 	for i := range counts.vals { // in sequence, which saves most entries a write at a random place
 		counts.vals[i] = 1
+	}
+	ends := make([]int32, t.groups)
+	for g, end := range t.byGroup(words.vals, counts.vals) {
+		ends[g] = int32(end)
+	}
+	pairs := structArray(tallyType.(*arrow.ListType).Elem(), t.entries, words.finish(), counts.finish())
+	return listArray(mem, tallyType, ends, nil, pairs), nil
+}
+
+// byGroup copies the words, and the counts other than 1, in the order of their groups. It returns the end of each.
+func (t *tally) byGroup(words []uint64, counts []int64) []int {
+	next, total := countByGroup(t.chunks, t.groups), 0
+	for g, n := range next {
+		next[g], total = total, total+n
 	}
 	for _, chunk := range t.chunks {
 		for _, e := range chunk {
 			at := next[e.Of.group]
-			next[e.Of.group]++
-			words.vals[at] = e.Word
+			next[e.Of.group] = at + 1
+			words[at] = e.Word
 			if e.Of.n != 1 {
-				counts.vals[at] = int64(e.Of.n)
+				counts[at] = int64(e.Of.n)
 			}
 		}
 	}
-	pairs := structArray(tallyType.(*arrow.ListType).Elem(), total, words.finish(), counts.finish())
-	return listArray(mem, tallyType, ends, nil, pairs), nil
+	return next
 }
 
 func (t *tally) Size() (n int64) {
 	for _, chunk := range t.chunks {
 		n += sizeOf(chunk)
 	}
-	return n
+	for _, chunk := range t.spare {
+		n += sizeOf(chunk)
+	}
+	return n + sizeOf(t.words)
 }
 
 func (t *tally) Final(mem memory.Allocator) (arrow.Array, error) { return t.read(mem, t.result), nil }
 
 // read returns the results that f computes from the sorted values of each group.
 func (t *tally) read(mem memory.Allocator, f sortedFunc) arrow.Array {
+	if t.groups > 1 && !t.weighted { // a single group is sorted in parallel
+		return t.readUnsorted(mem, f)
+	}
 	t.compact()
 	r := tallyReader{chunks: t.chunks}
 	return f(mem, t.groups, r.open, func(i int64) float64 { return t.value(r.at(i)) })
+}
+
+// readUnsorted is read for a tally whose counts are all 1.
+func (t *tally) readUnsorted(mem memory.Allocator, f sortedFunc) arrow.Array {
+	if len(t.words) != t.entries || len(t.ends) != t.groups { // calls that share the tally read it in turn
+		t.words = vec.Sized(t.words, t.entries)
+		t.ends = t.byGroup(t.words, nil)
+	}
+	var group selector
+	open := func(g int) int64 {
+		words := t.words[:t.ends[g]]
+		if g > 0 {
+			words = words[t.ends[g-1]:]
+		}
+		group.reset(words)
+		return int64(len(words))
+	}
+	return f(mem, t.groups, open, func(i int64) float64 { return t.value(group.at(int(i))) })
 }
 
 // tallyReader finds values by their rank in a compacted tally, one group after the other.

@@ -23,7 +23,7 @@ func (t *tally) compact() {
 	for _, chunk := range t.chunks {
 		t.entries += len(chunk)
 	}
-	t.sorted = t.entries
+	t.sorted, t.weighted = t.entries, true
 }
 
 func countByGroup(chunks [][]tallyEntry, groups int) []int {
