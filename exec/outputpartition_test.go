@@ -13,7 +13,7 @@ import (
 )
 
 // TestPartitionOf: the partition that partial groups are said to be of is that of each of their rows. Small batches seem not to shrink, and rows
-// that are passed on have no partition.
+// that are passed on have a partition too.
 func TestPartitionOf(t *testing.T) {
 	r := newRig(t, randomTable(5, 2000, 60))
 	k, s := col(0, "int"), col(1, "string")
@@ -52,14 +52,14 @@ func TestPartitionOf(t *testing.T) {
 					if part == nil {
 						continue
 					}
-					if p != want && want >= 0 {
+					if p != want {
 						t.Errorf("%s: %d rows of partition %d are said to be of %d", c.schema, part.NumRows(), p, want)
 					}
 					part.Release()
 				}
 				rec.Release()
 			}
-			if !seen[0] || !seen[1] || !seen[2] || seen[-1] && batch == 1000 {
+			if !seen[0] || !seen[1] || !seen[2] || seen[-1] {
 				t.Errorf("%s: partitions %v", c.schema, seen)
 			}
 			o.Close()

@@ -32,6 +32,8 @@ func TestContenders(t *testing.T) {
 		{name: "a few large ones", count: func(k int) int64 { return 1 + int64(100_000/(k+1)) }, keys: 9000, limit: 10},
 		{name: "ties", count: func(k int) int64 { return int64(1 + k%3) }, keys: 9000, limit: 20},
 		{name: "all alike", count: func(int) int64 { return 1 }, keys: 9000, limit: 5},
+		{name: "lone rows that tie", count: func(int) int64 { return 1 }, keys: 1 << 26, limit: 10},
+		{name: "lone rows", count: func(k int) int64 { return int64(1 + k%9) }, keys: 1 << 23, limit: 30},
 		{name: "zeros", count: func(int) int64 { return 0 }, keys: 9000, limit: 5},
 		{name: "the first", count: func(int) int64 { return int64(r.IntN(1000)) }, keys: 5000, limit: 1},
 		{name: "many", count: func(k int) int64 { return int64(k) }, keys: 2500, limit: 1000},
@@ -84,6 +86,15 @@ func TestContenders(t *testing.T) {
 			}
 			if !slices.Equal(got, want) {
 				t.Errorf("got %q, want %q", got, want)
+			}
+			if c.keys < len(tb.rows) {
+				return
+			}
+			// Without a second key, any of the groups that tie will do.
+			got, err = rg.rows(over(tb.cols, &winnowpb.Node{Op: &winnowpb.Node_Sort{Sort: &winnowpb.Sort{Keys: keys[:1], Limit: c.limit}}}, node))
+			sameCount := func(a, b string) bool { return strings.Split(a, "|")[2] == strings.Split(b, "|")[2] }
+			if err != nil || !slices.EqualFunc(got, want, sameCount) {
+				t.Errorf("got %q, %v, want the counts of %q", got, err, want)
 			}
 		})
 	}

@@ -45,9 +45,22 @@ func PartitionBy(env *Env, keys []expr.Expr, rec arrow.Record, parts uint64, shi
 	return partitionByColumns(env, cols, rec, parts, shift), nil
 }
 
+// partitionMemory passes from one batch to the next, and between tasks.
+type partitionMemory struct {
+	keys hashtable.Keys
+	rows []int32
+}
+
+type partitionMemoryKey struct{}
+
 func partitionByColumns(env *Env, cols []arrow.Array, rec arrow.Record, parts uint64, shift uint) []arrow.Record {
-	var h hashtable.Keys
-	of, ends, ordered := h.Hash(cols, int(rec.NumRows())), make([]int32, parts+1), true
+	pool := env.Shared.Pool(partitionMemoryKey{})
+	m, ok := pool.Get().(*partitionMemory)
+	if !ok {
+		m = new(partitionMemory)
+	}
+	defer pool.Put(m)
+	of, ends, ordered := m.keys.Hash(cols, int(rec.NumRows())), make([]int32, parts+1), true
 	for i, v := range of {
 		of[i] = PartitionOfHash(v>>shift, parts)
 		ends[of[i]+1]++
@@ -58,7 +71,8 @@ func partitionByColumns(env *Env, cols []arrow.Array, rec arrow.Record, parts ui
 	}
 	var rows []int32
 	if !ordered {
-		rows = make([]int32, len(of))
+		m.rows = vec.Sized(m.rows, len(of))
+		rows = m.rows
 		next := append([]int32{}, ends...)
 		for i, p := range of {
 			rows[next[p]] = int32(i)

@@ -31,7 +31,6 @@ type aggregate struct {
 	table        *groupTable // nil: returned, and no row has come since
 	memory       op.Reservation
 	workspace    op.Reservation     // for computing the results of table
-	groupBytes   int64              // of the states of a new group
 	firstSize    int64              // of table when it was first measured
 	unmeasured   int                // rows since the last check of the memory
 	reader       *groupReader       // returns the current table; nil: none
@@ -43,6 +42,8 @@ type aggregate struct {
 	keyBatch     op.BatchSize       // of the rows whose keys are computed together
 	tableRows    int                // rows that were added to the table
 	passRows     int                // rows that are still to become a group each
+	staleGroups  int                // groups at which isStale next examines the table
+	sieve        *sieve             // the input of a final phase with keys; otherwise nil
 	ended        bool               // the input is at its end
 	hasRows      bool               // there was at least one row
 }
@@ -58,6 +59,7 @@ type aggSpec struct {
 	partitions    uint32        // one for each task; the one with the hash of emptyGroup returns that group. 0: there is one task
 	common        expr.Common   // evaluates the keys and the arguments of all calls, shared parts once
 	outputParts   int           // partitions of the output if the keys decide them, otherwise 0
+	groupBytes    int64         // of the states of a new group
 }
 
 // boundCall is a call of an aggregate function.
@@ -84,7 +86,12 @@ func New(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, error) {
 		spec.outputParts = partitionsByKeys(env.Task.GetStage().GetOutput(), len(spec.keys))
 	}
 	spec.pushOutline(n.GetAggregate(), in)
-	return open(env, schema, spec, in, 0), nil
+	a := open(env, schema, spec, in, 0)
+	if isFinal := spec.partialInput && !spec.partialOutput; isFinal && len(spec.keys) > 0 && !env.Plain {
+		a.sieve = newSieve(env, in, spec.keys)
+		a.Input = a.sieve
+	}
+	return a, nil
 }
 
 // newSpec converts an aggregation from its plan form to an aggSpec. schema supplies the names of the keys and aggregate calls.
@@ -250,6 +257,8 @@ func (a *aggregate) read(ctx context.Context) error {
 			a.firstSize = 0
 			a.table.passes = a.passRows > 0
 		}
+		isLone := a.sieve != nil && a.sieve.lone // such rows come first, so the table is empty
+		a.table.passes = a.table.passes || isLone
 		rows, groups := int(rec.NumRows()), a.table.n
 		if err = a.table.assignGroups(rec); !a.partialInput && a.keyBatch.Shrink(int64(rows), err) {
 			a.at -= int64(rows)
@@ -266,7 +275,10 @@ func (a *aggregate) read(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if a.givesUp(rows) || a.table.sendsDistinct() {
+		if isLone {
+			return a.outputResults()
+		}
+		if a.givesUp(rows) || a.isStale(groups) || a.table.sendsDistinct() {
 			return a.output(partialOf)
 		}
 		if err := a.checkMemory(rows); err != nil {
@@ -274,39 +286,6 @@ func (a *aggregate) read(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// These constants control adaptive partial aggregation. After a trial of trialRows rows, or one full batch if that is smaller, a partial aggregation
-// stops grouping if the number of groups exceeds uselessPercent percent of the rows. It then passes passFactor times as many rows through, each as its
-// own group, before it tries again.
-//
-// States of wideState bytes or more cost much more to send than their keys cost to hash. Their trial is therefore wideTrials times as long, which
-// detects keys that repeat only after many rows.
-const (
-	trialRows      = 8 << 10
-	uselessPercent = 95
-	passFactor     = 16
-	wideState      = 48
-	wideTrials     = 16
-)
-
-// givesUp reports whether the groups in the table should be emitted now, because grouping does not reduce the number of rows enough. rows is the number
-// of rows just added.
-func (a *aggregate) givesUp(rows int) bool {
-	if a.table.passes {
-		a.passRows -= rows
-		return true
-	}
-	a.tableRows += rows
-	trial := min(trialRows, a.Env.BatchRows)
-	if !a.partialOutput || len(a.keys) == 0 || a.tableRows < trial || 100*a.table.n <= uselessPercent*a.tableRows {
-		return false
-	}
-	if a.tableRows < wideTrials*trial && a.table.stateBytes() >= wideState*int64(a.table.n) {
-		return false
-	}
-	a.passRows = passFactor * a.tableRows
-	return true
 }
 
 // nextRows returns the next rows of the input. It limits their number so that their evaluated keys and arguments need about the memory of one batch,
@@ -359,8 +338,11 @@ func (a *aggregate) finish(ctx context.Context) error {
 	if a.spilled != nil || a.distinctArgs != nil {
 		return a.finishSpilled(ctx)
 	}
+	if a.table == nil {
+		return nil
+	}
 	if a.partialOutput {
-		if a.table == nil || len(a.keys) == 0 && !a.hasRows {
+		if len(a.keys) == 0 && !a.hasRows {
 			return nil // the final phase returns the one row of an empty input
 		}
 		return a.output(partialOf)
@@ -370,6 +352,10 @@ func (a *aggregate) finish(ctx context.Context) error {
 			return err
 		}
 	}
+	return a.outputResults()
+}
+
+func (a *aggregate) outputResults() error {
 	if err := a.table.applyDistinct(); err != nil {
 		return err
 	}

@@ -27,7 +27,7 @@ type distinctArgs struct {
 
 func newDistinctArgs(env *op.Env, spec *aggSpec, call int) *distinctArgs {
 	s := &distinctArgs{env: env, grouped: len(spec.keys) > 0, sends: spec.partialOutput}
-	s.groupMemory = acquireMemory(env, groupMemoryKey{call + 1})
+	s.groupMemory = acquireMemory(env, groupMemoryKey{distinctCall: call + 1})
 	args := spec.calls[call].args
 	if spec.partialInput {
 		for _, f := range elemOf(elemOf(args[0].Type())).(*arrow.StructType).Fields() {

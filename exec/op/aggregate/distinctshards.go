@@ -49,7 +49,7 @@ func (g *groupTable) sendsDistinct() bool {
 	if !g.spec.partialOutput || !g.hasDistinct() {
 		return false
 	}
-	n := g.stateBytes()
+	n := g.usedStateBytes()
 	for _, s := range g.distinct {
 		if s != nil {
 			n += s.stateBytes

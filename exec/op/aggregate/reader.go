@@ -26,12 +26,13 @@ func finalOf(c *boundCall, s funcs.State, mem memory.Allocator) (arrow.Array, er
 // groupReader returns the groups of a group table in batches, with the key columns followed by the aggregate results. It never holds a second copy of
 // all keys.
 type groupReader struct {
-	table  *groupTable
-	schema *arrow.Schema
-	states []arrow.Array
-	topKey *topKeyFilter // excludes groups that a sort does not want; nil: none
-	at     int
-	batch  int // rows per batch
+	table      *groupTable
+	schema     *arrow.Schema
+	states     []arrow.Array
+	scatterers []scatterer   // of states
+	topKey     *topKeyFilter // excludes groups that a sort does not want; nil: none
+	at         int
+	batch      int // rows per batch
 
 	// If the stage's output is partitioned by the keys, each batch has groups of one partition.
 	partitions    int   // 0: the output is not partitioned by the keys
@@ -42,11 +43,12 @@ type groupReader struct {
 
 // read returns a reader that takes ownership of g. f converts the states of each aggregate call to its output column.
 func (g *groupTable) read(schema *arrow.Schema, f stateColumn) (*groupReader, error) {
-	o := &groupReader{table: g, schema: schema, batch: g.env.RowsPerBatch(int64(g.n), g.size()+g.decodedSize()), partitions: g.partitions()}
+	o := &groupReader{table: g, schema: schema, batch: g.env.RowsPerBatch(int64(g.n), g.size()+g.decodedSize()), partitions: g.spec.outputParts}
 	g.order = g.order[:0]
 	if g.n == 0 {
 		return o, nil
 	}
+	g.leaveStates()
 	for i, s := range g.states {
 		if d := g.distinct[i]; d != nil && d.sends {
 			o.states, g.distinct[i] = append(o.states, d.partial(g.n)), nil
@@ -61,7 +63,10 @@ func (g *groupTable) read(schema *arrow.Schema, f stateColumn) (*groupReader, er
 		o.states = append(o.states, a)
 		g.states[i] = nil
 	}
-	g.states = nil
+	g.states, g.inherited = nil, 0
+	for _, a := range o.states {
+		o.scatterers = append(o.scatterers, newScatterer(a))
+	}
 	return o, nil
 }
 
@@ -147,11 +152,11 @@ func (o *groupReader) next() (arrow.Record, error) {
 			continue
 		}
 		cols := o.table.keysOf(ids)
-		for _, s := range o.states {
+		for i, s := range o.states {
 			if len(ids) == n && o.partitions == 0 {
 				cols = append(cols, array.NewSlice(s, int64(from), int64(o.at)))
 			} else {
-				cols = append(cols, vec.Take(o.table.env.Mem, s, arrow.GetData[int32](arrow.GetBytes(ids))))
+				cols = append(cols, o.scatterers[i].take(o.table.env.Mem, asRows(ids)))
 			}
 		}
 		return op.NewRecord(o.schema, cols, len(ids))
@@ -165,10 +170,18 @@ func (o *groupReader) size() int64 {
 	for _, s := range o.states {
 		n += vec.ArraySize(s)
 	}
+	for _, s := range o.table.spare {
+		if s != nil {
+			n += s.Size()
+		}
+	}
 	return n
 }
 
 func (o *groupReader) release() {
+	for i := range o.scatterers {
+		o.scatterers[i].release()
+	}
 	vec.ReleaseAll(o.states)
 	o.states, o.at = nil, o.table.n
 	o.table.release()

@@ -1,8 +1,6 @@
 package aggregate
 
 import (
-	"slices"
-
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
@@ -21,65 +19,19 @@ type groupTable struct {
 	types      []arrow.DataType // types of the keys
 	n          int
 	passes     bool            // the table takes one batch, and each row is a group
-	passed     []arrow.Array   // the keys of that batch
+	passed     keyRows         // the keys of that batch
 	keyBytes   int64           // size of the keys of the last rows
 	unmeasured int64           // bytes of keys and arguments since the last check of the memory
 	states     []funcs.State   // per call; calls can share one
 	distinct   []*distinctArgs // per call; nil without DISTINCT
 
 	dictionaries []*dictionary
-	plainKeys    []expr.Expr // the keys that are in none of them
-}
-
-// groupMemory is the memory of a group table. A finished task empties it and leaves it for the next task to reuse.
-type groupMemory struct {
-	key   groupMemoryKey
-	keys  hashtable.Set
-	cache groupCache
-	ids   []uint32
-	some  []uint32 // the groups of some rows
-
-	// For a partitioned output: the partition of each group, and some groups in the order of their partitions.
-	partitionOf []uint32
-	order       []uint32
-}
-
-// groupMemoryKey identifies a pool of reusable groupMemory values in Env.Shared. The group table and each DISTINCT call have separate pools, because
-// their sizes differ.
-type groupMemoryKey struct {
-	distinctCall int // the number of a DISTINCT call, from 1; 0: the groups themselves
-}
-
-// acquireMemory returns empty group memory. It reuses memory released by an earlier task of the query, if any, which already has the right size.
-func acquireMemory(env *op.Env, key groupMemoryKey) *groupMemory {
-	if m, ok := env.Shared.Pool(key).Get().(*groupMemory); ok {
-		return m
-	}
-	m := &groupMemory{key: key}
-	m.keys.AlwaysHash(env.Plain)
-	return m
-}
-
-// A hash table is not kept for reuse by the next task if it is larger than maxKept bytes or than 1/keptPart of the query's memory limit.
-const (
-	maxKept  = 32 << 20
-	keptPart = 64
-)
-
-// releaseMemory makes m available for reuse by the next task.
-func releaseMemory(env *op.Env, m *groupMemory) {
-	if n := m.keys.Size(); n > maxKept || env.Budget != nil && env.Budget.Limit() > 0 && n > env.Budget.Limit()/keptPart {
-		m.keys, m.partitionOf = hashtable.Set{}, nil
-	} else {
-		m.keys.Reset()
-		m.partitionOf = m.partitionOf[:0]
-	}
-	m.cache.clear()
-	env.Shared.Pool(m.key).Put(m)
+	mostlyNew    bool  // many rows of the last batch began a group
+	inherited    int64 // bytes that the states have from an earlier table
 }
 
 func newGroupTable(env *op.Env, spec *aggSpec) *groupTable {
-	g := &groupTable{groupMemory: acquireMemory(env, groupMemoryKey{}), env: env, spec: spec, plainKeys: spec.keys, distinct: make([]*distinctArgs, len(spec.calls))}
+	g := &groupTable{groupMemory: acquireMemory(env, groupMemoryKey{}), env: env, spec: spec, distinct: make([]*distinctArgs, len(spec.calls))}
 	for _, e := range spec.keys {
 		g.types = append(g.types, e.Type())
 	}
@@ -95,6 +47,8 @@ func newGroupTable(env *op.Env, spec *aggSpec) *groupTable {
 	}
 	if len(spec.keys) == 0 {
 		g.grow(1)
+	} else {
+		g.reuseStates()
 	}
 	return g
 }
@@ -137,113 +91,6 @@ func (g *groupTable) updateStates(rec arrow.Record) error {
 	return nil
 }
 
-// assignGroups sets g.ids to the group number of each row of rec, adding new groups as needed.
-func (g *groupTable) assignGroups(rec arrow.Record) error {
-	n := int(rec.NumRows())
-	g.ids = vec.Sized(g.ids, n)
-	if len(g.spec.keys) == 0 {
-		clear(g.ids)
-		return nil
-	}
-	if g.n == 0 && !g.passes && len(g.dictionaries) == 0 {
-		g.useDictionaries(rec)
-	}
-	cols := make([]arrow.Array, 0, len(g.spec.keys))
-	defer func() { vec.ReleaseAll(cols) }()
-	for _, d := range g.dictionaries { // before other keys read the same columns
-		g.unmeasured -= d.size()
-		cols = append(cols, d.encode(g.env, rec))
-		g.unmeasured += d.size()
-	}
-	plain, err := g.spec.common.EvalAll(g.env.Funcs, g.plainKeys, rec)
-	if err != nil {
-		return err
-	}
-	cols, g.keyBytes = append(plain, cols...), 0
-	for _, c := range cols {
-		g.keyBytes += vec.ArraySize(c)
-	}
-	g.unmeasured += g.keyBytes
-	g.assign(cols)
-	return nil
-}
-
-// assign implements assignGroups, given the evaluated key columns.
-func (g *groupTable) assign(cols []arrow.Array) {
-	switch n := len(g.ids); {
-	case g.passes:
-		g.passed, g.ids = vec.RetainAll(cols), inSequence(g.ids, 0, n)
-		g.grow(n)
-	case g.env.Plain:
-		g.insertKeys(cols, g.ids)
-	case n > 1 && !slices.ContainsFunc(cols, func(c arrow.Array) bool { return !vec.Same(c) }):
-		g.assignSame(cols)
-	case g.n <= g.cachedGroups(cols) && g.cache.encode(cols, n):
-		g.assignCached(cols)
-	default:
-		g.insertKeys(cols, g.ids)
-	}
-}
-
-// cachedGroups returns the number of groups up to which the groupCache pays off for the keys in cols.
-func (g *groupTable) cachedGroups(cols []arrow.Array) int {
-	mayBeDense := len(cols) == 1 && cols[0].DataType().ID() != arrow.STRING
-	if mayBeDense || g.spec.partialInput { // few partial states have the same key
-		return fewCachedGroups
-	}
-	return maxCachedGroups
-}
-
-// assignCached sets g.ids for rows whose keys are short enough for the groupCache. It hashes only keys that are not in the cache. It starts with a few
-// rows, because most of the remaining rows have the same keys and then hit the cache.
-func (g *groupTable) assignCached(cols []arrow.Array) {
-	for from, n := 0, firstProbe; from < len(g.ids); from, n = from+n, 2*n {
-		if g.n > g.cachedGroups(cols) {
-			rest := vec.SliceAll(cols, from, len(g.ids))
-			defer vec.ReleaseAll(rest)
-			g.insertKeys(rest, g.ids[from:])
-			return
-		}
-		missed := g.cache.find(g.ids, from, min(from+n, len(g.ids)))
-		if len(missed) == 0 {
-			continue
-		}
-		others := vec.TakeAll(g.env.Mem, cols, missed)
-		g.some = vec.Sized(g.some, len(missed))
-		g.insertKeys(others, g.some)
-		vec.ReleaseAll(others)
-		for k, i := range missed {
-			g.ids[i] = g.some[k]
-			g.cache.store(i, g.some[k])
-		}
-	}
-}
-
-// assignSame sets g.ids for a batch whose rows all have the same key, such as the rows of one file when the query groups by a partition column.
-func (g *groupTable) assignSame(cols []arrow.Array) {
-	first := vec.SliceAll(cols, 0, 1)
-	defer vec.ReleaseAll(first)
-	g.insertKeys(first, g.ids[:1])
-	for i := range g.ids {
-		g.ids[i] = g.ids[0]
-	}
-}
-
-// insertKeys sets ids to the groups of the keys in cols and adds new groups.
-func (g *groupTable) insertKeys(cols []arrow.Array, ids []uint32) {
-	fresh := g.keys.Add(cols, ids)
-	if len(fresh) == 0 {
-		return
-	}
-	g.grow(g.keys.Len())
-	if parts := uint64(g.partitions()); parts > 0 {
-		hashes := g.keys.Hashes()
-		for _, i := range fresh {
-			g.partitionOf = append(g.partitionOf, uint32(op.PartitionOfHash(hashes[i], parts)))
-		}
-	}
-}
-
 // addEmptyGroup adds the group that exists even if there are no input rows, such as a grand total. Only the task responsible for the hash partition of
 // that group's keys adds it.
 func (g *groupTable) addEmptyGroup() error {
@@ -257,7 +104,7 @@ func (g *groupTable) addEmptyGroup() error {
 		return nil
 	}
 	g.ids = append(g.ids[:0], 0)
-	g.insertKeys(cols, g.ids)
+	g.insertKeys(keyRows{cols: cols}, g.ids)
 	return nil
 }
 
@@ -265,9 +112,9 @@ func (g *groupTable) addEmptyGroup() error {
 func (g *groupTable) keysOf(numbers []uint32) []arrow.Array {
 	switch {
 	case g.passes && len(numbers) == g.n:
-		return vec.RetainAll(g.passed)
+		return g.passed.gather(g.env.Mem)
 	case g.passes:
-		return vec.TakeAll(g.env.Mem, g.passed, arrow.GetData[int32](arrow.GetBytes(numbers)))
+		return g.passed.pick(asRows(numbers), &g.picked).gather(g.env.Mem)
 	}
 	return g.storedKeys(numbers)
 }
@@ -365,11 +212,11 @@ type evaluator = func(*funcs.Ctx, expr.Expr, arrow.Record) (funcs.Vec, error)
 // size estimates the number of bytes that the table needs until all results have been returned. The aggregate states are counted twice, because
 // producing the results copies them.
 func (g *groupTable) size() int64 {
-	n := 2 * g.stateBytes()
+	n := g.stateBytes() + g.usedStateBytes()
 	if g.passes {
 		n += g.keyBytes
 	} else if g.n > 0 && len(g.spec.keys) > 0 {
-		n += g.keys.Size() + g.cache.size() + 4*int64(cap(g.partitionOf))
+		n += g.keys.Size() + g.cache.size() + g.memo.size() + 4*int64(cap(g.partitionOf))
 	}
 	for _, d := range g.dictionaries {
 		n += d.size()
@@ -413,7 +260,7 @@ func (g *groupTable) release() {
 		g.groupMemory = nil
 	}
 	for _, d := range g.dictionaries {
-		d.release()
+		releaseMemory(g.env, d.groupMemory)
 	}
 	g.dictionaries = nil
 	for _, s := range g.distinct {
@@ -422,6 +269,5 @@ func (g *groupTable) release() {
 		}
 	}
 	clear(g.distinct)
-	vec.ReleaseAll(g.passed)
-	g.passed = nil
+	g.passed.release()
 }

@@ -1,42 +1,24 @@
 package aggregate
 
 import (
-	"context"
-	"errors"
-	"io"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/op"
-	"github.com/winnowdb/winnow/exec/values/hashtable"
-	"github.com/winnowdb/winnow/exec/values/vec"
 )
 
-// topGroupsFilter drops the partial states of groups that cannot be among the top groups when ranked by an additive aggregate, such as a count. It helps
+// topGroups drops the partial states of groups that cannot be among the top groups when ranked by an additive aggregate, such as a count. It helps
 // if a query needs only a few of many groups.
 //
 // The groups are divided into buckets by the hash of their keys. A group's sum is at most the sum of its bucket, as in a count-min sketch (Cormode and
 // Muthukrishnan, J. Algorithms 55, 2005). The largest partial states of different buckets yield a threshold that enough groups are known to reach, as in
 // TPUT (Cao and Wang, PODC 2004). Groups in buckets whose sum is below the threshold are dropped.
-type topGroupsFilter struct {
-	op.Unary
-	keys  []expr.Expr
-	sum   expr.Expr // the partial states
-	limit int       // how many groups are wanted
-
-	recs   []arrow.Record
-	hashes [][]uint64 // hashes of the keys per record; nil: nothing is dropped
-	memory op.Reservation
-	ended  bool // the input is at its end
-	read   bool
-
-	buckets   []bucket
-	shift     uint // shifts a hash to its bucket
+type topGroups struct {
+	sort      op.TopKeyFilter
+	column    int // of the partial states
 	threshold int64
-	hash      hashtable.Keys
 }
 
 // bucket holds the sum and the maximum of the partial states of all keys that hash to the bucket.
@@ -45,137 +27,70 @@ type bucket struct{ sum, largest int64 }
 const (
 	// maxTopGroups is the largest number of groups for which the filter is used.
 	maxTopGroups = 1 << 10
-	// With fewer rows than this, nothing is dropped, since grouping them is cheap. The byte limit caps the buffered input.
-	minFilteredRows  = 1 << 14
-	maxBufferedBytes = 64 << 20
 	// rowsPerBucket is how many rows share a bucket on average.
 	rowsPerBucket = 8
 )
 
-// newTopGroupsFilter returns a filter on the input of the aggregation a, which must merge partial states. call is the index of the aggregate call by
-// which groups are ranked, and most is the number of top groups that the query needs.
-func newTopGroupsFilter(a *aggregate, call, most int) *topGroupsFilter {
-	return &topGroupsFilter{
-		Unary: op.Unary{Env: a.Env, Input: a.Input, OutSchema: a.Input.Schema()}, keys: a.keys, sum: a.calls[call].args[0], limit: most, memory: op.NewReservation(a.Env.Budget),
+func (t *topGroups) states(rec arrow.Record) *array.Int64 { return rec.Column(t.column).(*array.Int64) }
+
+// narrow removes the rows of buckets below the threshold from the whole input, and returns how many rows are left.
+func (t *topGroups) narrow(input []heldBatch, buckets []bucket) (left int) {
+	for _, b := range input {
+		for i, n := range t.states(b.rec).Int64Values() {
+			to := &buckets[placeOf(b.hashes[i], len(buckets))]
+			to.sum += n
+			to.largest = max(to.largest, n)
+		}
 	}
+	t.threshold = findThreshold(buckets, int(t.sort.Limit()))
+	for k, b := range input {
+		if t.threshold > 1 { // nearly every bucket reaches 1
+			input[k].rows = t.reaching(b.rows, b.hashes, buckets)
+		}
+		left += len(input[k].rows)
+	}
+	return left
 }
 
-func (c *topGroupsFilter) Next(ctx context.Context) (arrow.Record, error) {
-	if !c.read {
-		c.read = true
-		if err := c.gather(ctx); err != nil {
-			return nil, err
-		}
+// reaching returns the rows whose buckets reach the threshold, in the memory of rows.
+func (t *topGroups) reaching(rows []int32, hashes []uint32, buckets []bucket) []int32 {
+	n := 0
+	for i, hash := range hashes {
+		rows[n] = int32(i)
+		n += one(buckets[placeOf(hash, len(buckets))].sum >= t.threshold)
 	}
-	for len(c.recs) > 0 {
-		rec := c.recs[0]
-		c.recs = c.recs[1:]
-		if c.hashes != nil {
-			rec = c.keepTop(rec, c.hashes[0])
-			c.hashes = c.hashes[1:]
-		}
-		if rec != nil {
-			return rec, nil
-		}
-	}
-	c.memory.Free()
-	if c.ended {
-		return nil, io.EOF
-	}
-	return c.Input.Next(ctx)
-}
-
-// gather buffers the input. If all of the input fits within the memory limits, it also computes the threshold.
-func (c *topGroupsFilter) gather(ctx context.Context) error {
-	rows := 0
-	for c.memory.Bytes() < maxBufferedBytes && !c.memory.ShouldSpill() {
-		rec, err := c.Input.Next(ctx)
-		if errors.Is(err, io.EOF) {
-			c.ended = true
-			break
-		}
-		if err != nil {
-			return err
-		}
-		c.recs = append(c.recs, rec)
-		c.memory.Add(vec.Size(rec) + 8*rec.NumRows())
-		rows += int(rec.NumRows())
-	}
-	if !c.ended || rows < max(minFilteredRows, rowsPerBucket*c.limit) {
-		return nil
-	}
-	bits := uint(1)
-	for rows>>bits > rowsPerBucket {
-		bits++
-	}
-	c.buckets, c.shift = make([]bucket, 1<<bits), 64-bits
-	hashes := make([][]uint64, len(c.recs))
-	for i, rec := range c.recs {
-		h, err := c.count(rec)
-		if err != nil {
-			return err
-		}
-		hashes[i] = slices.Clone(h)
-	}
-	c.hashes, c.threshold = hashes, c.findThreshold()
-	return nil
-}
-
-// count adds the states of rec to their buckets. It returns the hashes of the keys, which are valid until the next call.
-func (c *topGroupsFilter) count(rec arrow.Record) ([]uint64, error) {
-	keys, err := op.EvalAll(c.Env, c.keys, rec)
-	if err != nil {
-		return nil, err
-	}
-	defer vec.ReleaseAll(keys)
-	states, err := expr.EvalArray(c.Env.Funcs, c.sum, rec)
-	if err != nil {
-		return nil, err
-	}
-	defer states.Release()
-	hashes := c.hash.Hash(keys, states.Len())
-	for i, n := range states.(*array.Int64).Int64Values() {
-		b := &c.buckets[hashes[i]>>c.shift]
-		b.sum += n
-		b.largest = max(b.largest, n)
-	}
-	return hashes, nil
+	return rows[:n]
 }
 
 // findThreshold returns the largest sum that at least limit groups are known to reach.
-func (c *topGroupsFilter) findThreshold() int64 {
-	first := make([]int64, 0, c.limit+1) // ascending
-	for i := range c.buckets {
-		n := c.buckets[i].largest
-		if len(first) == c.limit && n <= first[0] {
+func findThreshold(buckets []bucket, limit int) int64 {
+	first := make([]int64, 0, limit+1) // ascending
+	for i := range buckets {
+		n := buckets[i].largest
+		if len(first) == limit && n <= first[0] {
 			continue
 		}
 		at, _ := slices.BinarySearch(first, n)
 		first = slices.Insert(first, at, n)
-		first = first[max(0, len(first)-c.limit):]
+		first = first[max(0, len(first)-limit):]
 	}
-	if len(first) < c.limit {
+	if len(first) < limit {
 		return 0
 	}
 	return first[0]
 }
 
-// keepTop returns the rows of rec whose buckets reach the threshold, or nil if there are none. It takes ownership of rec.
-func (c *topGroupsFilter) keepTop(rec arrow.Record, hashes []uint64) arrow.Record {
-	var rows []int32
-	for i, h := range hashes {
-		if c.buckets[h>>c.shift].sum >= c.threshold {
-			rows = append(rows, int32(i))
+// contenders removes those that cannot be among the top from some rows of rec, each of which is a whole group.
+func (t *topGroups) contenders(rec arrow.Record, rows []int32) []int32 {
+	states := t.states(rec)
+	sums := states.Int64Values()
+	rows = slices.DeleteFunc(rows, func(i int32) bool { return sums[i] < t.threshold })
+	if len(rows) > 0 && t.sort.Bounded() { // most groups may tie at the threshold, and only the sort knows if it needs more
+		first := array.NewSlice(states, int64(rows[0]), int64(rows[0]+1))
+		defer first.Release()
+		if len(t.sort.Candidates(first)) == 0 {
+			t.threshold = sums[rows[0]] + 1
 		}
 	}
-	return op.KeepRows(c.Env, rec, rows)
-}
-
-func (c *topGroupsFilter) Close() error {
-	for _, rec := range c.recs {
-		rec.Release()
-	}
-	c.recs = nil
-	c.memory.Free()
-	return c.Input.Close()
+	return rows
 }

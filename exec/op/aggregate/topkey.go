@@ -6,6 +6,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
+	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/op"
 )
 
@@ -23,8 +24,12 @@ func (a *aggregate) PushTopKey(column int, f op.TopKeyFilter, every bool) {
 		return
 	}
 	a.topKey = &topKeyFilter{f, call}
-	if every && f.Descending() && a.partialInput && a.calls[call].bound.Adds && f.Limit() <= maxTopGroups {
-		a.Input = newTopGroupsFilter(a, call, int(f.Limit()))
+	ranksBySum := every && f.Descending() && a.calls[call].bound.Adds && !a.calls[call].distinct
+	if a.sieve == nil || !ranksBySum || f.Limit() > maxTopGroups {
+		return
+	}
+	if states, ok := a.calls[call].args[0].(*expr.Column); ok {
+		a.sieve.top = &topGroups{sort: f, column: states.Index}
 	}
 }
 
