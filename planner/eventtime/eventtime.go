@@ -41,7 +41,12 @@ type Field struct {
 }
 
 // Name returns the dotted name of f.
-func (f Field) Name() string { return strings.Join(append([]string{f.Column}, f.Path...), ".") }
+func (f Field) Name() string {
+	if len(f.Path) == 0 {
+		return f.Column
+	}
+	return f.Column + "." + strings.Join(f.Path, ".")
+}
 
 // Of returns the event time of t. It returns nil if there is none, or if Check fails.
 func Of(t *catalog.Table) *Time {

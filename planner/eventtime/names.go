@@ -69,16 +69,21 @@ func candidates(t *catalog.Table) (all []candidate) {
 }
 
 func rank(t *catalog.Table, f Field, position int) int {
+	switch r := rankAsOwnTime(t, f, position); {
+	case r == unlikely || !logtime.IsOtherTime(f.Name()): // in this order, few names of a wide table are searched
+		return r
+	case isTimestamp(f.Type) && len(f.Path) == 0:
+		return mentioned
+	}
+	return unlikely
+}
+
+func rankAsOwnTime(t *catalog.Table, f Field, position int) int {
 	usual, nested := slices.Index(logtime.UsualNames, f.key()), len(f.Path) > 0
 	isPartition := !nested && position >= len(t.Columns)
 	mayLackClock := strings.HasSuffix(f.Column, "date") && !isTimestamp(f.Type) && !datatype.IsFloating(f.Type)
 	switch {
 	case !canHoldTime(f.Type):
-		return unlikely
-	case logtime.IsOtherTime(f.Name()):
-		if isTimestamp(f.Type) && !nested {
-			return mentioned
-		}
 		return unlikely
 	case isDate(f.Type), isPartition && (usual >= 0 || isTimestamp(f.Type)):
 		return dateOnly

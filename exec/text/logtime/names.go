@@ -52,7 +52,8 @@ func IsOtherTime(name string) bool {
 // Key returns a name without separators.
 func Key(name string) string {
 	return strings.Map(func(c rune) rune {
-		if strings.ContainsRune("_-. ()", c) {
+		switch c {
+		case '_', '-', '.', ' ', '(', ')':
 			return -1
 		}
 		return c
