@@ -2,11 +2,12 @@ package funcs
 
 import (
 	"math/bits"
-	"slices"
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
+
+	"github.com/winnowdb/winnow/exec/values/simd"
 )
 
 // pairLoop computes out[i] from a[i] and b[i], also for rows that are NULL. The slices have the same length, and a may alias out. It returns false if
@@ -14,7 +15,7 @@ import (
 type pairLoop[T any] func(out, a, b []T) bool
 
 // pairRows is the number of rows passed to a pairLoop at a time. A constant operand is expanded to this length.
-const pairRows = 512
+const pairRows = 1024
 
 // foldKernel returns a kernel that applies loop to the first two arguments, then to that result and the third argument, and so on. If loop returns
 // false, the batch is computed by the fallback kernel byRow, which may be nil if loop never returns false.
@@ -23,7 +24,10 @@ func foldKernel[T arrow.FixedWidthType](t arrow.DataType, loop pairLoop[T], byRo
 		o, operands := newFixed[T](c, t, n, args...), make([][]T, len(args))
 		for k, a := range args {
 			if operands[k] = operand[T](a); a.Const {
-				operands[k] = slices.Repeat(operands[k][:1], min(n, pairRows))
+				repeated := newFixed[T](c, t, min(n, pairRows))
+				defer repeated.discard()
+				simd.Fill(repeated.vals, operands[k][0])
+				operands[k] = repeated.vals
 			}
 		}
 		for from := 0; from < n; from += pairRows {

@@ -105,7 +105,7 @@ func castZoned(from, to arrow.DataType) Kernel {
 	case isLTZ(to):
 		return zonedToFixed(to, datatype.Zoned.Instant)
 	case isTimestamp(to):
-		return zonedToFixed(to, datatype.Zoned.Local)
+		return localTimes(to)
 	case isDate(to):
 		return zonedToFixed(to, func(z datatype.Zoned) int32 { return dayOf(z.Local()) })
 	}
@@ -125,6 +125,22 @@ func castToZoned(from, to arrow.DataType) Kernel {
 		return fixedToZoned(to, func(d int32, z *time.Location) decimal128.Num { return fromLocal(midnight(d), z) })
 	}
 	return nil
+}
+
+// localTimes is zonedToFixed for Zoned.Local, without its calls for each row.
+func localTimes(to arrow.DataType) Kernel {
+	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+		o, in := newFixed[decimal128.Num](c, to, n, args[0]), bytesOf(args[0])
+		for i := range o.vals {
+			var second int64
+			var nano int32
+			if !o.null(i) {
+				second, nano = datatype.LocalSecond(in.at(i))
+			}
+			o.vals[i] = datatype.TimestampOf(second, nano)
+		}
+		return o.finish(), nil
+	}
 }
 
 // zonedToFixed returns a kernel for f, a function of a timestamp with time zone.
@@ -309,6 +325,11 @@ func bindFromSeconds(args []Arg) (Bound, error) {
 	}
 	casts, err := takes(name, args, params)
 	return Bound{Casts: casts, Type: datatype.TimestampTZ, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+		if len(args) == 1 && !args[0].Const {
+			if out := zonedOfSeconds(c, args[0]); out != nil {
+				return out, nil
+			}
+		}
 		seconds := fixedOf[float64](args[0])
 		zone := func(int) (*time.Location, error) { return c.Session.Zone, nil }
 		switch len(args) {
@@ -319,18 +340,17 @@ func bindFromSeconds(args []Arg) (Bound, error) {
 		}
 		return tryTextRows(c, datatype.TimestampTZ, args, n, func(dst []byte, i int) ([]byte, bool, error) {
 			z, err := zone(i)
-			const far = 2.6e11 // seconds to the end of the year 9999
 			if err == nil && math.IsNaN(seconds.at(i)) {
 				err = diag.Errorf(diag.BadValue, "from_unixtime takes seconds since 1970, not NaN")
 			}
-			if err == nil && (seconds.at(i) > far || seconds.at(i) < -far) {
+			if err == nil && math.Abs(seconds.at(i)) > farSeconds {
 				err = diag.Errorf(diag.BadValue, "from_unixtime takes seconds since 1970, and %.0f is beyond the year 9999", seconds.at(i)).
 					WithHint("for milliseconds, write from_unixtime(n / 1000)")
 			}
 			if err != nil {
 				return dst, false, err
 			}
-			ms := int64(math.Floor(float64(seconds.at(i)*1000) + 0.5))
+			ms := roundedMillis(seconds.at(i))
 			return datatype.AppendZoned(dst, decimal128.FromI64(ms).Mul(decimal128.FromI64(1e6)), z), true, nil
 		})
 	}}, err
@@ -441,4 +461,34 @@ func bindZonedToISO(args []Arg) (Bound, error) {
 			return offset.Append(datatype.AppendISO(dst, z.Local(), args[0].DataType()), z.Second, z.Nano, zones.get(z.Zone)), true
 		})
 	}}, err
+}
+
+// farSeconds is the number of seconds from 1970 to the end of the year 9999.
+const farSeconds = 2.6e11
+
+func roundedMillis(seconds float64) int64 { return int64(math.Floor(float64(seconds*1000) + 0.5)) }
+
+// zonedOfSeconds is from_unixtime in the zone of the session, in which all values have the same length. It returns nil
+// if a value is before 1970 or out of range.
+func zonedOfSeconds(c *Ctx, arg Vec) arrow.Array {
+	w, seconds := datatype.NewZonedWriter(c.Session.Zone), operand[float64](arg)
+	n, size := arg.Len(), w.Size()
+	if len(seconds) != n || n*size > math.MaxInt32 {
+		return nil
+	}
+	ends, data := newFixed[int32](c, datatype.Int, n+1), newFixed[uint8](c, datatype.TinyInt, n*size)
+	w.Prepare(data.vals)
+	ends.vals[0] = 0
+	for i, s := range seconds {
+		if inRange := s >= 0 && s <= farSeconds; !inRange {
+			ends.discard()
+			data.discard()
+			return nil
+		}
+		ms := uint64(roundedMillis(s))
+		w.Put(data.vals[i*size:], int64(ms/1000), int32(ms%1000*1e6))
+		ends.vals[i+1] = int32((i + 1) * size)
+	}
+	valid := strictValidity(c.Mem, n, arg)
+	return valid.build(datatype.TimestampTZ, ends.data, data.data)
 }

@@ -73,7 +73,7 @@ func keepingZone(at int, rule clockRule, bind bindFunc) bindFunc {
 		}
 		b.Type, b.Kernel = datatype.TimestampTZ, func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 			times := args[at]
-			clock, err := zonedToFixed(datatype.Timestamp, datatype.Zoned.Local)(c, []Vec{{Array: times.Array}}, times.Len())
+			clock, err := localTimes(datatype.Timestamp)(c, []Vec{{Array: times.Array}}, times.Len())
 			if err != nil {
 				return nil, err
 			}

@@ -120,9 +120,8 @@ func clockPart(name, doc string, unit, wrap int) Scalar {
 			})}, nil
 		}
 		casts, err := takes(name, args, []param{aClock})
-		return Bound{Casts: casts, Type: datatype.Int, Kernel: mapFixed(datatype.Int, func(ts decimal128.Num) int32 {
-			sec, _ := datatype.SplitTimestamp(ts)
-			return ofSecond(sec)
+		return Bound{Casts: casts, Type: datatype.Int, Kernel: mapAll(datatype.Int, func(out []int32, in []decimal128.Num) {
+			clockParts(out, in, unit)
 		})}, err
 	}}
 }
@@ -156,4 +155,26 @@ func timeOfDay(b []byte) (sec int64, ok bool) {
 	two := func(at int) int64 { return int64(b[at]-'0')*10 + int64(b[at+1]-'0') }
 	h, m, s := two(0), two(3), two(6)
 	return h*3600 + m*60 + s, h < 24 && m < 60 && s < 60
+}
+
+// clockParts sets out to the hours, minutes or seconds of the timestamps; unit is in seconds. It divides only by
+// constants, which compile to multiplications.
+func clockParts(out []int32, in []decimal128.Num, unit int) {
+	out = out[:len(in)]
+	for i, ts := range in {
+		second := ts.LowBits() / 1e9
+		if ts.HighBits() != 0 {
+			whole, _ := datatype.SplitTimestamp(ts)
+			_, ofDay := datatype.SplitSecond(whole)
+			second = uint64(ofDay)
+		}
+		switch unit {
+		case 3600:
+			out[i] = int32(second / 3600 % 24)
+		case 60:
+			out[i] = int32(second / 60 % 60)
+		default:
+			out[i] = int32(second % 60)
+		}
+	}
 }

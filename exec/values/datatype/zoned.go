@@ -3,6 +3,7 @@ package datatype
 import (
 	"bytes"
 	"encoding/binary"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -51,6 +52,47 @@ func AppendZoned(dst []byte, ts decimal128.Num, zone *time.Location) []byte {
 	return append(dst, ZoneTitle(zone)...)
 }
 
+// ZonedWriter is AppendZoned for many values of one zone. It looks up the offset only when that may have changed.
+type ZonedWriter struct {
+	zone     *time.Location
+	from, to int64 // the seconds for which offset holds
+	offset   int32
+}
+
+// NewZonedWriter returns the writer for a zone.
+func NewZonedWriter(zone *time.Location) *ZonedWriter { return &ZonedWriter{zone: zone} }
+
+// Size returns the bytes of each value.
+func (w *ZonedWriter) Size() int { return zonedHead + len(ZoneTitle(w.zone)) }
+
+// Prepare writes the name of the zone for all values that dst has room for.
+func (w *ZonedWriter) Prepare(dst []byte) {
+	for n := copy(dst, AppendZoned(nil, decimal128.Num{}, w.zone)); n < len(dst); n *= 2 {
+		copy(dst[n:], dst[:n])
+	}
+}
+
+// Put completes the prepared value at the start of dst.
+func (w *ZonedWriter) Put(dst []byte, sec int64, nano int32) {
+	if sec < w.from || sec >= w.to {
+		w.lookUp(sec)
+	}
+	head := (*[zonedHead]byte)(dst)
+	binary.BigEndian.PutUint64(head[:], uint64(sec)^1<<63)
+	binary.BigEndian.PutUint32(head[8:], uint32(nano))
+	binary.BigEndian.PutUint32(head[12:], uint32(w.offset))
+}
+
+func (w *ZonedWriter) lookUp(sec int64) {
+	t := time.Unix(sec, 0).In(w.zone)
+	_, offset := t.Zone()
+	_, end := t.ZoneBounds() // the start can be too early in the year in which a zone gets its last rule
+	w.from, w.to, w.offset = sec, end.Unix(), int32(offset)
+	if end.IsZero() {
+		w.to = math.MaxInt64
+	}
+}
+
 // SplitZoned parses the result of AppendZoned. The Zone field of the result points into b.
 func SplitZoned(b []byte) Zoned {
 	if len(b) < zonedHead {
@@ -69,6 +111,15 @@ func (z Zoned) Instant() decimal128.Num { return TimestampOf(z.Second, z.Nano) }
 
 // Local returns the local time of the zone, in the representation of Timestamp.
 func (z Zoned) Local() decimal128.Num { return TimestampOf(z.Second+int64(z.Offset), z.Nano) }
+
+// LocalSecond returns the two parts of SplitZoned(b).Local().
+func LocalSecond(b []byte) (sec int64, nano int32) {
+	if len(b) < zonedHead {
+		return 0, 0
+	}
+	offset := int32(binary.BigEndian.Uint32(b[12:]))
+	return int64(binary.BigEndian.Uint64(b)^1<<63) + int64(offset), int32(binary.BigEndian.Uint32(b[8:]))
+}
 
 // ZoneTitle returns the name of zone as Trino writes it: a region, UTC or an offset such as +02:00.
 func ZoneTitle(zone *time.Location) string {

@@ -30,6 +30,13 @@ func convert[D, S Integer](dst []D, src []S, base D) {
 	}
 }
 
+// Fill sets all of dst to x.
+func Fill[T any](dst []T, x T) {
+	for n := copy(dst, []T{x}); n < len(dst); n *= 2 {
+		copy(dst[n:], dst[:n])
+	}
+}
+
 // Divide sets dst[i] to src[i] / unit for all of src, which may be the second half of the memory of dst.
 func Divide(dst []float64, src []int32, unit float64) {
 	done := divideVectors(dst[:len(src)], src, unit)
