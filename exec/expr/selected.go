@@ -22,17 +22,25 @@ func Locate(rec arrow.Record, e Expr) (*vec.Selection, int) {
 			return s, e.Index
 		}
 	case *Call:
-		if e.Name != "getfield" {
-			break
-		}
-		if s, i := Locate(rec, e.Args[0]); s != nil && s.Fields(i) != nil {
-			name, _ := LiteralText(e.Args[1])
-			if k := funcs.FieldIndex(e.Args[0].Type().(*arrow.StructType), name); k >= 0 {
-				return s.Fields(i), k
-			}
+		of, k := StructField(e)
+		if s, i := Locate(rec, of); s != nil && s.Fields(i) != nil {
+			return s.Fields(i), k
 		}
 	}
 	return nil, 0
+}
+
+// StructField returns the struct that e is a field of, or nil, and the position of that field.
+func StructField(e Expr) (of Expr, k int) {
+	call, ok := e.(*Call)
+	if !ok || call.Name != "getfield" || call.Args[0].Type().ID() != arrow.STRUCT {
+		return nil, 0
+	}
+	name, _ := LiteralText(call.Args[1])
+	if k = funcs.FieldIndex(call.Args[0].Type().(*arrow.StructType), name); k < 0 {
+		return nil, 0
+	}
+	return call.Args[0], k
 }
 
 // Selected is vec.Selected for a column or a field; see Locate.

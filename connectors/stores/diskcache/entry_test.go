@@ -161,3 +161,44 @@ func TestNil(t *testing.T) {
 		t.Error("a nil cache has something")
 	}
 }
+
+// TestBlocksByOffset reads a small and a large member backwards. Only the block with a changed byte is refused.
+func TestBlocksByOffset(t *testing.T) {
+	c, m := newCache(t, t.TempDir(), 1<<30), Member{1, 2}
+	for pack, size := range []int{10, 11, readAhead, readAhead + 1} {
+		w, offsets := c.Update(key(pack)), []int64{0}
+		block := func(i int) []byte { return bytes.Repeat([]byte{byte(i)}, size) }
+		w.Begin(m)
+		for i := range 4 {
+			w.Block(block(i))
+			offsets = append(offsets, w.Offset())
+		}
+		w.End()
+		w.Commit()
+		path := c.path(c.name(key(pack)))
+		stored, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		stored[offsets[1]-1]++
+		if err := os.WriteFile(path, stored, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		b := c.Entry(key(pack)).Blocks(m)
+		if got, at, err := b.Last(size); err != nil || at != offsets[3] || !bytes.Equal(got, block(3)) {
+			t.Fatalf("size %d: the last block is at %d, error %v", size, at, err)
+		}
+		read := b.Between
+		if size%2 == 1 {
+			read = func(from, to int64) ([]byte, error) { return b.ReadInto(make([]byte, to-from), from) }
+		}
+		for i := 2; i > 0; i-- {
+			if got, err := read(offsets[i], offsets[i+1]); err != nil || !bytes.Equal(got, block(i)) {
+				t.Fatalf("size %d: block %d differs, error %v", size, i, err)
+			}
+		}
+		if _, err := read(0, offsets[1]); !errors.Is(err, ErrDamaged) || c.Entry(key(pack)) != nil {
+			t.Errorf("size %d: the damaged entry gave %v, or is still there", size, err)
+		}
+	}
+}

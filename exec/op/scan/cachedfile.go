@@ -91,6 +91,7 @@ func (s *scan) stepCached(ctx context.Context) error {
 		s.cols.AddRows(n)
 	} else if s.learning.saved.Save(s.cols); !s.addCached(n) {
 		s.learning.saved.Undo(s.cols, start)
+		s.early.passed = 0
 		return s.readInstead(ctx)
 	}
 	s.file.found.Rows += int64(n)
@@ -111,6 +112,9 @@ func (s *scan) addCached(n int) bool {
 		s.summaries.add(s, s.cols.Rows(), s.cols.Rows()+n)
 	}
 	rows, ok := u.matching(s.cols, n, 0)
+	if ok {
+		rows, ok = s.narrowed(rows)
+	}
 	for i := 0; ok && len(rows) > 0 && i < len(u.parts); i++ {
 		ok = u.parts[i].load()
 	}

@@ -48,17 +48,26 @@ var comparisons = map[string]struct{ op, flipped colbuf.PredicateOp }{
 
 // predicate returns filter f as a condition on one data column. ok is false if f has another form.
 func (s *scan) predicate(f expr.Expr) (p colbuf.Predicate, ok bool, err error) {
+	if call, isCall := f.(*expr.Call); isCall && call.Name == "or" && len(call.Args) == 2 {
+		return s.timeOrNull(call.Args[0], call.Args[1])
+	}
+	p, operand, err := comparison(f)
+	if column, isColumn := operand.(*expr.Column); isColumn {
+		p.Column, ok = s.columns.wholeColumn(column.Index)
+	}
+	return p, ok, err
+}
+
+// comparison returns filter f as a predicate without a column, and what it tests. operand is nil if f has another form.
+func comparison(f expr.Expr) (p colbuf.Predicate, operand expr.Expr, err error) {
 	call, isCall := f.(*expr.Call)
 	if !isCall || call.Volatile || len(call.Args) == 0 {
-		return p, false, nil
+		return p, nil, nil
 	}
 	args := call.Args
-	if call.Name == "or" && len(args) == 2 {
-		return s.timeOrNull(args[0], args[1])
-	}
 	cmp, compares := comparisons[call.Operator()]
 	if call.IsIEEE() && call.Operator() == "<>" { // the decoder would drop NaN <> NaN
-		return p, false, nil
+		return p, nil, nil
 	}
 	if compares && len(args) == 2 {
 		p.Op = cmp.op
@@ -67,39 +76,33 @@ func (s *scan) predicate(f expr.Expr) (p colbuf.Predicate, ok bool, err error) {
 		}
 	}
 	args = unwidened(args)
-	column, isColumn := args[0].(*expr.Column)
-	if !isColumn {
-		return p, false, nil
-	}
-	if p.Column, ok = s.columns.wholeColumn(column.Index); !ok {
-		return p, false, nil
-	}
 	var values []arrow.Array
 	for _, a := range args[1:] {
 		l, isLiteral := a.(*expr.Literal)
 		if !isLiteral {
-			return p, false, nil
+			return p, nil, nil
 		}
 		values = append(values, l.Value)
 	}
+	ok := false
 	switch {
 	case compares && len(values) == 1:
-		p.Values = values[0]
-		return p, true, nil
-	case call.Name == "isnull" || call.Name == "isnotnull":
-		if p.Op = colbuf.IsNull; call.Name == "isnotnull" {
-			p.Op = colbuf.IsNotNull
-		}
-		return p, true, nil
+		p.Values, ok = values[0], true
+	case call.Name == "isnull":
+		p.Op, ok = colbuf.IsNull, true
+	case call.Name == "isnotnull":
+		p.Op, ok = colbuf.IsNotNull, true
 	case call.Name == "in":
 		p.Op = colbuf.In
 		p.Values, ok, err = knownValues(values)
-		return p, ok && datatype.Equal(p.Values.DataType(), column.Type()), err
+		ok = ok && datatype.Equal(p.Values.DataType(), args[0].Type())
 	case call.Name == "like" && !usesOwnEscape(args):
 		p.Op, p.Values, ok = likeAffix(values[0])
-		return p, ok, nil
 	}
-	return p, false, nil
+	if !ok {
+		return p, nil, err
+	}
+	return p, args[0], nil
 }
 
 // unwidened returns the operands of a comparison in the type of an integer column, if that column is cast to the wider

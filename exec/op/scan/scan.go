@@ -72,6 +72,7 @@ type scan struct {
 	learning   learning
 	summaries  summaries
 	unfiltered unfiltered
+	early      cachedFilters
 	missed     *atomic.Bool // see missedKey
 }
 
@@ -124,6 +125,9 @@ func New(env *op.Env, n *winnowpb.Node) (op.Operator, error) {
 	}
 	conditions := s.filters // before some go to the decoder
 	if err := s.openTable(); err != nil {
+		return nil, err
+	}
+	if err := s.findFieldConditions(); err != nil {
 		return nil, err
 	}
 	s.prefilter = s.newPrefilter(conditions)
@@ -536,8 +540,8 @@ func (s *scan) batch() (arrow.Record, error) {
 
 // filterAndLimit applies the filters and the limit to rec. It takes ownership of rec, and returns nil if no row is left.
 func (s *scan) filterAndLimit(rec arrow.Record) (arrow.Record, error) {
-	if len(s.filters) > 0 {
-		rows, err := expr.EvalBool(s.env.Funcs, expr.All(s.filters), rec)
+	if filters := s.remainingFilters(int(rec.NumRows())); len(filters) > 0 {
+		rows, err := expr.EvalBool(s.env.Funcs, expr.All(filters), rec)
 		if err != nil {
 			rec.Release()
 			return nil, err

@@ -96,3 +96,13 @@ func (u *unfiltered) add(cols *colbuf.Columns, rows []uint32) {
 	}
 	cols.AddRows(len(rows))
 }
+
+// hasOddities reports whether a block with the next rows from the cache has odd values.
+func (u *unfiltered) hasOddities() bool {
+	for i := range u.parts {
+		if u.parts[i].reader.HasOddities() {
+			return true
+		}
+	}
+	return false
+}

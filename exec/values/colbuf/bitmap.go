@@ -2,6 +2,7 @@ package colbuf
 
 import (
 	"math/bits"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow/bitutil"
 )
@@ -68,5 +69,42 @@ func fillNulls[T any](v []T, x T, valid []byte, from int) {
 				v[j] = x
 			}
 		}
+	}
+}
+
+// avoidsNulls is a quick test that none of the rows, which ascend and count from the bit at from, is NULL. It looks up
+// each NULL among them, so it returns false without looking if there are few rows or many NULLs.
+func avoidsNulls(valid []byte, from int, rows []uint32) bool {
+	const manyRows, rowsForNull = 64, 32
+	if len(rows) <= manyRows {
+		return false
+	}
+	at, end := from+int(rows[0]), from+int(rows[len(rows)-1])+1
+	nulls := end - at - countBits(valid, at, end-at)
+	if nulls*rowsForNull > len(rows) {
+		return false
+	}
+	for ; nulls > 0; at, nulls = at+1, nulls-1 {
+		at = nextNull(valid, at)
+		row := uint32(at - from)
+		if row < rows[0] {
+			continue
+		}
+		i, found := slices.BinarySearch(rows[:min(len(rows), int(row-rows[0])+1)], row)
+		if found {
+			return false
+		}
+		rows = rows[i:]
+	}
+	return true
+}
+
+// nextNull returns the first clear bit from at on. There must be one.
+func nextNull(valid []byte, at int) int {
+	for {
+		if nulls := ^valid[at>>3] >> (at & 7); nulls != 0 {
+			return at + bits.TrailingZeros8(nulls)
+		}
+		at = (at | 7) + 1
 	}
 }

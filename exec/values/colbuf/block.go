@@ -229,7 +229,7 @@ func (b *block) appendTo(c *Column, s selection) {
 // appendValid extends the length and the validity bitmap of c by the selected values. It returns the validity bitmap of c, or nil if none of the
 // selected values is NULL.
 func (b *block) appendValid(c *Column, s selection) []byte {
-	if b.valid == nil {
+	if b.valid == nil || avoidsNulls(b.valid, s.from, s.rows) {
 		c.AddedMany(s.n)
 		return nil
 	}

@@ -675,3 +675,19 @@ func BenchmarkBlocks(b *testing.B) {
 		}
 	}
 }
+
+func TestAvoidsNulls(t *testing.T) {
+	for seed := range uint64(scaletest.Count(t, 500)) {
+		r := rand.New(rand.NewPCG(seed, 8))
+		valid, from := slices.Repeat([]byte{0xff}, 80), r.IntN(20)
+		rows, want := randomRows(r, 620), true
+		for range r.IntN(4) {
+			at := oneOf(r, from, from+619, r.IntN(640), r.IntN(640))
+			putBit(valid, at, 0)
+			want = want && !slices.Contains(rows, uint32(at-from))
+		}
+		if got := avoidsNulls(valid, from, rows); got != (want && len(rows) > 100) {
+			t.Fatalf("seed %d: %t for %d rows", seed, got, len(rows))
+		}
+	}
+}

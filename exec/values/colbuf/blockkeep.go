@@ -34,6 +34,19 @@ func (b *block) keep(cond *Condition, from int, sel []uint32) (kept []uint32, ok
 	return sel, true
 }
 
+func (b *block) keepField(path []int, cond *Condition, from int, sel []uint32) (kept []uint32, ok bool) {
+	if len(path) == 0 {
+		return b.keep(cond, from, sel)
+	}
+	if b.kind != KindStruct {
+		return sel, false
+	}
+	if sel, ok = b.children[path[0]].keepField(path[1:], cond, from, sel); ok {
+		sel = keepNull(b.valid, false, from, sel)
+	}
+	return sel, ok
+}
+
 func (b *block) canTest(t *Test) bool {
 	switch b.kind {
 	case KindInt8, KindInt16, KindInt32, KindInt64, KindDate, KindDecimal, KindTimestamp, KindZoned:

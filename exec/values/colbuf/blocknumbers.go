@@ -215,7 +215,7 @@ func (p *numbers) open(in *input, n int) {
 func unpack[T signed | uint32](dst []T, p *numbers, s selection) {
 	switch p.width {
 	case 0:
-		fillWith(dst, T(p.base))
+		simd.Fill(dst, T(p.base))
 	case 1:
 		scale(dst, p.steps[s.from:], s.rows, p.base, p.factor)
 	case 2:
@@ -224,12 +224,6 @@ func unpack[T signed | uint32](dst []T, p *numbers, s selection) {
 		scale(dst, inBytes[uint32](p.steps)[s.from:], s.rows, p.base, p.factor)
 	case 8:
 		scale(dst, inBytes[uint64](p.steps)[s.from:], s.rows, p.base, p.factor)
-	}
-}
-
-func fillWith[T any](dst []T, x T) {
-	for n := copy(dst, []T{x}); n < len(dst); n *= 2 {
-		copy(dst[n:], dst[:n])
 	}
 }
 

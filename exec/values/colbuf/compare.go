@@ -7,7 +7,6 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
-	"github.com/apache/arrow/go/v15/arrow/bitutil"
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
 	"github.com/winnowdb/winnow/exec/text/textscan"
@@ -265,11 +264,6 @@ func (c *Column) keyAt(i int) int64 {
 	return keyOfNum(c.Decimals[i])
 }
 
-// manyRows is the minimum number of rows at which it is faster to look for NULLs a whole bitmap word at a time.
-const manyRows = 64
-
-func allSet(bitmap []byte, from, n int) bool { return bitutil.CountSetBits(bitmap, from, n) == n }
-
 // keepNull filters sel in place. It returns the indexes of the NULL values if null is true, and the indexes of the non-NULL values otherwise.
 func (c *Column) keepNull(null bool, start int, sel []uint32) []uint32 {
 	if c.Kind == KindNull {
@@ -282,7 +276,7 @@ func (c *Column) keepNull(null bool, start int, sel []uint32) []uint32 {
 }
 
 func keepNull(valid []byte, null bool, start int, sel []uint32) []uint32 {
-	if n := len(sel); valid == nil || n > manyRows && allSet(valid, start+int(sel[0]), int(sel[n-1]-sel[0])+1) {
+	if valid == nil || avoidsNulls(valid, start, sel) {
 		if null {
 			return sel[:0]
 		}

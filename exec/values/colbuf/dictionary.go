@@ -6,6 +6,8 @@ import (
 	"math/bits"
 
 	"github.com/zeebo/xxh3"
+
+	"github.com/winnowdb/winnow/exec/values/simd"
 )
 
 // dictionaryBuilder collects the distinct strings of a column or field, for consecutive blocks.
@@ -94,7 +96,7 @@ func (d *dictionaryBuilder) memory() int {
 // encode is add for the first len(codes) strings. It returns false if they need more than most entries.
 func (d *dictionaryBuilder) encode(codes []int32, data []byte, offsets []int32, most int) bool {
 	if allEmpty := len(codes) > 0 && offsets[0] == offsets[len(codes)]; allEmpty {
-		fillWith(codes, d.find(nil, most))
+		simd.Fill(codes, d.find(nil, most))
 		return codes[0] >= 0
 	}
 	for i := 0; i < len(codes); i++ {

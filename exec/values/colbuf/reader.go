@@ -133,8 +133,9 @@ func (r *Reader) loadDictionaries() error {
 
 // Keep is like Condition.Keep for the loaded block. If ok is false, nothing was tested; the caller must then append the
 // values to a column and test them there.
-func (r *Reader) Keep(cond *Condition, sel []uint32) (kept []uint32, ok bool) {
-	return r.block.keep(cond, r.at, sel)
+// With a path, it tests that field of nested structs, by a condition that NULL does not meet.
+func (r *Reader) Keep(cond *Condition, sel []uint32, path ...int) (kept []uint32, ok bool) {
+	return r.block.keepField(path, cond, r.at, sel)
 }
 
 // AppendValues appends n values of the loaded block to c, which has no codes afterwards.
