@@ -38,7 +38,8 @@ type object struct {
 }
 
 // counts are the requests since the last reset, and the most that waited at the same time: of all, and of those for objects.
-type counts struct{ List, Head, Get, GetRange, MostAtOnce, MostObjectsAtOnce int }
+// Bytes is the length of the objects and ranges that were asked for.
+type counts struct{ List, Head, Get, GetRange, MostAtOnce, MostObjectsAtOnce, Bytes int }
 
 var (
 	buckets = map[string][]object{}
@@ -162,6 +163,11 @@ func send(w http.ResponseWriter, r *http.Request, path string, o object) {
 		w = slow{w}
 	}
 	http.ServeContent(w, r, "", o.changed, f)
+	if n, err := strconv.Atoi(w.Header().Get("Content-Length")); err == nil && r.Method == "GET" {
+		lock.Lock()
+		defer lock.Unlock()
+		seen.Bytes += n
+	}
 }
 
 // slow is a connection of -rate bytes a second.
