@@ -29,6 +29,9 @@ func (g TimeGuesser) Guess(ctx context.Context, t *catalog.Table, recursive bool
 	if t.Kind != catalog.External || eventtime.Of(t) == nil { // winnow's own names say only when files were written
 		return nil, nil
 	}
+	if g.UnlessKnown && g.Index.IsShared() {
+		return nil, nil
+	}
 	d, err := SurveyDates(ctx, g.Set, t, recursive)
 	if d == nil || !d.worthwhile() {
 		return nil, err

@@ -38,6 +38,8 @@ type Config struct {
 	AllowTransform []string
 	// Cache configures the caches. By default results are cached in memory, and nothing is cached on the disk.
 	Cache CacheConfig
+	// Index is the folder or bucket of the shared index for paths, and for tables without the property winnow.index.
+	Index string
 
 	// Metastore is the address of a Hive metastore or of AWS Glue, or the path of a hive-site.xml. Its tables are named hive.DATABASE.TABLE.
 	Metastore string

@@ -194,6 +194,11 @@ func Open(c Config, version string, cl Cluster) (*Engine, error) {
 		},
 		Rules: access.Rules{Rights: cl.Rights, Paths: cl.Paths},
 	}
+	if c.Index != "" {
+		if cfg.Index, err = connectors.Absolute(c.Index); err != nil {
+			return nil, err
+		}
+	}
 	if c.Cache.Off || c.Cache.NoResults {
 		cfg.ResultCacheBytes = -1
 	}

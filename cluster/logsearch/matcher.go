@@ -4,6 +4,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/winnowdb/winnow/exec/text/javaregex"
+	"github.com/winnowdb/winnow/exec/text/words"
 )
 
 // Matcher applies a Pattern in this process, without its Invert. It is not safe for concurrent use.
@@ -14,7 +15,7 @@ type Matcher struct {
 
 // Matcher returns an error if p is not valid.
 func (p Pattern) Matcher() (*Matcher, error) {
-	expressions, err := p.expressions(`(?<![`+inWord+`])`, `(?![`+inWord+`])`)
+	expressions, err := p.expressions(`(?<![`+words.Class+`])`, `(?![`+words.Class+`])`)
 	if err != nil {
 		return nil, err
 	}

@@ -33,9 +33,6 @@ type Pattern struct {
 	Invert     bool // selects the records without a match; under Table.EveryLine, those without one in their first line
 }
 
-// inWord has the characters of words, as defined by the SQL function search.
-const inWord = `\p{L}\p{Nd}_`
-
 // mostJoined is the number of bytes up to which alternatives share a regular expression, whose size is limited.
 const mostJoined = 32 << 10
 
@@ -115,7 +112,7 @@ func matchesEmpty(pattern string) bool {
 
 // foundIn returns the SQL condition that text, an expression of t, has a match.
 func (p Pattern) foundIn(t *Table, text string) (string, error) {
-	all, err := p.expressions("(?:^|[^"+inWord+"])", "(?:$|[^"+inWord+"])") // look-around would be slower
+	all, err := p.expressions(words.Before, words.After) // look-around would be slower
 	for i, re := range all {
 		all[i] = "regexp_like(" + text + ", " + t.Quote(re) + ")"
 	}
@@ -146,7 +143,8 @@ func (p Pattern) condition(t *Table) (string, error) {
 			return "", err
 		}
 		match = "(" + match + " or " + decoded + ")"
-	} else if t.Records && p.NeedsWords() { // the function search can use word filters
+	} else if t.Records && p.NeedsWords() && !words.HasAddress(strings.ReplaceAll(p.Text, `\`, "")) {
+		// Older servers use word filters only for search. It would look up each number of an address, in vain.
 		match = "search(" + t.Text + ", " + t.Quote(p.wholeWords()) + ") and " + match
 	}
 	if p.Invert {
@@ -184,7 +182,7 @@ func (p Pattern) wholeWords() string {
 	}
 	text := re.Literal()
 	if !p.WholeWords && !p.WholeLines { // a word at either end may go on in the record
-		text = strings.TrimFunc(text, func(r rune) bool { return len(words.Of(string(r))) > 0 })
+		text = words.Whole(text, true, true)
 	}
 	return strings.Join(words.Of(text), " ")
 }

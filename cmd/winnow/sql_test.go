@@ -27,7 +27,7 @@ func withOwnCache(m *testing.M) int {
 		panic(err)
 	}
 	defer os.RemoveAll(dir)
-	for _, name := range []string{"WINNOW_CACHE", "WINNOW_CACHE_DIR", "WINNOW_CACHE_BYTES"} {
+	for _, name := range []string{"WINNOW_CACHE", "WINNOW_CACHE_DIR", "WINNOW_CACHE_BYTES", "WINNOW_INDEX"} {
 		os.Unsetenv(name)
 	}
 	os.Setenv(cmp.Or(map[string]string{"darwin": "HOME", "windows": "LocalAppData"}[runtime.GOOS], "XDG_CACHE_HOME"), dir)

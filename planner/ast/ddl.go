@@ -180,6 +180,7 @@ type Msck struct {
 type Analyze struct {
 	Pos
 	Name          QName
+	Files         *Table // a path in place of Name, or nil
 	Partition     *PartSpec
 	ForColumns    bool
 	Columns       []Ident // empty: all

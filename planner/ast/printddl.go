@@ -332,7 +332,11 @@ func (p *printer) msck(s *Msck) {
 
 func (p *printer) analyze(s *Analyze) {
 	p.WriteString("analyze table ")
-	p.qname(s.Name)
+	if s.Files != nil {
+		p.WriteString(Print(s.Files))
+	} else {
+		p.qname(s.Name)
+	}
 	p.partition(s.Partition)
 	if s.CacheMetadata {
 		p.WriteString(" cache metadata")

@@ -217,6 +217,10 @@ func belowStatement(s Statement, f func(Node) bool) {
 		walkPart(s.Partition, f)
 		walkExpr(s.Where, f)
 		walkOrder(s.OrderBy, f)
+	case *Analyze:
+		if s.Files != nil {
+			Walk(s.Files, f)
+		}
 	case *Tail:
 		walkQuery(s.Query, f)
 	case *Explain:

@@ -84,7 +84,7 @@ func (e *Env) checkProperty(t *catalog.Table, key, value string, inSerDe bool) *
 	switch {
 	case d == nil && settings.Own(key):
 		err := diag.Errorf(diag.Config, "there is no property %q", key)
-		if err.Hint = diag.DidYouMean(strings.ToLower(key), property.Tables.Keys()); settings.Find(key) != nil {
+		if err.Hint = similarProperty(strings.ToLower(key)); settings.Find(key) != nil {
 			err.Hint = "it is a session setting: set " + key + "=…"
 		}
 		e.Warn(warning.Ignored(err))
@@ -197,4 +197,11 @@ func (e *Env) warnWithoutTimeColumn(t *catalog.Table, set func(key string) bool)
 			e.Warn(warning.NoEffect.Newf("the table property %q has no effect: %s is not set", d.Key, property.TimeColumn.Key))
 		}
 	}
+}
+
+// similarProperty returns the hint for an unknown property of winnow. The prefix that all share makes none similar.
+func similarProperty(key string) string {
+	rest := func(key string) string { return strings.TrimPrefix(key, "winnow.") }
+	differs := func(known string) bool { return len(diag.Nearest(rest(key), []string{rest(known)})) == 0 }
+	return diag.DidYouMean(key, slices.DeleteFunc(property.Tables.Keys(), differs))
 }

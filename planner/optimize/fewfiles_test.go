@@ -29,7 +29,9 @@ func (endless) InferTime(context.Context, *logical.Scan, bool) (*timecolumn.Colu
 	return nil, nil
 }
 
-func (endless) Known(*logical.Scan, timecolumn.Wanted) ([]timecolumn.File, error) { return nil, nil }
+func (endless) Known(context.Context, *logical.Scan, timecolumn.Wanted) ([]timecolumn.File, error) {
+	return nil, nil
+}
 
 func (endless) Explores(*logical.Scan) bool { return true }
 

@@ -66,7 +66,7 @@ type Files interface {
 	// ByTime yields the files of s without a date, and then the others from the newest or from the oldest.
 	ByTime(ctx context.Context, s *logical.Scan, newest bool) iter.Seq2[logical.File, error]
 	// Known returns the files of s in which earlier scans have seen wanted times, among others.
-	Known(s *logical.Scan, wanted timecolumn.Wanted) ([]timecolumn.File, error)
+	Known(ctx context.Context, s *logical.Scan, wanted timecolumn.Wanted) ([]timecolumn.File, error)
 	// Explores reports whether a person looks at the rows of s and at its warnings, and nothing else relies on them.
 	Explores(s *logical.Scan) bool
 	// InferTime returns a time column that a sample of the files supports, or nil if s may not guess or need not.

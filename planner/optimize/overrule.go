@@ -25,7 +25,7 @@ func (k *keyFilter) findDetours(ctx context.Context, keep keepFunc, timeless boo
 		return nil, nil
 	}
 	wanted := func(extents []timecolumn.Extent) ([]bool, error) { return k.wantsRows(ctx, keep, timeless, extents) }
-	files, err := k.env.Files.Known(k.scan, wanted)
+	files, err := k.env.Files.Known(ctx, k.scan, wanted)
 	if err != nil {
 		return nil, err
 	}

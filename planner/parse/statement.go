@@ -352,12 +352,19 @@ func (p *parser) msck() ast.Statement {
 
 func (p *parser) analyze() ast.Statement {
 	start := p.next().start
-	if !p.accept("table") { // as in Trino
-		a := &ast.Analyze{Name: p.tableName(), ForColumns: true}
+	asInTrino := !p.accept("table")
+	a := &ast.Analyze{ForColumns: asInTrino}
+	if from := p.peek().start; p.atPath() {
+		a.Files = p.tableOrPath()
+		a.Files.Pos = p.from(from)
+	} else {
+		a.Name = p.tableName()
+	}
+	if asInTrino {
 		a.Pos = p.from(start)
 		return a
 	}
-	a := &ast.Analyze{Name: p.tableName(), Partition: p.partSpec()}
+	a.Partition = p.partSpec()
 	if p.accept("cache", "metadata") {
 		a.CacheMetadata = true
 		a.Pos = p.from(start)

@@ -62,6 +62,9 @@ func (c check) statement(st ast.Statement) error {
 	case *ast.Msck:
 		return c.repair(st)
 	case *ast.Analyze:
+		if st.Files != nil { // the check of its path demands the same of the tables that are there
+			return nil
+		}
 		return c.writes(st.Name, false)
 	case *ast.CreateTable:
 		return c.createTable(st)

@@ -9,11 +9,12 @@
 package winnowpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -50,6 +51,8 @@ type Findings struct {
 	Named         bool                   `protobuf:"varint,22,opt,name=named,proto3" json:"named,omitempty"`                                   // the header of the file says which fields its records have
 	Header        *Header                `protobuf:"bytes,23,opt,name=header,proto3" json:"header,omitempty"`                                  // without the table and the file
 	BlankRecords  int64                  `protobuf:"varint,24,opt,name=blank_records,json=blankRecords,proto3" json:"blank_records,omitempty"` // those of no_delimiter that have no text
+	Columns       uint32                 `protobuf:"varint,25,opt,name=columns,proto3" json:"columns,omitempty"`                               // of the table at that time
+	Definition    []byte                 `protobuf:"bytes,26,opt,name=definition,proto3" json:"definition,omitempty"`                          // its scan.Identity
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -252,12 +255,26 @@ func (x *Findings) GetBlankRecords() int64 {
 	return 0
 }
 
+func (x *Findings) GetColumns() uint32 {
+	if x != nil {
+		return x.Columns
+	}
+	return 0
+}
+
+func (x *Findings) GetDefinition() []byte {
+	if x != nil {
+		return x.Definition
+	}
+	return nil
+}
+
 var File_cache_proto protoreflect.FileDescriptor
 
 const file_cache_proto_rawDesc = "" +
 	"\n" +
 	"\vcache.proto\x12\twinnow.v1\x1a\n" +
-	"plan.proto\"\xe8\x05\n" +
+	"plan.proto\"\xa2\x06\n" +
 	"\bFindings\x12\x12\n" +
 	"\x04rows\x18\x01 \x01(\x03R\x04rows\x12\x1d\n" +
 	"\n" +
@@ -288,7 +305,11 @@ const file_cache_proto_rawDesc = "" +
 	"loneValues\x12\x14\n" +
 	"\x05named\x18\x16 \x01(\bR\x05named\x12)\n" +
 	"\x06header\x18\x17 \x01(\v2\x11.winnow.v1.HeaderR\x06header\x12#\n" +
-	"\rblank_records\x18\x18 \x01(\x03R\fblankRecordsB+Z)github.com/winnowdb/winnow/proto/winnowpbb\x06proto3"
+	"\rblank_records\x18\x18 \x01(\x03R\fblankRecords\x12\x18\n" +
+	"\acolumns\x18\x19 \x01(\rR\acolumns\x12\x1e\n" +
+	"\n" +
+	"definition\x18\x1a \x01(\fR\n" +
+	"definitionB+Z)github.com/winnowdb/winnow/proto/winnowpbb\x06proto3"
 
 var (
 	file_cache_proto_rawDescOnce sync.Once

@@ -2310,10 +2310,11 @@ type FileSummary struct {
 	ScanId        uint32                 `protobuf:"varint,1,opt,name=scan_id,json=scanId,proto3" json:"scan_id,omitempty"`
 	Path          string                 `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"`
 	Offset        int64                  `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
-	Of            *WantedSummary         `protobuf:"bytes,4,opt,name=of,proto3" json:"of,omitempty"`
+	Of            *WantedSummary         `protobuf:"bytes,4,opt,name=of,proto3" json:"of,omitempty"` // not set for the word filter of the text
 	Data          []byte                 `protobuf:"bytes,5,opt,name=data,proto3" json:"data,omitempty"`
-	Flaws         []*Warning             `protobuf:"bytes,6,rep,name=flaws,proto3" json:"flaws,omitempty"`   // what is wrong with the records or values that it summarizes: only code and column
-	Header        *Header                `protobuf:"bytes,7,opt,name=header,proto3" json:"header,omitempty"` // of the file, without the table and the file
+	Flaws         []*Warning             `protobuf:"bytes,6,rep,name=flaws,proto3" json:"flaws,omitempty"`        // what is wrong with the records or values that it summarizes: only code and column
+	Header        *Header                `protobuf:"bytes,7,opt,name=header,proto3" json:"header,omitempty"`      // of the file, without the table and the file
+	Verbatim      bool                   `protobuf:"varint,8,opt,name=verbatim,proto3" json:"verbatim,omitempty"` // the word filter of the text serves all tables for which serde.ReadsVerbatim holds
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2397,6 +2398,13 @@ func (x *FileSummary) GetHeader() *Header {
 	return nil
 }
 
+func (x *FileSummary) GetVerbatim() bool {
+	if x != nil {
+		return x.Verbatim
+	}
+	return false
+}
+
 type FileRange struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Path             string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
@@ -2410,10 +2418,11 @@ type FileRange struct {
 	// pack is the same for neighbouring ranges that share their cache entries, and the same in later queries. 0: the range is not cached, because the
 	// file is so new that a later change could go unnoticed.
 	Pack          uint64      `protobuf:"fixed64,9,opt,name=pack,proto3" json:"pack,omitempty"`
-	Summarize     bool        `protobuf:"varint,10,opt,name=summarize,proto3" json:"summarize,omitempty"` // the coordinator lacks statistics of the range
-	Time          *TimeRange  `protobuf:"bytes,11,opt,name=time,proto3" json:"time,omitempty"`            // that its path allows, for package timerange; tasks ignore it
-	Excerpt       *Excerpt    `protobuf:"bytes,12,opt,name=excerpt,proto3" json:"excerpt,omitempty"`      // if it is set, the file is not read, and offset is that of its records in the text of the file
-	Listed        *ListedFile `protobuf:"bytes,13,opt,name=listed,proto3" json:"listed,omitempty"`        // set if and only if the scan has field_ids
+	Summarize     bool        `protobuf:"varint,10,opt,name=summarize,proto3" json:"summarize,omitempty"`                     // the coordinator lacks statistics of the range
+	Time          *TimeRange  `protobuf:"bytes,11,opt,name=time,proto3" json:"time,omitempty"`                                // that its path allows, for package timerange; tasks ignore it
+	Excerpt       *Excerpt    `protobuf:"bytes,12,opt,name=excerpt,proto3" json:"excerpt,omitempty"`                          // if it is set, the file is not read, and offset is that of its records in the text of the file
+	Listed        *ListedFile `protobuf:"bytes,13,opt,name=listed,proto3" json:"listed,omitempty"`                            // set if and only if the scan has field_ids
+	FilterText    bool        `protobuf:"varint,20,opt,name=filter_text,json=filterText,proto3" json:"filter_text,omitempty"` // the task also returns the word filter of its text
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2537,6 +2546,13 @@ func (x *FileRange) GetListed() *ListedFile {
 		return x.Listed
 	}
 	return nil
+}
+
+func (x *FileRange) GetFilterText() bool {
+	if x != nil {
+		return x.FilterText
+	}
+	return false
 }
 
 // ListedFile is what the metadata of a table says about one of its files. Such files never change, and have no ETag or time.
@@ -6671,7 +6687,7 @@ const file_plan_proto_rawDesc = "" +
 	"\rWantedSummary\x12\x16\n" +
 	"\x06column\x18\x01 \x01(\rR\x06column\x12\x12\n" +
 	"\x04need\x18\x02 \x01(\rR\x04need\x12\x16\n" +
-	"\x06fields\x18\x03 \x03(\rR\x06fields\"\xe5\x01\n" +
+	"\x06fields\x18\x03 \x03(\rR\x06fields\"\x81\x02\n" +
 	"\vFileSummary\x12\x17\n" +
 	"\ascan_id\x18\x01 \x01(\rR\x06scanId\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x16\n" +
@@ -6679,7 +6695,8 @@ const file_plan_proto_rawDesc = "" +
 	"\x02of\x18\x04 \x01(\v2\x18.winnow.v1.WantedSummaryR\x02of\x12\x12\n" +
 	"\x04data\x18\x05 \x01(\fR\x04data\x12(\n" +
 	"\x05flaws\x18\x06 \x03(\v2\x12.winnow.v1.WarningR\x05flaws\x12)\n" +
-	"\x06header\x18\a \x01(\v2\x11.winnow.v1.HeaderR\x06header\"\xb0\x03\n" +
+	"\x06header\x18\a \x01(\v2\x11.winnow.v1.HeaderR\x06header\x12\x1a\n" +
+	"\bverbatim\x18\b \x01(\bR\bverbatim\"\xd1\x03\n" +
 	"\tFileRange\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x12\n" +
@@ -6694,7 +6711,9 @@ const file_plan_proto_rawDesc = "" +
 	" \x01(\bR\tsummarize\x12(\n" +
 	"\x04time\x18\v \x01(\v2\x14.winnow.v1.TimeRangeR\x04time\x12,\n" +
 	"\aexcerpt\x18\f \x01(\v2\x12.winnow.v1.ExcerptR\aexcerpt\x12-\n" +
-	"\x06listed\x18\r \x01(\v2\x15.winnow.v1.ListedFileR\x06listed\"\xcd\x01\n" +
+	"\x06listed\x18\r \x01(\v2\x15.winnow.v1.ListedFileR\x06listed\x12\x1f\n" +
+	"\vfilter_text\x18\x14 \x01(\bR\n" +
+	"filterText\"\xcd\x01\n" +
 	"\n" +
 	"ListedFile\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\tR\x06format\x12\x12\n" +

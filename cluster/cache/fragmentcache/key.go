@@ -20,6 +20,7 @@ import (
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -106,17 +107,28 @@ func digest(s *winnowpb.Stage, session *winnowpb.Session, lookups []*Lookup) (su
 			removeBounds(f)
 		}
 		// The identity leaves out the properties that change with every write. The properties that map folders to times can cause warnings.
-		identity := scan.Identity(spec)
+		identity := definitionOf(spec)
 		h.Write(identity[:])
 		maps.DeleteFunc(spec.Properties, func(key, _ string) bool {
-			return !strings.HasPrefix(key, "winnow.") && !strings.HasPrefix(key, "projection.")
+			mayWarn := strings.HasPrefix(key, "winnow.") || strings.HasPrefix(key, "projection.")
+			return !mayWarn || key == property.Index.Key
 		})
-		spec.ScanId = 0
+		spec.ScanId, spec.DataColumns = 0, nil
 	}
 	b, err := encode(&winnowpb.Plan{Stages: []*winnowpb.Stage{shape}, Session: relevant})
 	h.Write(b)
 	h.Sum(sum[:0])
 	return sum, sources, err
+}
+
+// definitionOf returns a digest of the parts of a table that the rows and warnings of a scan depend on.
+func definitionOf(spec *winnowpb.Scan) [sha256.Size]byte {
+	id := scan.IdentityOf(spec)
+	warnsOfOtherColumns := !id.ByName() || property.Exact.Get(spec.Properties) || property.DetectsFormat(spec.Properties)
+	if warnsOfOtherColumns {
+		return id.Whole()
+	}
+	return id.UpTo(scan.LastRead(spec, spec.Columns...))
 }
 
 // removeBounds removes the literal operands from the comparisons in e. The rest of a filter stays in the cache key even if the filter is true for all

@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/exec/prune/summary"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/proto/buildinfo"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -31,9 +32,10 @@ type column struct {
 	parts []string
 	t     arrow.DataType
 
-	ofTime  bool      // it is an event time, or holds one
-	formula string    // identifies a computed time; "": the column is decoded
-	value   expr.Expr // of a computed time, as filters have it; nil: they do not
+	ofTime  bool                   // it is an event time, or holds one
+	formula string                 // identifies a computed time; "": the column is decoded
+	inputs  []*winnowpb.ScanColumn // of a computed time
+	value   expr.Expr              // of a computed time, as filters have it; nil: they do not
 
 	used   bounds.Need // the summaries that are looked up
 	wanted bounds.Need // those of them that tasks build if they are missing
@@ -76,15 +78,16 @@ func (c *column) possible() bounds.Need {
 }
 
 // use records that a filter needs the given kinds of summaries of c. It returns the subset of those kinds that c supports. Word summaries are used if
-// they exist, but a query does not build them, because that costs more than a scan.
+// they exist, but a query does not build those of a column, because that costs more than a scan.
 func (c *column) use(need bounds.Need) bounds.Need {
 	need &= c.possible()
 	c.used, c.wanted = c.used|need, c.wanted|need&^bounds.Words
 	return need
 }
 
-// identify computes the digests that identify the summaries of c in cache keys.
-func (c *column) identify(spec *winnowpb.Scan) {
+// identify computes the digests that identify the summaries of c in both places. Another release may
+// decode other values.
+func (c *column) identify(spec *winnowpb.Scan, id scan.Identity) {
 	if c.used == 0 {
 		return
 	}
@@ -95,11 +98,11 @@ func (c *column) identify(spec *winnowpb.Scan) {
 			path = c.parts
 		}
 	}
-	records := scan.ValuesIdentity(spec)
+	records := id.UpTo(scan.LastRead(spec, append(c.inputs, c.source)...))
 	c.sums = map[bounds.Need][sha256.Size]byte{}
 	for _, need := range kinds {
-		c.sums[need] = sha256.Sum256(fmt.Appendf(records[:], " %d %d %q %d %q %q %d",
-			c.source.Source, c.source.Index, path, c.fields, c.formula, datatype.Name(c.t), need))
+		c.sums[need] = sha256.Sum256(fmt.Appendf(records[:], " %d %d %q %d %q %q %d %s",
+			c.source.Source, c.source.Index, path, c.fields, c.formula, datatype.Name(c.t), need, buildinfo.Version))
 	}
 }
 
@@ -130,10 +133,17 @@ func (s *Scan) columnOf(f scantimes.Field) int {
 	return i
 }
 
-// wantAll requests every possible summary of every column and struct field.
-func (s *Scan) wantAll() {
+// wantAll requests every possible summary of the named columns and their struct fields.
+func (s *Scan) wantAll(columns []string) {
+	names := func(c *column) bool {
+		isData := c.source.Source == winnowpb.ScanColumn_DATA
+		return isData && slices.Contains(columns, s.spec.DataColumns[c.source.Index].Name)
+	}
 	for i := 0; i < len(s.columns); i++ {
 		c := s.columns[i]
+		if c.formula != "" || !names(c) {
+			continue
+		}
 		c.used, c.wanted = c.possible(), c.possible()
 		if t, ok := c.t.(*arrow.StructType); ok {
 			for k := range t.NumFields() {

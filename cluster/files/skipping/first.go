@@ -165,7 +165,7 @@ func (s *Scan) findLast(f *firstRows, splits []*winnowpb.Split) {
 		c := z.summarized(f.column)
 		for i := range split.Files {
 			if _, late := f.ends(c, i); late.known() {
-				all = append(all, rows{summary.CountValues(z.load(f.column, bounds.Range, i)), late})
+				all = append(all, rows{summary.CountValues(z.extent(f.column, i)), late})
 			}
 		}
 		z.close()

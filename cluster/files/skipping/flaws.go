@@ -1,9 +1,7 @@
 package skipping
 
 import (
-	"bytes"
 	"encoding/base64"
-	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -21,27 +19,27 @@ type flaw struct {
 	column string // "": it is about whole records
 }
 
-// withFlaws returns what the cache stores of a summary: its flaws, the header of its file, a NUL byte and its data.
-func withFlaws(sum *winnowpb.FileSummary) (stored []byte) {
+// endOfNotes stands between the notes and the data of a stored summary.
+var endOfNotes = []byte{0}
+
+// notesOf returns what is stored before the data of a summary: its flaws and the header of its file.
+func notesOf(sum *winnowpb.FileSummary) (notes []byte) {
 	for _, w := range sum.Flaws {
-		stored = append(stored, w.Code+" "+strings.ReplaceAll(w.Column, "\x00", "")+"\x01"...)
+		notes = append(notes, w.Code+" "+strings.ReplaceAll(w.Column, "\x00", "")+"\x01"...)
 	}
 	header, _ := proto.Marshal(sum.Header) // its names are valid UTF-8
-	stored = base64.StdEncoding.AppendEncode(stored, header)
-	return slices.Concat(stored, []byte{0}, sum.Data)
+	return base64.StdEncoding.AppendEncode(notes, header)
 }
 
-// takeFlaws notes the flaws in a stored summary of the file range i, and returns its data.
-func (z *zones) takeFlaws(i int, stored []byte) []byte {
-	flaws, data, _ := bytes.Cut(stored, []byte{0})
-	for text := range strings.SplitSeq(string(flaws), "\x01") {
+// takeNotes decodes the notes of a summary of the file range i.
+func (z *zones) takeNotes(i int, notes []byte) {
+	for text := range strings.SplitSeq(string(notes), "\x01") {
 		if code, column, ok := strings.Cut(text, " "); ok {
 			z.flaws[i] = append(z.flaws[i], flaw{warning.Code(code), column})
 		} else if text != "" {
 			z.headers[i] = z.decodeHeader(text)
 		}
 	}
-	return data
 }
 
 // decodeHeader returns a stored header, or nil if it is damaged.

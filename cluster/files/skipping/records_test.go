@@ -134,7 +134,7 @@ func TestFaultsAmongSkippedRecords(t *testing.T) {
 	}
 }
 
-func TestSecondQueryCachesWhatTheFirstSkipped(t *testing.T) {
+func TestLaterQueriesCacheWhatTheFirstSkipped(t *testing.T) {
 	r := newRig(t)
 	for _, last := range []string{"fatal", "debug"} {
 		var b bytes.Buffer
@@ -144,9 +144,9 @@ func TestSecondQueryCachesWhatTheFirstSkipped(t *testing.T) {
 		r.write("t/"+last+".gz", b.String())
 	}
 	r.run(r.cached, "create external table t (s string) location '$DIR/t'")
-	for i, want := range []int64{0, 0, 1} {
+	for i, want := range []struct{ skipped, cached int64 }{{0, 0}, {0, 0}, {1, 0}, {1, 1}} {
 		got, sum := r.run(r.cached, "select s from t where s = 'fatal'")
-		if got != "fatal" || sum.Stats.FilesSkipped != want || sum.Stats.FilesCached != want {
+		if got != "fatal" || sum.Stats.FilesSkipped != want.skipped || sum.Stats.FilesCached != want.cached {
 			t.Errorf("query %d: got %q with %v", i+1, got, sum.Stats)
 		}
 	}

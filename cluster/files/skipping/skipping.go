@@ -1,6 +1,6 @@
 // Package skipping implements data skipping: it removes from splits the file ranges in which no row can pass the filters of the scan. For conditions on
 // $path and similar columns it uses the file listing. Otherwise it uses statistics that tasks of earlier queries have returned. It also asks tasks for
-// missing statistics, and caches them. It reads no data files.
+// missing statistics, and keeps them in the disk cache or a shared index. It reads no data files.
 //
 // Read Scan first.
 package skipping
@@ -8,12 +8,14 @@ package skipping
 import (
 	"cmp"
 	"context"
+	"encoding/binary"
 	"slices"
 	"sync"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/winnowdb/winnow/cluster/files/sharedindex"
 	"github.com/winnowdb/winnow/cluster/files/timeindex"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
@@ -31,11 +33,13 @@ import (
 
 // Config holds the settings that the scans of one query share.
 type Config struct {
-	Cache   *diskcache.Cache // nil: only the listing decides, and tasks use no cache
+	Cache   *diskcache.Cache // nil: tasks use no cache either
 	Session *winnowpb.Session
 	QueryID string // differs from that of every other query, also of other processes
-	// Analyze makes scans read only the ranges that lack a summary of one of their columns, and build all summaries.
-	Analyze bool
+	// Indexes has the shared indexes, by the ID of the scan.
+	Indexes map[uint32]*sharedindex.Place
+	// Analysis makes scans read only the ranges that lack one of its summaries, and build them. It is nil for a query.
+	Analysis *Analysis
 	// Hidden keeps statistics from skipping. They cover the rows and values that filters and masks hide, and the
 	// cost of a query would show the hidden data.
 	Hidden bool
@@ -43,9 +47,17 @@ type Config struct {
 	Times map[uint32]*timeindex.Recorder
 }
 
+// Analysis says which summaries ANALYZE builds besides the ranges of the event times.
+type Analysis struct {
+	Columns []string           // get all kinds
+	Text    bool               // files get the word filter of their text
+	Index   *sharedindex.Index // takes them; nil: the cache does
+}
+
 // Scan decides which file ranges one scan of a query reads. It is safe for concurrent use.
 type Scan struct {
-	cache   *diskcache.Cache // nil: the scan uses none
+	cache   *diskcache.Cache   // nil: the scan uses none
+	index   *sharedindex.Index // likewise
 	queryID string
 	analyze bool
 	spec    *winnowpb.Scan
@@ -55,12 +67,19 @@ type Scan struct {
 	first   []*firstRows // one for each order; nil: all rows that pass the filters are needed
 	trusted trust
 
+	definition   uint64    // a hash of the whole table
+	texts        []*column // the kinds of word filters of the text that serve the table, if it needs any
+	verbatim     *column   // the first of them, if that serves other tables too
+	searches     bool      // a filter seeks words in $raw
+	analyzesText bool
+
 	recorded *column // the time for the index; nil: the scan does not decode it
 	recorder *timeindex.Recorder
 
 	storing     [16]sync.Mutex // by pack: the halves of a split update the same entries
 	mu          sync.Mutex     // kernels are not made for several goroutines
 	again       *bool          // Caching.again; nil until a split needs it
+	searched    *bool          // likewise, for searchedBefore
 	filterBytes int64          // of the Bloom filters that were read
 }
 
@@ -85,19 +104,19 @@ type filter struct {
 
 // New returns the Scan for the files of src, which the node n of a stage reads.
 func New(ctx context.Context, cfg Config, stage *winnowpb.Stage, src *winnowpb.ScanSource, n *winnowpb.Node) (*Scan, error) {
-	s := &Scan{queryID: cfg.QueryID, analyze: cfg.Analyze, spec: n.GetScan(), recorder: cfg.Times[src.ScanId]}
+	s := &Scan{queryID: cfg.QueryID, analyze: cfg.Analysis != nil, spec: n.GetScan(), recorder: cfg.Times[src.ScanId]}
 	hasRecords := serde.HasRecords(s.spec.Format)
 	if scan.Cached(s.spec) && len(s.spec.FieldIds) == 0 && (hasRecords || scantimes.Has(s.spec)) {
-		s.cache = cfg.Cache
+		s.cache, s.index = cfg.Cache, cfg.indexOf(ctx, src)
 	}
 	switch readsAll := cfg.Hidden || src.SampleBytes > 0 || property.Strict.Get(s.spec.Properties); {
-	case s.cache == nil || readsAll:
+	case !s.hasStatistics() || readsAll:
 	case s.spec.Strict || !hasRecords:
 		s.trusted = onlyTimes
 	default:
 		s.trusted = allStatistics
 	}
-	if len(s.spec.Filters) == 0 && s.cache == nil && s.spec.Time == nil {
+	if len(s.spec.Filters) == 0 && !s.hasStatistics() && s.spec.Time == nil {
 		return s, nil
 	}
 	session, err := wire.Session(cfg.Session)
@@ -119,24 +138,55 @@ func New(ctx context.Context, cfg Config, stage *winnowpb.Stage, src *winnowpb.S
 		s.addFilter(i, cond)
 	}
 	slices.SortStableFunc(s.filters, func(a, b filter) int { return int(a.needs) - int(b.needs) })
-	if cfg.Analyze && s.cache != nil && hasRecords {
-		s.wantAll()
-	} else if !cfg.Analyze && len(conds) == 0 {
+	if s.analyze && s.hasStatistics() && hasRecords {
+		s.wantAll(cfg.Analysis.Columns)
+		s.analyzesText = cfg.Analysis.Text
+	} else if !s.analyze && len(conds) == 0 {
 		if err := s.findFirstRows(stage.Root); err != nil {
 			return nil, err
 		}
 	}
-	for _, c := range s.columns {
-		c.identify(s.spec)
-	}
+	s.identify()
 	return s, nil
 }
 
+func (cfg Config) indexOf(ctx context.Context, src *winnowpb.ScanSource) *sharedindex.Index {
+	if cfg.Analysis != nil {
+		return cfg.Analysis.Index
+	}
+	return cfg.Indexes[src.ScanId].Open(ctx)
+}
+
+func (s *Scan) hasStatistics() bool { return s.cache != nil || s.index != nil }
+
+// identify computes the keys of the summaries that the scan uses.
+func (s *Scan) identify() {
+	id := scan.IdentityOf(s.spec).OfValues()
+	whole := id.Whole()
+	s.definition = binary.LittleEndian.Uint64(whole[:])
+	usesWords := s.analyzesText
+	for _, c := range s.columns {
+		c.identify(s.spec, id)
+		if c.used&bounds.Words != 0 {
+			usesWords, s.searches = true, s.searches || c.isRecord()
+		}
+	}
+	if usesWords {
+		s.addText(id)
+	}
+}
+
+// NoStatistics is the reason why a table cannot have the statistics that were asked for.
+type NoStatistics string
+
+// Error implements error.
+func (why NoStatistics) Error() string { return string(why) }
+
 // WhyNoStatistics returns the reason why the files of a scan cannot have statistics, or "" if they can.
-func WhyNoStatistics(spec *winnowpb.Scan) string {
+func WhyNoStatistics(spec *winnowpb.Scan) NoStatistics {
 	switch format := serde.Columnar(spec.Format); {
 	case format != nil && !scantimes.Has(spec):
-		return format.Title + " files have their own statistics"
+		return NoStatistics(format.Title + " files have their own statistics")
 	case len(spec.FieldIds) > 0:
 		return "the metadata of the table has its own statistics"
 	case property.Strict.Get(spec.Properties) && !scantimes.Has(spec):
@@ -177,6 +227,7 @@ func (s *Scan) use(c *column, need bounds.Need) bounds.Need {
 // Skipped counts the files and bytes that are not read. A file that is divided into ranges is counted in Files only if its first range is skipped.
 type Skipped struct {
 	Files, Bytes int64
+	IndexBytes   int64        // were read to decide that
 	Warnings     warning.List // that reading them would have given
 	Headers      []*winnowpb.Header
 }
@@ -190,7 +241,7 @@ func (k *Skipped) add(f *winnowpb.FileRange) {
 // Apply returns the part of split that a task must read, together with the cache information that the task needs. It returns nil if all ranges are
 // skipped. It does not modify split.
 func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
-	if s.cache == nil && len(s.filters) == 0 && s.spec.Time == nil {
+	if !s.hasStatistics() && len(s.filters) == 0 && s.spec.Time == nil {
 		return split, Skipped{}, nil
 	}
 	s.mu.Lock()
@@ -204,20 +255,28 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 	out, caching := &winnowpb.Split{ScanId: split.ScanId}, &winnowpb.Caching{Analyze: s.analyze}
 	for i, f := range split.Files {
 		z.recordAgain(i)
-		switch {
-		case z.excluded[i]:
+		if z.excluded[i] {
 			skipped.add(f)
 			skipped.Headers = op.AppendHeader(skipped.Headers, z.headers[i], s.spec, f.Path)
 			for _, known := range z.flaws[i] {
 				skipped.Warnings.AddNew(known.warning(s.spec.Table, f.Path))
 			}
-		case z.request(i, caching):
-			out.Files = append(out.Files, s.marked(f))
+			continue
+		}
+		switch summarize, filterText := z.request(i, caching), z.lacksText(i); {
+		case summarize || filterText:
+			out.Files = append(out.Files, s.marked(f, summarize, filterText))
 		case !s.analyze:
 			out.Files = append(out.Files, f)
 		case f.Pack != 0: // it has its statistics already
 			skipped.add(f)
 		}
+	}
+	skipped.IndexBytes = s.index.TakeBytes()
+	if !s.analyze { // which mends what is damaged
+		skipped.Warnings.AddNew(s.index.Warnings()...)
+	} else if err := s.index.Err(); err != nil {
+		return nil, Skipped{}, err
 	}
 	if len(out.Files) == 0 {
 		return nil, skipped, nil
@@ -231,10 +290,10 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 }
 
 // marked returns a copy of f that asks the task to build summaries of that range.
-func (s *Scan) marked(f *winnowpb.FileRange) *winnowpb.FileRange {
+func (s *Scan) marked(f *winnowpb.FileRange, summarize, filterText bool) *winnowpb.FileRange {
 	f = proto.CloneOf(f)
-	f.Summarize = true
-	if s.cache == nil {
+	f.Summarize, f.FilterText = summarize, filterText
+	if s.cache == nil && !s.fillsIndex() {
 		f.Pack = 0 // or the task would cache its columns
 	}
 	return f

@@ -194,7 +194,7 @@ func TestAnalyze(t *testing.T) {
 		{"t partition (p = 0)" + columns + " `$raw`", "analyzed 3 files; 0 already had", "", "select n from t where search(`$raw`, 'DISK1')", 2},
 		{"t partition (p)" + columns + " `$raw`", "analyzed 3 files; 3 already had", "1 file of default.t changed", "select n from t where `$raw` like '%\"disk1 %'", 5},
 		{"t" + columns + " `$raw`, p", "analyzed 0 files; 6 already had", "1 file", "select n from t where search(`$raw`, 'disk1 disk2')", 6},
-		{"t partition (p = 0)" + columns + " m, id", "analyzed 3 files", "skips m", "select n from t where id = 'm1'", 2},
+		{"t partition (p = 0)" + columns + " m, id", "analyzed 3 files", "skips m", "select n from t where id > 'z1'", 2},
 		{"t" + columns, "analyzed 6 files", "1 file", "select n from t where s.u.f = 11 or search(msg, 'disk4')", 4},
 		{"t" + columns + " nope", "", "no such column", "", 0},
 		{"t partition (n = 1)" + columns, "", "n is not one of its partition columns", "", 0},

@@ -21,25 +21,32 @@ func (s *Scan) Store(split *winnowpb.Split, summaries []*winnowpb.FileSummary) {
 	}
 	asked := map[place]*winnowpb.FileRange{}
 	for _, f := range split.Files {
-		if f.Summarize {
+		if f.Summarize || f.FilterText {
 			asked[place{f.Path, f.Offset}] = f
 		}
 	}
 	entries := map[entryKey][]*winnowpb.FileSummary{}
 	for _, sum := range summaries {
 		f := asked[place{sum.Path, sum.Offset}]
-		i := slices.IndexFunc(s.columns, func(c *column) bool { return c.is(sum.Of) })
-		need := bounds.Need(sum.Of.GetNeed())
-		if sum.ScanId != split.ScanId || f == nil || i < 0 || s.columns[i].wanted&need == 0 {
+		if sum.ScanId != split.ScanId || f == nil {
 			continue
 		}
-		if isTimeRange := s.columns[i] == s.recorded && need == bounds.Range; isTimeRange && s.indexes(f) {
+		c, need := s.requested(sum)
+		if c == nil {
+			continue
+		}
+		if isTimeRange := c == s.recorded && need == bounds.Range; isTimeRange && s.indexes(f) {
 			s.record(f, sum.Data)
 		}
-		k := entryKey{s.columns[i], need, f.Pack}
-		if f.Pack != 0 {
-			entries[k] = append(entries[k], sum)
+		if f.Pack == 0 {
+			continue
 		}
+		if s.fillsIndex() {
+			s.share(c, need, indexKey(f, s.memberFor(f, sum)), notesOf(sum), sum.Data)
+			continue
+		}
+		k := entryKey{c, need, f.Pack}
+		entries[k] = append(entries[k], sum)
 		if k, ok := periodKey(k, f); ok {
 			entries[k] = append(entries[k], sum)
 		}
@@ -49,8 +56,8 @@ func (s *Scan) Store(split *winnowpb.Split, summaries []*winnowpb.FileSummary) {
 		turn.Lock()
 		w := s.cache.Update(s.cacheKey(k))
 		for _, sum := range members {
-			w.Begin(scan.Member(asked[place{sum.Path, sum.Offset}]))
-			w.Block(withFlaws(sum))
+			w.Begin(s.memberFor(asked[place{sum.Path, sum.Offset}], sum))
+			w.Block(slices.Concat(notesOf(sum), endOfNotes, sum.Data))
 			w.End()
 		}
 		w.Commit()
@@ -58,12 +65,41 @@ func (s *Scan) Store(split *winnowpb.Split, summaries []*winnowpb.FileSummary) {
 	}
 }
 
+// requested returns the column and the kind of a task's summary, or nil if the scan does not want it.
+func (s *Scan) requested(sum *winnowpb.FileSummary) (*column, bounds.Need) {
+	if sum.Of == nil {
+		return s.textOf(sum), bounds.Words
+	}
+	need := bounds.Need(sum.Of.Need)
+	i := slices.IndexFunc(s.columns, func(c *column) bool { return c.is(sum.Of) })
+	if i < 0 || s.columns[i].wanted&need == 0 {
+		return nil, 0
+	}
+	return s.columns[i], need
+}
+
+// memberFor returns the name under which a summary of f is stored; see members.
+func (s *Scan) memberFor(f *winnowpb.FileRange, sum *winnowpb.FileSummary) diskcache.Member {
+	if slices.ContainsFunc(sum.Flaws, func(w *winnowpb.Warning) bool { return w.Column == "" }) {
+		return s.members(f)[1]
+	}
+	return s.members(f)[0]
+}
+
+// searchedBefore reports whether an earlier query has searched the table for words.
+func (s *Scan) searchedBefore() bool {
+	if s.searched == nil {
+		s.searched = new(s.mark(fmt.Append(nil, "searched ", s.texts[0].sums[bounds.Words])))
+	}
+	return *s.searched
+}
+
 // readBefore reports whether earlier queries have read all data columns of the scan. It stores a marker in the cache for each column that is read for
 // the first time. The answer matters only where caching may be deferred, so it is false until such a file is seen.
 func (s *Scan) readBefore(files []*winnowpb.FileRange) bool {
 	defers := func(f *winnowpb.FileRange) bool { return f.Pack != 0 && scan.MayDeferCaching(s.spec, f) }
 	if s.again == nil && slices.ContainsFunc(files, defers) {
-		records := scan.Identity(s.spec)
+		records := scan.IdentityOf(s.spec).UpTo(0)
 		again, columns := true, false
 		for _, c := range s.spec.Columns {
 			if c.Source == winnowpb.ScanColumn_DATA {

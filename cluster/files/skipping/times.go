@@ -59,6 +59,7 @@ func (s *Scan) timeColumn(i int, value expr.Expr) *column {
 	sources := scantimes.Columns(s.spec)
 	c.formula = zone + " " + expr.Print(scantimes.MapInputs(value, func(f scantimes.Field, _ arrow.DataType) expr.Expr {
 		source := sources[f.Column]
+		c.inputs = append(c.inputs, source)
 		if len(f.Path) > 0 { // a field has the same values whichever others are read
 			return expr.String(fmt.Sprint(source.Index, f.Path))
 		}
@@ -108,7 +109,7 @@ func (s *Scan) reference(i int) expr.Expr {
 // summarizes reports whether summaries of f are worth building.
 func (s *Scan) summarizes(f *winnowpb.FileRange) bool {
 	switch {
-	case s.cache == nil: // nothing can be stored, but the times may show that pruning misses rows
+	case s.cache == nil && !s.fillsIndex(): // nothing can be stored, but the times may show that pruning misses rows
 		return s.spec.Time != nil && s.recorder != nil
 	case f.Pack == 0: // the file is too new for statistics, but not for the index
 		return s.indexes(f)
@@ -145,6 +146,6 @@ func (s *Scan) record(f *winnowpb.FileRange, data []byte) {
 // recordAgain passes the stored times of file range i to the index, which may have lost them.
 func (z *zones) recordAgain(i int) {
 	if s := z.s; s.indexes(z.files[i]) {
-		s.record(z.files[i], z.load(s.recorded, bounds.Range, i))
+		s.record(z.files[i], z.extent(s.recorded, i))
 	}
 }

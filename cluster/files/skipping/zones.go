@@ -1,7 +1,6 @@
 package skipping
 
 import (
-	"errors"
 	"slices"
 
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
@@ -26,18 +25,6 @@ type zones struct {
 	headers map[int]*winnowpb.Header      // likewise
 	decoded map[string]*winnowpb.Header   // by their stored text, which most files share
 	known   map[*column]*bounds.Column
-}
-
-// entryKey identifies the cache entry that holds one kind of summary of one column for a pack. A pack is a group of neighbouring file ranges that share
-// their cache entries.
-type entryKey struct {
-	column *column
-	need   bounds.Need
-	pack   uint64
-}
-
-func (s *Scan) cacheKey(k entryKey) diskcache.Key {
-	return diskcache.Key{Table: scan.CacheName(s.spec), Kind: diskcache.Statistics, Sum: k.column.sums[k.need], Pack: k.pack}
 }
 
 func (s *Scan) zones(files []*winnowpb.FileRange) *zones {
@@ -105,56 +92,37 @@ func (z *zones) describe(c *column) (*bounds.Column, error) {
 	case c.used == 0 || z.s.trusted == noStatistics:
 		return nil, nil
 	}
-	return z.summarized(c), nil
+	return z.withText(c, z.summarized(c)), nil
 }
 
 // summarized returns the bounds of c according to the statistics.
 func (z *zones) summarized(c *column) *bounds.Column {
-	return summary.Column(c.t, len(z.files), func(need bounds.Need, i int) []byte { return z.load(c, need, i) })
-}
-
-// entry returns the cache entry in which the given summary of file range i would be stored, or nil if there is no such entry.
-func (z *zones) entry(c *column, need bounds.Need, i int) *diskcache.Entry {
-	f := z.files[i]
-	k := entryKey{c, need, f.Pack}
-	e := z.open(k)
-	if c.ofTime && !e.Has(scan.Member(f)) {
-		if k, ok := periodKey(k, f); ok {
-			return z.open(k)
+	filter := func(need bounds.Need, i int) summary.Filter {
+		if found, ok := z.load(c, need, i); ok {
+			return found.filter
 		}
+		return summary.Bloom(nil)
 	}
-	return e
+	return summary.Column(c.t, len(z.files), func(i int) []byte { return z.extent(c, i) }, filter)
 }
 
-func (z *zones) open(k entryKey) *diskcache.Entry {
-	e, ok := z.entries[k]
-	if !ok && k.pack != 0 && k.column.used&k.need != 0 {
-		e = z.s.cache.Entry(z.s.cacheKey(k))
-		z.entries[k] = e
-	}
-	return e
-}
-
-// load returns the encoded summary of column c for file range i, or nil. The data is valid until the next call.
-func (z *zones) load(c *column, need bounds.Need, i int) []byte {
+// load returns a summary of column c for file range i, if that still needs one, and notes its flaws.
+func (z *zones) load(c *column, need bounds.Need, i int) (found stored, ok bool) {
 	if z.excluded[i] || z.onlyRanges && need != bounds.Range {
-		return nil
+		return found, false
 	}
-	blocks := z.entry(c, need, i).Blocks(scan.Member(z.files[i]))
-	if blocks == nil {
-		return nil
+	found, ok = z.find(c, need, i)
+	if ok {
+		z.readable[i] = true
+		z.takeNotes(i, found.notes)
 	}
-	data, err := blocks.Next()
-	if errors.Is(err, diskcache.ErrDamaged) { // the entry is empty now: another may have the summary, or request asks for it
-		return z.load(c, need, i)
-	} else if err != nil {
-		return nil
-	}
-	z.readable[i] = true
-	if need != bounds.Range {
-		z.s.filterBytes += int64(len(data))
-	}
-	return z.takeFlaws(i, data)
+	return found, ok
+}
+
+// extent returns the summary of c for bounds.Range, or nil. It is valid until the next call.
+func (z *zones) extent(c *column, i int) []byte {
+	found, _ := z.load(c, bounds.Range, i)
+	return found.data
 }
 
 // request adds a request to the caching argument for each summary that the scan wants but file range i does not have. It reports whether any summary was
@@ -163,10 +131,9 @@ func (z *zones) request(i int, caching *winnowpb.Caching) (lacks bool) {
 	if !z.s.summarizes(z.files[i]) {
 		return false
 	}
-	member := scan.Member(z.files[i])
 	for _, c := range z.s.columns {
 		for _, need := range kinds {
-			if c.wanted&need == 0 || z.entry(c, need, i).Has(member) {
+			if c.wanted&need == 0 || z.has(c, need, i) {
 				continue
 			}
 			lacks = true

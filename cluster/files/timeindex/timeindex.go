@@ -21,11 +21,14 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/files/sharedindex"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
+	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/diag/redact"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // Record holds the times that were seen in a byte range of a file.
@@ -47,6 +50,7 @@ type Index struct {
 	cache      *diskcache.Cache // nil: the index is empty
 	key        diskcache.Key
 	definition uint64
+	shared     *sharedindex.Index // see With
 }
 
 // Of returns the index of t. Paths and temporary tables with the same location, partition columns and time share one.
@@ -63,9 +67,11 @@ func Of(cache *diskcache.Cache, t *catalog.Table) Index {
 	for _, c := range t.Partition {
 		what = fmt.Appendf(what, " %q", c.Name)
 	}
+	props := t.Properties()
+	maps.DeleteFunc(props, func(key, _ string) bool { return !serde.AffectsReading(key) && key != property.EventTime.Key })
 	return Index{
 		cache: cache, key: diskcache.Key{Table: name, Kind: diskcache.Statistics, Sum: sha256.Sum256(what)},
-		definition: xxh3.Hash(fmt.Append(nil, t.FullName(), t.Guessed, t.Format.Reader(), t.Properties(), t.Columns)),
+		definition: xxh3.Hash(fmt.Append(nil, t.FullName(), t.Guessed, t.Format.Reader(), props, t.Columns)),
 	}
 }
 
@@ -100,6 +106,9 @@ func (x Index) Find(wanted timecolumn.Wanted) (files []timecolumn.File, err erro
 		for _, r := range read(entry, groupOf(days[i])) {
 			files = append(files, r.File)
 		}
+	}
+	for _, d := range x.digests() {
+		files = append(files, d.Late...)
 	}
 	return files, err
 }

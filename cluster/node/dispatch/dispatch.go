@@ -12,6 +12,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/winnowdb/winnow/cluster/files/sharedindex"
+	"github.com/winnowdb/winnow/cluster/files/skipping"
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/cluster/files/timeindex"
 	"github.com/winnowdb/winnow/cluster/history"
@@ -63,8 +65,10 @@ type Config struct {
 	Hidden bool
 	// Strict is the setting winnow.strict.
 	Strict bool
-	// Analyze means that the query runs only to build the statistics of the columns that it reads.
-	Analyze bool
+	// Analysis is set if the query runs only to build these statistics.
+	Analysis *skipping.Analysis
+	// Indexes has the shared indexes of the scans, by their IDs.
+	Indexes map[uint32]*sharedindex.Place
 	// Times receives the times that the scans see in files, by their IDs. It may be nil.
 	Times map[uint32]*timeindex.Recorder
 	// Listed holds, by ID, the listings of the scans that were listed before the query. The others are listed while they are read.

@@ -10,7 +10,7 @@ import (
 // findCacheable marks the stages whose outputs may be cached. It has workers return the broadcast inputs of these
 // stages, because their rows are a part of the cache key.
 func (q *Query) findCacheable(stages []*stageState) {
-	if !q.cfg.Fragments || q.cfg.Analyze || q.cfg.Cache == nil {
+	if !q.cfg.Fragments || q.cfg.Analysis != nil || q.cfg.Cache == nil {
 		return
 	}
 	for _, s := range stages {

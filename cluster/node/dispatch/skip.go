@@ -12,8 +12,8 @@ import (
 // skipper returns the skipping.Scan that decides which ranges of src are read.
 func (q *Query) skipper(ctx context.Context, s *winnowpb.Stage, src *winnowpb.ScanSource) (*skipping.Scan, error) {
 	cfg := skipping.Config{
-		Cache: q.cfg.Cache, Session: q.plan.Session, QueryID: q.cfg.QueryID, Analyze: q.cfg.Analyze, Hidden: q.cfg.Hidden,
-		Times: q.cfg.Times,
+		Cache: q.cfg.Cache, Session: q.plan.Session, QueryID: q.cfg.QueryID, Hidden: q.cfg.Hidden,
+		Times: q.cfg.Times, Analysis: q.cfg.Analysis, Indexes: q.cfg.Indexes,
 	}
 	return skipping.New(ctx, cfg, s, src, wire.ScanNode(s, src))
 }
@@ -43,6 +43,7 @@ func (q *Query) toRead(skip *skipping.Scan, split *winnowpb.Split) (*winnowpb.Sp
 	q.note(func(p *Progress) {
 		p.Stats.FilesSkipped += skipped.Files
 		p.Stats.BytesSkipped += skipped.Bytes
+		p.Stats.BytesRead += skipped.IndexBytes
 		p.Stats.Warn(skipped.Warnings...)
 		op.MergeStats(p.Stats, &winnowpb.Stats{Headers: skipped.Headers})
 		if split != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/projection"
+	"github.com/winnowdb/winnow/cluster/files/sharedindex"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/warehouse/trash"
 	"github.com/winnowdb/winnow/connectors"
@@ -149,8 +150,8 @@ func (c *Checker) TableCheck(ctx context.Context) func(t *catalog.Table) *diag.E
 				return diag.Errorf(diag.Denied, "%s tables use the server's own account: only administrators can create them", t.Handler)
 			}
 		}
-		for k, v := range t.Props {
-			if !strings.EqualFold(k, property.Template.Key) {
+		for k, v := range t.Properties() {
+			if namesIndex := property.Index.Names(k) && v != ""; !namesIndex && !property.Template.Names(k) {
 				continue
 			}
 			var refused *diag.Error
@@ -192,6 +193,9 @@ func (c *Checker) checkNamedPath(ctx context.Context, r *privileges.Set, p named
 	}
 	if strings.Contains(strings.ToLower(at)+"/", "/"+trash.OutsideFolder+"/") { // no table's privileges cover it
 		return denied(p.at, "the path is in the trash, which only administrators may read")
+	}
+	if strings.Contains(strings.ToLower(at)+"/", "/"+sharedindex.Folder+"/") {
+		return denied(p.at, "the path is in a shared index, which only administrators may use as files")
 	}
 	partlyHidden := denied(p.at, "the path is refused, because it contains a table that you may not read in full")
 	if catalog.Overlaps(at, resolver.Folder(c.Warehouse)) {

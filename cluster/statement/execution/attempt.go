@@ -5,6 +5,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/estimator"
+	"github.com/winnowdb/winnow/cluster/files/skipping"
 	"github.com/winnowdb/winnow/cluster/files/versions"
 	"github.com/winnowdb/winnow/cluster/inference/sample"
 	"github.com/winnowdb/winnow/cluster/offload"
@@ -31,9 +32,11 @@ type attempt struct {
 	remoteOnly error                // why only another engine can read one of its tables; nil: winnow reads all
 	remote     *offload.RemoteQuery // the remote query whose rows the plan reads, or nil
 
+	analysis *skipping.Analysis // set if the plan runs only to build statistics
+	watch    *timeWatch         // of the last run
+
 	repeated    bool // see RepeatedTasks
 	continues   bool // the statement goes on after its plan has run
-	analyzing   bool // the plan runs only to build statistics
 	preliminary bool // the rows of the plan are needed to make another one
 	isPart      bool // this is a copy of the statement that runs a part of its plan first, with the same listings
 }

@@ -50,6 +50,7 @@ type Cluster struct {
 	Engines          *offload.Engines // other engines for queries; nil: none. Set has them as a handler too
 	ResultCacheBytes int64            // 0: by ProcessBytes, negative: no result is cached
 	Cache            *diskcache.Cache // for statistics of files and outputs of tasks; nil: none, and workers do not use theirs
+	Index            string           // the folder of the shared index of paths, and of tables that name none; "": none
 }
 
 // Executor holds the state that the statements of a coordinator share. Its methods may be called from several goroutines.

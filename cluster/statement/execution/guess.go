@@ -38,7 +38,7 @@ func (l lazyFiles) InferTime(ctx context.Context, scan *logical.Scan, byStatisti
 	if !s.mayGuess(scan) {
 		return nil, nil
 	}
-	guesser := doctor.TimeGuesser{Set: s.stores, Index: s.timeIndex(t)}
+	guesser := doctor.TimeGuesser{Set: s.stores, Index: s.timeIndex(t).With(s.indexOf(t).Open(ctx))}
 	if settings.Cache.Get(s.Session.Settings) {
 		guesser.Extents = &s.executor.extents
 		// Statistics skip neither partitions, nor files in which a search finds records without a time.

@@ -28,8 +28,8 @@ func (s *Statement) timeIndex(t *catalog.Table) timeindex.Index {
 }
 
 // Known implements optimize.Files.
-func (l lazyFiles) Known(scan *logical.Scan, wanted timecolumn.Wanted) ([]timecolumn.File, error) {
-	return l.s.timeIndex(scan.Table).Find(wanted)
+func (l lazyFiles) Known(ctx context.Context, scan *logical.Scan, wanted timecolumn.Wanted) ([]timecolumn.File, error) {
+	return l.s.timeIndex(scan.Table).With(l.s.indexOf(scan.Table).Open(ctx)).Find(wanted)
 }
 
 // timeWatch is what one run learns about the times in its files.
@@ -47,7 +47,7 @@ type timeWatch struct {
 func (s *Statement) watchTimes(p *planner.Planned) *timeWatch {
 	w := &timeWatch{
 		scans: optimize.Partitions(p.Logical), recorders: map[uint32]*timeindex.Recorder{},
-		advisable: map[uint32]timeindex.Index{}, analyzing: s.analyzing, hidden: s.hidden, once: s.Once,
+		advisable: map[uint32]timeindex.Index{}, analyzing: s.analysis != nil, hidden: s.hidden, once: s.Once,
 		stores: s.stores, zone: s.Session.Zone,
 	}
 	for _, scan := range w.scans {
@@ -60,6 +60,7 @@ func (s *Statement) watchTimes(p *planner.Planned) *timeWatch {
 			w.advisable[scan.ID] = s.timeIndex(scan.Table)
 		}
 	}
+	s.watch = w
 	return w
 }
 
@@ -102,15 +103,34 @@ func (w *timeWatch) checkZones(ctx context.Context, q *dispatch.Query) {
 	}
 }
 
+// lateFiles returns the files in which the run has seen rows beyond a declared slack.
+func (w *timeWatch) lateFiles() (late []timecolumn.File) {
+	for _, scan := range w.scans {
+		column := declaredTime(scan)
+		for _, r := range w.recorders[scan.ID].Records() {
+			if column != nil && column.Excess(r.File) > 0 {
+				late = append(late, r.File)
+			}
+		}
+	}
+	return late
+}
+
+func declaredTime(scan *logical.Scan) *timecolumn.Column {
+	if scan.Pruned == nil || scan.Pruned.Filter.Time == nil || scan.Pruned.Filter.Time.Guess != nil {
+		return nil
+	}
+	return scan.Pruned.Filter.Time
+}
+
 // adviseSlack reports a file that contradicts a declared slack, to ANALYZE and to a query that has relied
 // on that slack. Other machines and unseen files still depend on it.
 func (w *timeWatch) adviseSlack(scan *logical.Scan, records []timeindex.Record, warn warning.Func) {
-	if len(records) == 0 || scan.Pruned == nil {
+	column := declaredTime(scan)
+	if len(records) == 0 || column == nil {
 		return
 	}
-	column := scan.Pruned.Filter.Time
-	isDeclared := column != nil && column.Guess == nil
-	if relied := scan.Pruned.Filter.Times != nil; !isDeclared || !(relied || w.analyzing) {
+	if relied := scan.Pruned.Filter.Times != nil; !relied && !w.analyzing {
 		return
 	}
 	var farthest string

@@ -10,7 +10,6 @@ import (
 	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/cluster/doctor"
 	"github.com/winnowdb/winnow/cluster/files/estimator"
-	"github.com/winnowdb/winnow/cluster/files/skipping"
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/wire"
@@ -147,7 +146,7 @@ func (s *Statement) Inspect(t *catalog.Table) doctor.Table {
 // Estimates returns an estimate of what each scan of p would read. p must be the statement's most recent plan. Estimates lists files but does not open
 // them.
 func (s *Statement) Estimates(ctx context.Context, p *planner.Planned) ([]estimator.Estimate, error) {
-	return s.files.Estimates(ctx, p, skipping.Config{Cache: s.cache(), Session: p.Plan.Session, Hidden: s.hidden}, s.executor.Machine.Now())
+	return s.files.Estimates(ctx, p, s.statisticsOf(p), s.executor.Machine.Now())
 }
 
 // Schema returns the schema of n's rows.

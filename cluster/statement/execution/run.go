@@ -156,10 +156,11 @@ func (s *Statement) queryConfig(p *planner.Planned, set *connectors.Set, listed 
 		NoWorkers: s.executor.NoWorkers, MaxAttempts: uint32(min(settings.Attempts.Get(s.Session.Settings), math.MaxUint32)),
 		MaxScanBytes: settings.MaxScanBytes.Get(s.Session.Settings), ScannedBefore: p.Read.GetBytesDecoded(),
 		Read:  s.Tracked.CountRead,
-		Cache: s.cache(), Fragments: s.cache() != nil && s.reusesResults() && !s.analyzing, Analyze: s.analyzing, Hidden: s.hidden,
+		Cache: s.cache(), Fragments: s.cache() != nil && s.reusesResults() && s.analysis == nil, Hidden: s.hidden,
+		Analysis: s.analysis, Indexes: s.statisticsOf(p).Indexes,
 	}
 	switch {
-	case s.analyzing:
+	case s.analysis != nil:
 		cfg.Needs = feature.RecordedTimes
 	case s.Scheduled: // warnings decide whether the run fails
 		cfg.Needs = feature.Warnings

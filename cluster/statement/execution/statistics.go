@@ -1,11 +1,11 @@
 package execution
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/skipping"
@@ -19,10 +19,29 @@ import (
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
-// BuildStatistics builds statistics for the files of t that have none, and returns a description of the work done. The callback must return a query that
-// reads the columns and partitions to analyse. It is not called if the cache is disabled.
-func (s *Statement) BuildStatistics(ctx context.Context, t *catalog.Table, query func() (logical.Node, error)) (outcome string, err error) {
-	ctx = withoutArchived(ctx)
+// BuildStatistics builds the statistics of a for the files of t that lack them, and returns a description of the work
+// done. The callback must return a query that reads its columns and the event times. allFiles says that it reads the
+// whole table.
+func (s *Statement) BuildStatistics(
+	ctx context.Context, t *catalog.Table, a skipping.Analysis, allFiles bool, query func() (logical.Node, error),
+) (outcome string, err error) {
+	a.Index = s.indexOf(t).Open(ctx)
+	if s.cache() == nil && a.Index == nil {
+		return "", errors.New("statistics are stored in the cache, which is disabled")
+	}
+	outcome, err = s.analyze(withoutArchived(ctx), t, &a, allFiles, query)
+	if a.Index == nil {
+		return outcome, err
+	}
+	return outcome, cmp.Or(err, a.Index.Commit(allFiles && err == nil)) // what was built before an error is kept
+}
+
+// HasIndex reports whether the statistics of t go to a shared index.
+func (s *Statement) HasIndex(t *catalog.Table) bool { return s.indexOf(t) != nil }
+
+func (s *Statement) analyze(
+	ctx context.Context, t *catalog.Table, a *skipping.Analysis, allFiles bool, query func() (logical.Node, error),
+) (outcome string, err error) {
 	p, err := s.statisticsPlan(ctx, query)
 	if err != nil {
 		return "", err
@@ -34,7 +53,7 @@ func (s *Statement) BuildStatistics(ctx context.Context, t *catalog.Table, query
 	if err != nil {
 		return "", err
 	}
-	s.continues, s.analyzing = true, true
+	s.continues, s.analysis = true, a
 	out, _, err := s.Measure(ctx, p)
 	if err != nil {
 		return "", err
@@ -53,7 +72,12 @@ func (s *Statement) BuildStatistics(ctx context.Context, t *catalog.Table, query
 		s.Warn(warning.Statistics.Newf("the statistics of %s of %s were not stored: a file is damaged, "+
 			"the cache is too small or cannot be written", countOfFiles(lacking), t.FullName()))
 	}
-	if err := s.filterEveryLine(ctx, t, p, query); err != nil {
+	if allFiles {
+		if err := s.timeIndex(t).With(a.Index).Share(s.watch.lateFiles()); err != nil {
+			return "", err
+		}
+	}
+	if err := s.filterEveryLine(ctx, t, query); err != nil {
 		return "", err
 	}
 	return fmt.Sprintf("analyzed %s; %d already had statistics", countOfFiles(stats.Files+stats.FilesCached), stats.FilesSkipped), nil
@@ -67,15 +91,10 @@ func withoutArchived(ctx context.Context) context.Context {
 	return settings.NewContext(ctx, values)
 }
 
-// filterEveryLine builds the word filters for winnow grep on the path of t, if the plan done has built those of t.
+// filterEveryLine builds the word filters for winnow grep on the path of t, if those of t were built.
 // grep also reads the lines that t skips, so it cannot use the latter. The warnings about such lines do not concern t.
-func (s *Statement) filterEveryLine(
-	ctx context.Context, t *catalog.Table, done *planner.Planned, query func() (logical.Node, error),
-) error {
-	readsRecords := slices.ContainsFunc(optimize.Partitions(done.Logical), func(scan *logical.Scan) bool {
-		return slices.ContainsFunc(scan.Columns, func(c logical.ScanColumn) bool { return c.Source == logical.Line })
-	})
-	if !readsRecords || !t.Temporary || !property.SkipsText(t.Props) {
+func (s *Statement) filterEveryLine(ctx context.Context, t *catalog.Table, query func() (logical.Node, error)) error {
+	if !s.analysis.Text || !(t.Temporary || t.ByPath) || !property.SkipsText(t.Props) {
 		return nil
 	}
 	n, err := query()
@@ -84,8 +103,9 @@ func (s *Statement) filterEveryLine(
 	}
 	for _, scan := range optimize.Partitions(n) {
 		scan.Table, scan.Strict = scan.Table.Clone(), false
-		scan.Table.Props = property.ForEveryLine(scan.Table.Props)
+		scan.Table.Props, scan.Table.Guessed = property.ForEveryLine(scan.Table.Props), false
 	}
+	s.analysis = &skipping.Analysis{Text: true, Index: s.analysis.Index}
 	p, err := s.PlanAndAdmit(ctx, n)
 	if err == nil {
 		_, _, err = s.Measure(ctx, p)
@@ -102,9 +122,6 @@ func countOfFiles(n int64) string {
 
 // statisticsPlan calls query to get the ANALYZE query, plans it and waits for an admission slot.
 func (s *Statement) statisticsPlan(ctx context.Context, query func() (logical.Node, error)) (*planner.Planned, error) {
-	if s.cache() == nil {
-		return nil, errors.New("statistics are stored in the cache, which is disabled")
-	}
 	n, err := query()
 	if err != nil {
 		return nil, err
@@ -115,7 +132,7 @@ func (s *Statement) statisticsPlan(ctx context.Context, query func() (logical.No
 	}
 	for _, scan := range wire.ScanNodes(p.Plan.Stages...) {
 		if why := skipping.WhyNoStatistics(scan); why != "" {
-			return nil, errors.New(why)
+			return nil, why
 		}
 	}
 	return p, nil
@@ -148,7 +165,7 @@ func (s *Statement) lacking(ctx context.Context, p *planner.Planned) (int64, err
 	files := int64(0)
 	for _, stage := range p.Plan.Stages {
 		for _, src := range stage.Scans {
-			scan, err := skipping.New(ctx, skipping.Config{Cache: s.cache(), Session: p.Plan.Session, Analyze: true}, stage, src, wire.ScanNode(stage, src))
+			scan, err := skipping.New(ctx, s.statisticsOf(p), stage, src, wire.ScanNode(stage, src))
 			if err != nil {
 				return 0, err
 			}

@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/files/skipping"
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/prune/summary"
@@ -17,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -25,13 +27,10 @@ import (
 const rawColumn = "$raw"
 
 // Analyze runs ANALYZE TABLE. Every form but NOSCAN records the event times. A failure to build statistics is only a
-// warning, because Hive scripts run the statement on all kinds of tables and do not depend on its effect.
+// warning, because Hive scripts run the statement on all kinds of tables and do not depend on its effect. Other machines
+// do depend on a shared index, so there a failure to read or write is an error.
 func (s *Statement) Analyze(ctx context.Context, st *ast.Analyze) (out Outcome, err error) {
-	env, err := s.Env(ctx)
-	if err != nil {
-		return Outcome{}, err
-	}
-	t, err := env.DataTable(st.Name)
+	t, err := s.analyzed(ctx, st)
 	if err != nil {
 		return Outcome{}, err
 	}
@@ -40,12 +39,15 @@ func (s *Statement) Analyze(ctx context.Context, st *ast.Analyze) (out Outcome, 
 		return out, nil
 	}
 	if t.Handler != "" {
-		err = errors.New("its rows come from a storage handler, not from files")
+		err = skipping.NoStatistics("its rows come from a storage handler, not from files")
 	} else {
 		out.Text, err = s.analyzeFiles(ctx, st, t)
 	}
 	restarts := errors.Is(err, catalog.ErrStale) || s.MayRestart(err)
 	if kind := diag.KindOf(err); err != nil && (ctx.Err() != nil || restarts || kind == diag.Cancelled || kind == diag.Timeout) {
+		return Outcome{}, err
+	}
+	if err != nil && !errors.As(err, new(skipping.NoStatistics)) && s.HasIndex(t) {
 		return Outcome{}, err
 	}
 	if err != nil {
@@ -54,83 +56,97 @@ func (s *Statement) Analyze(ctx context.Context, st *ast.Analyze) (out Outcome, 
 	return out, nil
 }
 
-// analyzeFiles builds the statistics that st asks for, and those of the event times.
+// analyzed returns the table of st, or the one that is inferred for its path.
+func (s *Statement) analyzed(ctx context.Context, st *ast.Analyze) (*catalog.Table, error) {
+	env, err := s.Env(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if st.Files == nil {
+		return env.DataTable(st.Name)
+	}
+	t, _, err := env.Bind.File(st.Files, compat.Of(env.Bind.Session.Settings), s.Warn)
+	if t == nil && err == nil {
+		err = diag.At(st.Files.Span(), diag.Unsupported, "a list of files has no statistics").WithHint("name only the path")
+	}
+	return t, err
+}
+
+// analyzeFiles builds the statistics that st asks for, and those of the event times, in one scan.
 func (s *Statement) analyzeFiles(ctx context.Context, st *ast.Analyze, t *catalog.Table) (string, error) {
-	build := func(st *ast.Analyze) (string, error) {
-		return s.BuildStatistics(ctx, t, func() (logical.Node, error) { return s.bindStatistics(ctx, st, t) })
-	}
-	done, err := build(st)
-	if err == nil && namesRecords(st) && timeFields(t) != nil {
-		_, err = build(&ast.Analyze{Partition: st.Partition})
-	}
-	return done, err
+	a := s.analysisOf(st, t)
+	return s.BuildStatistics(ctx, t, a, st.Partition == nil, func() (logical.Node, error) {
+		ddlEnv, err := s.Env(ctx)
+		if err != nil {
+			return nil, err
+		}
+		env := ddlEnv.Bind
+		if st.Files == nil && env.Rights != nil && !env.Rights.SeesAll(t) {
+			return nil, skipping.NoStatistics("you may not read all of the table")
+		}
+		sql, err := statisticsQuery(st, t, a)
+		if err != nil {
+			return nil, err
+		}
+		query, err := env.Parse(dialect.Hive, sql)
+		if err != nil {
+			return nil, err
+		}
+		env.Foreign = nil // no other engine can do this
+		return bind.Query(env, query.(*ast.Query))
+	})
 }
 
-// namesRecords reports whether st builds word filters of whole records. The times then get a scan of their own,
-// because a search must not be warned of the lines that have no fields.
-func namesRecords(st *ast.Analyze) bool {
-	return slices.ContainsFunc(st.Columns, func(id ast.Ident) bool { return id.Name == rawColumn })
-}
-
-// bindStatistics binds, with the user's privileges, a query that reads the columns and partitions that st names.
-func (s *Statement) bindStatistics(ctx context.Context, st *ast.Analyze, t *catalog.Table) (logical.Node, error) {
-	ddlEnv, err := s.Env(ctx)
-	if err != nil {
-		return nil, err
-	}
-	env := ddlEnv.Bind
-	if env.Rights != nil && !env.Rights.SeesAll(t) {
-		return nil, errors.New("you may not read all of the table")
-	}
-	sql, err := s.statisticsQuery(st, t)
-	if err != nil {
-		return nil, err
-	}
-	query, err := env.Parse(dialect.Hive, sql)
-	if err != nil {
-		return nil, err
-	}
-	env.Foreign = nil // no other engine can do this
-	return bind.Query(env, query.(*ast.Query))
-}
-
-// statisticsQuery returns the SQL text of a query that reads the columns and partitions that st names. It warns about named columns that do not support
-// statistics.
-func (s *Statement) statisticsQuery(st *ast.Analyze, t *catalog.Table) (string, error) {
-	var counts, conds []string
-	count := func(name string) { counts = append(counts, "count("+ast.HiveName(name)+")") }
+// analysisOf returns the statistics that st asks for. It warns about named columns that do not support any.
+func (s *Statement) analysisOf(st *ast.Analyze, t *catalog.Table) (a skipping.Analysis) {
+	all := st.ForColumns && len(st.Columns) == 0
+	a.Text = all
 	for _, c := range t.Columns {
-		if st.ForColumns && len(st.Columns) == 0 && hasStatistics(c.Type) {
-			count(c.Name)
+		if all && hasStatistics(c.Type) {
+			a.Columns = append(a.Columns, c.Name)
 		}
 	}
 	for _, id := range st.Columns {
 		named := func(c catalog.Column) bool { return strings.EqualFold(c.Name, id.Name) }
 		switch i := slices.IndexFunc(t.Columns, named); {
-		case i >= 0 && hasStatistics(t.Columns[i].Type), i < 0 && id.Name == rawColumn:
-			count(id.Name)
+		case i >= 0 && hasStatistics(t.Columns[i].Type):
+			a.Columns = append(a.Columns, t.Columns[i].Name)
 		case i >= 0:
 			s.Warn(warning.Statistics.Newf("ANALYZE skips %s: arrays and maps have no statistics", id.Name))
+		case id.Name == rawColumn:
+			a.Text = true
 		case !slices.ContainsFunc(t.Partition, named): // the values of a partition column are known
 			s.Warn(warning.Statistics.Newf("ANALYZE skips %s: %s has no such column", id.Name, t.FullName()))
 		}
 	}
-	if times := timeFields(t); times != nil && !namesRecords(st) {
-		if !serde.HasRecords(t.Format.Reader()) { // the files have the other statistics themselves
-			counts = nil
-		}
-		for _, field := range times {
-			counts = append(counts, "count("+field+")")
-		}
+	if !serde.HasRecords(t.Format.Reader()) && timeFields(t) != nil { // the files have the other statistics themselves
+		return skipping.Analysis{}
 	}
-	if len(counts) == 0 {
-		return "", errors.New("none of the columns supports statistics")
+	return a
+}
+
+// statisticsQuery returns the SQL text of a query that reads what a needs from the partitions that st names.
+func statisticsQuery(st *ast.Analyze, t *catalog.Table, a skipping.Analysis) (string, error) {
+	var fields, conds []string
+	for _, name := range a.Columns {
+		fields = append(fields, ast.HiveName(name))
 	}
-	sql := fmt.Sprintf("select %s from %s.%s", strings.Join(counts, ", "), ast.HiveName(t.Database), ast.HiveName(t.Name))
+	fields = append(fields, timeFields(t)...)
+	if a.Text {
+		fields = append(fields, "*")
+	}
+	if len(fields) == 0 {
+		return "", skipping.NoStatistics("none of the columns supports statistics")
+	}
+	from := ast.HiveName(t.Database) + "." + ast.HiveName(t.Name)
+	if st.Files != nil {
+		from = ast.Print(st.Files)
+	}
+	sql := fmt.Sprintf("select count(%s) from %s", strings.Join(fields, "), count("), from)
 	if st.Partition != nil {
 		for _, item := range st.Partition.Items {
 			if !slices.ContainsFunc(t.Partition, func(c catalog.Column) bool { return strings.EqualFold(c.Name, item.Key.Name) }) {
-				return "", fmt.Errorf("%s is not one of its partition columns", item.Key.Name)
+				return "", skipping.NoStatistics(item.Key.Name + " is not one of its partition columns")
 			}
 			if item.Value != nil {
 				conds = append(conds, fmt.Sprintf("%s = (%s)", ast.HiveName(item.Key.Name), ast.Print(item.Value)))

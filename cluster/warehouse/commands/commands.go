@@ -7,6 +7,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/pinned"
+	"github.com/winnowdb/winnow/cluster/files/skipping"
 	"github.com/winnowdb/winnow/cluster/inference/sample"
 	"github.com/winnowdb/winnow/cluster/warehouse/trash"
 	"github.com/winnowdb/winnow/connectors"
@@ -41,7 +42,11 @@ type Host interface {
 	// Execute runs a plan and calls each with its batches.
 	Execute(ctx context.Context, plan logical.Node, each func(arrow.Record)) error
 	// BuildStatistics builds statistics from the result of query for the files of t that lack them, and returns a description of the work done.
-	BuildStatistics(ctx context.Context, t *catalog.Table, query func() (logical.Node, error)) (string, error)
+	BuildStatistics(
+		ctx context.Context, t *catalog.Table, a skipping.Analysis, allFiles bool, query func() (logical.Node, error),
+	) (string, error)
+	// HasIndex reports whether the statistics of t go to a shared index.
+	HasIndex(t *catalog.Table) bool
 	// MayRestart reports whether the statement starts again if it returns err before it has had an effect.
 	MayRestart(err error) bool
 	// RepeatedTasks reports whether a task of the last plan of Execute had several attempts.

@@ -27,6 +27,8 @@ func (f *Flags) registerCache(fs *pflag.FlagSet) {
 	f.cacheOn = cmp.Or(os.Getenv("WINNOW_CACHE"), "true")
 	flag := fs.VarPF((*switchText)(&f.cacheOn), "cache", "", "cache file statistics, columns and results for later queries; --cache=false disables the cache")
 	flag.NoOptDefVal = "true"
+	fs.StringVar(&f.Index, "index", os.Getenv("WINNOW_INDEX"),
+		"folder or bucket of the shared index that ANALYZE writes, for paths and for tables without winnow.index")
 }
 
 // switchText is a boolean flag stored as a string, so that an invalid value in the environment is reported only when the flag is used.

@@ -29,6 +29,8 @@ type Key struct {
 	Kind  Kind     // not Objects
 	Sum   [32]byte // a digest of everything that determines the contents, apart from the files
 	Pack  uint64   // the group of files
+	// Common makes the entry the same for all tables. It is listed under the one that has written it last.
+	Common bool
 }
 
 // Member identifies the part of a cache entry that holds the data for one byte range of a source file.
@@ -46,6 +48,9 @@ const (
 	limitInterval = 5 * time.Second
 	bufferBytes   = 128 << 10
 )
+
+// commonTable stands for the table in the name of a Common entry.
+const commonTable = "\x00"
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
@@ -123,6 +128,9 @@ func (c *Cache) measureLimit() int64 {
 
 // name returns the name of the file of an entry.
 func (c *Cache) name(k Key) string {
+	if k.Common {
+		k.Table = commonTable
+	}
 	table := sha256.Sum256([]byte(k.Table))
 	b := make([]byte, 0, 128)
 	b = append(append(append(b, c.build[:]...), table[:]...), k.Sum[:]...)

@@ -18,8 +18,8 @@
 //     Only copies of objects, whose bytes are the same for all builds, outlive an upgrade.
 //   - Key.Sum, which the caller computes, covers the definition and the computation. For a decoded column, that is
 //     scan.Identity, the column, and its selected fields or map keys. Filters are not in it, because columns are stored
-//     unfiltered. scan.Identity has all properties except those that are known not to affect values, so a new property
-//     costs a miss and cannot give a wrong hit.
+//     unfiltered. scan.Identity has the properties that are declared for readers, and the columns that can affect
+//     this one.
 //   - A Member names a range of a file and its version: size, modification time and ETag. The ranges of neighbouring
 //     files share an entry (Key.Pack), but each is checked by itself.
 //

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strings"
 )
 
 // Usage is the space that a table's entries occupy in the cache.
@@ -31,12 +32,15 @@ func (c *Cache) Usage() ([]Usage, error) {
 		return nil, err
 	}
 	// The names of a table's entries share a prefix, so only one entry of each table is opened.
+	common := c.prefixOf(commonTable)
 	byPrefix := map[string]*Usage{}
 	err := eachFile(c.dir, isEntry, func(f os.FileInfo) {
 		kind, _ := kindOf(f.Name())
 		prefix := f.Name()[:2*tableHashBytes]
 		if kind == Objects {
 			prefix = ""
+		} else if prefix == common {
+			prefix = f.Name()
 		}
 		u := byPrefix[prefix]
 		if u == nil {
@@ -45,10 +49,7 @@ func (c *Cache) Usage() ([]Usage, error) {
 		}
 		u.Bytes[kind] += onDisk(f.Size())
 		if u.Table == "" && kind != Objects {
-			if e, _ := c.openEntry(f.Name()); e != nil { // a damaged one has no table
-				u.Table = e.table
-				e.Close()
-			}
+			u.Table = c.tableOf(f.Name())
 		}
 	})
 	byTable := map[string]Usage{}
@@ -63,6 +64,19 @@ func (c *Cache) Usage() ([]Usage, error) {
 	return all, err
 }
 
+// prefixOf returns how the names of a table's entries begin.
+func (c *Cache) prefixOf(table string) string { return c.name(Key{Table: table})[:2*tableHashBytes] }
+
+// tableOf returns the table of an entry, or "" if it is damaged.
+func (c *Cache) tableOf(name string) string {
+	e, _ := c.openEntry(name)
+	if e == nil {
+		return ""
+	}
+	defer e.Close()
+	return e.table
+}
+
 // Clear deletes the entries of the given tables, or all entries if no table is given. It returns the number of bytes freed. Concurrent queries may add
 // new entries in the meantime.
 func (c *Cache) Clear(tables ...string) (freed int64, err error) {
@@ -71,10 +85,14 @@ func (c *Cache) Clear(tables ...string) (freed int64, err error) {
 	}
 	prefixes := map[string]bool{}
 	for _, table := range tables {
-		prefixes[c.name(Key{Table: table})[:2*tableHashBytes]] = true
+		prefixes[c.prefixOf(table)] = true
 	}
+	common := c.prefixOf(commonTable)
 	wanted := func(name string) bool {
 		kind, ok := kindOf(name)
+		if ok && len(tables) > 0 && strings.HasPrefix(name, common) {
+			return slices.Contains(tables, c.tableOf(name))
+		}
 		return ok && (len(tables) == 0 || kind != Objects && prefixes[name[:2*tableHashBytes]])
 	}
 	// The entries are deleted without updating the ledger, because a full disk may have no room for it. The walk afterwards corrects the ledger.

@@ -1,6 +1,7 @@
 package scan
 
 import (
+	"bytes"
 	"context"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -47,6 +48,10 @@ func (c *columnCache) findings(f *winnowpb.FileRange) *winnowpb.Findings {
 		c.lost(c.records())
 		return nil
 	}
+	if !c.stillHold(found) {
+		c.outdated = f
+		return nil
+	}
 	if c.onlyCounts { // such a scan does not look into records
 		found.BadRows, found.Unread, found.Recoded = found.LongLines, nil, false
 		found.BlankRecords = 0
@@ -78,6 +83,16 @@ func (s *scan) endsCachedBatch() bool {
 		}
 	}
 	return 2*rows > full && rows+s.cachedRows() > full
+}
+
+// stillHold reports whether findings are of this definition, or of one with fewer columns and no complaint about them.
+func (c *columnCache) stillHold(found *winnowpb.Findings) bool {
+	if bytes.Equal(found.Definition, c.definition[:]) {
+		return true
+	}
+	earlier := c.identity.UpTo(int(found.Columns) - 1)
+	hasEvenFields := found.ExtraFields+found.NoDelimiter == 0 && (found.FewFields == 0 || found.FewFields == found.Rows)
+	return bytes.Equal(found.Definition, earlier[:]) && hasEvenFields && len(found.Warnings)+len(found.Misplaced) == 0
 }
 
 // stepCached adds the next rows of the open file from the cache, or closes the file at its end.

@@ -23,6 +23,9 @@ type columnCache struct {
 	table string
 	sums  [][sha256.Size]byte // of the entries: the decoded columns, and last the records
 	*cacheUse
+	identity   Identity
+	definition [sha256.Size]byte   // its Whole
+	outdated   *winnowpb.FileRange // the last range whose findings did not hold for this definition
 	// onlyCounts is true if the scan does not look into records, so that its findings are less complete than those of a scan that decodes them.
 	onlyCounts bool
 
@@ -50,14 +53,18 @@ func newColumnCache(store *diskcache.Cache, spec *winnowpb.Scan, need serde.Need
 		return columnCache{}
 	}
 	c := columnCache{store: store, table: CacheName(spec), onlyCounts: serde.CountsOnly(spec.Format, spec.Properties, need)}
-	records := Identity(spec)
+	c.identity = IdentityOf(spec)
+	upTo := c.identity.UpTo
 	if noticesKeys(spec) {
-		records = sha256.Sum256(append(records[:], "all"...))
+		all := sha256.Sum256(fmt.Appendf(nil, "%s all", c.identity.Whole()))
+		upTo = func(int) [sha256.Size]byte { return all }
 	}
 	for i, column := range need.Columns {
-		c.sums = append(c.sums, sha256.Sum256(fmt.Appendf(records[:], " %d %q %t", column, need.Fields[i], need.Entries[i])))
+		values := upTo(column)
+		c.sums = append(c.sums, sha256.Sum256(fmt.Appendf(values[:], " %d %q %t", column, need.Fields[i], need.Entries[i])))
 	}
-	c.sums = append(c.sums, records)
+	c.sums = append(c.sums, upTo(1)) // with one column, no delimiter is missed
+	c.definition = c.identity.Whole()
 	c.entries, c.writers = make([]*diskcache.Entry, len(c.sums)), make([]*diskcache.Writer, len(c.sums))
 	return c
 }
@@ -102,7 +109,7 @@ func (c *columnCache) open(pack uint64) {
 
 // has opens the entries of f's pack, and reports whether all of them contain f.
 func (c *columnCache) has(f *winnowpb.FileRange) bool {
-	if !c.covers(f) {
+	if !c.covers(f) || f.FilterText {
 		return false
 	}
 	c.open(f.Pack)
@@ -149,7 +156,7 @@ func (c *columnCache) begin(f *winnowpb.FileRange, into []*diskcache.Writer) []*
 	c.open(f.Pack)
 	for i, e := range c.entries {
 		m := c.member(i, f)
-		if e.Has(m) {
+		if e.Has(m) && f != c.outdated {
 			into = append(into, nil)
 			continue
 		}

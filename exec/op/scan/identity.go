@@ -12,48 +12,97 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
-	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Identity returns a digest of everything that determines how the bytes of files become records and values. The settings that affect decoders are
-// included in the properties of the scan.
-func Identity(spec *winnowpb.Scan) [sha256.Size]byte { return identity(spec, spec.Strict) }
+// Identity names how the bytes of files become records and values, for the keys of caches. The settings that affect
+// decoders are among the properties of the scan.
+type Identity struct {
+	spec    *winnowpb.Scan
+	reading []byte // the format and its properties
+	strict  bool
+	// extensible says that a column has the same values whichever columns follow it.
+	extensible bool
+}
 
-// ValuesIdentity is like Identity, but the same for a strict scan, which gets the same values unless it fails.
-func ValuesIdentity(spec *winnowpb.Scan) [sha256.Size]byte { return identity(spec, false) }
-
-func identity(spec *winnowpb.Scan, strict bool) [sha256.Size]byte {
-	b := strconv.AppendBool(make([]byte, 0, 4<<10), strict)
-	add := func(texts ...string) {
-		for _, text := range texts {
-			b = append(binary.AppendUvarint(b, uint64(len(text))), text...)
-		}
-	}
-	if spec.Guessed { // such a scan keeps only files that fit
-		add("guessed")
-	}
-	add(spec.Format, strconv.Itoa(len(spec.DataColumns)))
-	for _, f := range spec.DataColumns {
-		add(f.Name, f.Type)
-	}
+// IdentityOf returns the identity of a scan.
+func IdentityOf(spec *winnowpb.Scan) Identity {
+	id := Identity{spec: spec, strict: spec.Strict, reading: appendTexts(nil, spec.Format)}
 	for _, key := range slices.Sorted(maps.Keys(spec.Properties)) {
-		if !onlyPlans(key) {
-			add(key, spec.Properties[key])
+		if serde.AffectsReading(key) {
+			id.reading = appendTexts(id.reading, key, spec.Properties[key])
 		}
+	}
+	id.extensible = serde.IgnoresLaterColumns(spec.Format, spec.Properties, func(name string) bool {
+		return slices.ContainsFunc(spec.DataColumns, func(f *winnowpb.Field) bool { return strings.EqualFold(f.Name, name) })
+	})
+	return id
+}
+
+// OfValues returns an identity that is the same for a strict scan, which gets the same values unless it fails.
+func (id Identity) OfValues() Identity {
+	id.strict = false
+	return id
+}
+
+// Whole returns a digest of the whole definition.
+func (id Identity) Whole() [sha256.Size]byte {
+	return id.sum(len(id.spec.DataColumns), id.spec.Guessed)
+}
+
+// UpTo returns a digest of what the values of the data columns up to the given one depend on.
+func (id Identity) UpTo(column int) [sha256.Size]byte {
+	if !id.extensible || id.strict {
+		return id.Whole()
+	}
+	return id.sum(column+1, id.spec.Guessed)
+}
+
+// Text returns a digest of what the text of the records depends on.
+func (id Identity) Text() [sha256.Size]byte {
+	columns := len(id.spec.DataColumns)
+	if id.extensible || id.ByName() {
+		columns = 1
+	}
+	return id.sum(columns, false)
+}
+
+// ByName reports whether records name their values, so that the number of columns causes no warning.
+func (id Identity) ByName() bool {
+	f, err := serde.Lookup(id.spec.Format)
+	return err == nil && f.ByName
+}
+
+// sum returns the digest with the first columns. A guessed scan has its own, because it keeps only files that fit.
+func (id Identity) sum(columns int, guessed bool) [sha256.Size]byte {
+	b := appendTexts(make([]byte, 0, 4<<10), string(id.reading))
+	b = strconv.AppendBool(strconv.AppendBool(b, id.strict), guessed)
+	b = strconv.AppendBool(b, id.extensible)
+	for _, f := range id.spec.DataColumns[:min(columns, len(id.spec.DataColumns))] {
+		b = appendTexts(b, f.Name, f.Type)
 	}
 	return sha256.Sum256(b)
 }
 
-// onlyPlans reports whether a table property is known to have no effect on decoded values. Changing such a property does not invalidate the caches.
-func onlyPlans(key string) bool {
-	switch key {
-	case "comment", "transient_lastddltime", "last_modified_time", "last_modified_by", "numfiles", "numrows", "totalsize", "rawdatasize":
-		return true
-	case property.Layout.Key:
-		return true
+func appendTexts(b []byte, texts ...string) []byte {
+	for _, text := range texts {
+		b = append(binary.AppendUvarint(b, uint64(len(text))), text...)
 	}
-	return strings.HasPrefix(key, property.TimePrefix) || strings.HasPrefix(key, "projection.")
+	return b
+}
+
+// LastRead returns the last data column that the values of some columns of a scan depend on.
+func LastRead(spec *winnowpb.Scan, columns ...*winnowpb.ScanColumn) (last int) {
+	for _, c := range columns {
+		if isOwnTime(c) {
+			return len(spec.DataColumns) - 1
+		}
+		if c.Source == winnowpb.ScanColumn_DATA {
+			last = max(last, int(c.Index))
+		}
+	}
+	return last
 }
 
 // Member returns the name and version that identify the file range f within a cache entry.

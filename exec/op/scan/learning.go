@@ -33,6 +33,8 @@ const (
 	blockRows, blockBytes = 16384, 2 << 20
 	// The cost of building statistics for a smaller file is negligible.
 	tinyFile = 64 << 10
+	// A lookup is selective if fewer than one in so many rows match.
+	rareMatch = 1000
 )
 
 // missedKey is the key in Env.Shared of a flag that is set once the scan has read a file in which no row matched.
@@ -75,7 +77,8 @@ func isLocal(f *winnowpb.FileRange) bool {
 
 // MayDeferCaching reports whether a scan may leave it to a second query to cache the columns and statistics of f.
 func MayDeferCaching(spec *winnowpb.Scan, f *winnowpb.FileRange) bool {
-	return IsPlainLocal(f) || isLocal(f) && len(spec.Filters) > 0 || copiesLocal(spec, f)
+	maySkipRecords := len(spec.Filters) > 0 && (isLocal(f) || readsAllColumns(spec))
+	return IsPlainLocal(f) || maySkipRecords || copiesLocal(spec, f)
 }
 
 // copiesLocal reports whether the cached columns would be a whole copy of a local file. Such a scan is usually an
@@ -110,6 +113,7 @@ func (s *scan) beginLearning() error {
 	chosen := func(one *summarizer) bool { return pays || (decodesAll && one.ofTime) }
 	f.summarize = f.skip == 0 && s.summaries.begin(f.rng, chosen)
 	store := f.skip == 0 && (costly || s.caching.Again && s.worthStoring()) && !s.caching.Analyze && s.cache.covers(f.rng) && s.cache.hasRoom()
+	store = store && !(missed && s.isLookup())
 	if store {
 		l.writers = s.cache.begin(f.rng, l.writers[:0])
 		if store = slices.ContainsFunc(l.writers, (*diskcache.Writer).Active); !store {
@@ -131,6 +135,10 @@ func (s *scan) beginLearning() error {
 	s.useDecoder()
 	return nil
 }
+
+// isLookup reports whether the open file is read to learn which values it has. If matches are rare, its filter will
+// exclude it from most queries, so its columns are left to a query that reads it all the same.
+func (s *scan) isLookup() bool { return s.file.summarize && s.summaries.filtersValues() }
 
 // worthStoring reports whether the columns of a plain local file are much cheaper to read from the cache, and much smaller than the file.
 func (s *scan) worthStoring() bool {
@@ -213,7 +221,8 @@ func (s *scan) settle() {
 	f.skip, l.pending = f.skip-int64(skip), 0
 	s.addRun(kept)
 	s.flushCounts()
-	if len(l.writers) > 0 && !s.cache.hasRoom() {
+	isRare := s.isLookup() && f.matches*rareMatch < f.found.Rows
+	if len(l.writers) > 0 && (isRare || !s.cache.hasRoom()) {
 		s.dropColumns()
 	}
 }
@@ -226,6 +235,9 @@ func (s *scan) learned() {
 		s.summaries.keep(func(one *summarizer) bool { return one.ofTime || !f.misread })
 		f.stats.Summaries = s.summaries.finish(s.spec.ScanId, f.rng)
 	}
+	if f.rng.FilterText {
+		f.stats.Summaries = append(f.stats.Summaries, s.text.finish(s.spec.ScanId, f.rng))
+	}
 	if f.matches == 0 {
 		s.noteMiss()
 	}
@@ -236,6 +248,7 @@ func (s *scan) learned() {
 // storeFindings writes the final counts and warnings of f to the cache, and finishes writing f in each cache entry.
 func (s *scan) storeFindings(f *openFile) {
 	l := &s.learning
+	f.found.Columns, f.found.Definition = uint32(len(s.spec.DataColumns)), s.cache.definition[:]
 	var err error
 	if l.buf, err = (proto.MarshalOptions{}).MarshalAppend(l.buf[:0], f.found); err != nil {
 		return // a warning is not UTF-8: the file is not stored

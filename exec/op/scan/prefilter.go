@@ -115,7 +115,8 @@ func (s *scan) maySkip(c textfile.Chunk) bool {
 	}
 	if s.learning.on {
 		isFirstLook := !s.caching.Again && !s.caching.Analyze && f.skip == 0
-		if !isFirstLook || !MayDeferCaching(s.spec, f.rng) || s.mayWidenBesides() {
+		learnsAtOnce := s.isLookup() && !isLocal(f.rng) // which saves a second download
+		if !isFirstLook || learnsAtOnce || !MayDeferCaching(s.spec, f.rng) || s.mayWidenBesides() {
 			return false
 		}
 	}

@@ -71,6 +71,7 @@ type scan struct {
 	cache      columnCache
 	learning   learning
 	summaries  summaries
+	text       textFilter
 	unfiltered unfiltered
 	early      cachedFilters
 	missed     *atomic.Bool // see missedKey
@@ -320,7 +321,7 @@ func (s *scan) fill(ctx context.Context) error {
 			return nil
 		}
 		s.memory.Advance()
-		if err := s.need("summaries", s.summaries.memory()); err != nil {
+		if err := s.need("summaries", s.summaries.memory()+s.text.memory()); err != nil {
 			return err
 		}
 		if err := s.step(ctx); err != nil {
@@ -377,6 +378,7 @@ func (s *scan) decodeNext() (ended, err error) {
 			return nil, nil
 		}
 	}
+	s.text.add(chunk, s.table.Framing)
 	return nil, s.addChunk(chunk)
 }
 

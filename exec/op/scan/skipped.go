@@ -17,6 +17,7 @@ func (s *scan) endRecords() error {
 	if last.Data == nil {
 		return nil
 	}
+	s.text.add(last, s.table.Framing)
 	if skip, err := s.skipsTotals(last); skip || err != nil {
 		return f.located(err)
 	}

@@ -75,6 +75,11 @@ func (m *summaries) begin(f *winnowpb.FileRange, chosen func(*summarizer) bool) 
 	return len(m.active) > 0
 }
 
+// filtersValues reports whether the open file gets a Bloom filter of values.
+func (m *summaries) filtersValues() bool {
+	return slices.ContainsFunc(m.active, func(one *summarizer) bool { return one.wanted.Need == uint32(bounds.Values) })
+}
+
 func everySummary(*summarizer) bool { return true }
 
 // keep abandons the summaries of the open file for which goesOn returns false.
@@ -155,6 +160,9 @@ func (m *summaries) reset() { m.keep(func(*summarizer) bool { return false }) }
 // addFlaws tells the finished summaries of f what is wrong with its records, and with the values of their columns.
 func (s *scan) addFlaws(f *openFile, warnings warning.List) {
 	for _, sum := range f.stats.Summaries {
+		if sum.Of == nil { // the words of a text are there whether or not its records can be read
+			continue
+		}
 		sum.Header = f.found.Header
 		add := func(code warning.Code, column string) {
 			sum.Flaws = append(sum.Flaws, &winnowpb.Warning{Code: string(code), Column: column})

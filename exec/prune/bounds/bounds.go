@@ -8,6 +8,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/prune/zonemap"
+	"github.com/winnowdb/winnow/exec/text/words"
 )
 
 // The input and the result of Test.
@@ -88,17 +89,17 @@ func needsOfCall(e *expr.Call, each func(*expr.Column, Need)) {
 		for i, a := range e.Args {
 			n := Range
 			if other := e.Args[1-i]; (name == "=" || name == "<=>") && isConstant(other) {
-				n |= Values | wordsNeed(wordsOfValue(other))
+				n |= Values | wordsNeed(soughtValues(other))
 			}
 			need(a, n)
 		}
 	case "in":
 		if allConstant(e.Args[1:]) {
-			need(e.Args[0], Range|Values)
+			need(e.Args[0], Range|Values|wordsNeed(soughtValues(e.Args[1:]...)))
 		}
-	case "like", "starts_with", "search":
+	case "like", "starts_with", "search", "contains", "rlike", "regexp_like":
 		if p, ok := patternOf(e); ok {
-			n := wordsNeed(p.words)
+			n := wordsNeed(p.sought)
 			if p.prefix != "" {
 				n |= Range
 			}
@@ -107,8 +108,8 @@ func needsOfCall(e *expr.Call, each func(*expr.Column, Need)) {
 	}
 }
 
-func wordsNeed(words []string) Need {
-	if len(words) == 0 {
+func wordsNeed(sought []words.Sought) Need {
+	if len(sought) == 0 {
 		return 0
 	}
 	return Words

@@ -149,10 +149,11 @@ func (w *world) summarize(a arrow.Array, constant, iso bool) *Column {
 		}
 		return false
 	}
-	c.HasWords = func(z int, wanted []string) bool {
+	c.HasWords = func(z int, sought []words.Sought) bool {
 		return slices.ContainsFunc(rows[z], func(r int32) bool {
-			have := words.Of(datatype.Text(a, int(r)))
-			return !slices.ContainsFunc(wanted, func(word string) bool { return !slices.Contains(have, word) })
+			have := words.InAnyOrder(datatype.Text(a, int(r))).Words
+			lacks := func(word uint64) bool { return !slices.Contains(have, word) }
+			return slices.ContainsFunc(sought, func(s words.Sought) bool { return !slices.ContainsFunc(s.Words, lacks) })
 		})
 	}
 	return c

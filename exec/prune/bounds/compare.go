@@ -9,6 +9,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/text/words"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -46,7 +47,7 @@ func (t *tester) compare(op string, x, y expr.Expr) []outcome {
 	if op == "=" || op == "<>" || op == "<=>" {
 		mayHave := func(int) bool { return true }
 		if b.exact && b.least.Const && has(b.least, 0) {
-			mayHave = t.lookup(x, b.least.Array, wordsOfValue(y))
+			mayHave = t.lookup(x, b.least.Array, soughtValues(y))
 		}
 		values = func(i int) outcome {
 			apart := below(&a, &b, i, false) || below(&b, &a, i, false) || !mayHave(i)
@@ -110,7 +111,7 @@ func isNoTime(e expr.Expr) bool {
 
 // lookup returns a function that tests a zone for possible matches. A match is a value of x that equals one of the given values and contains all of the
 // given words. The function returns false only if Column.Has or Column.HasWords rules out a match. values may be nil.
-func (t *tester) lookup(x expr.Expr, values arrow.Array, words []string) func(zone int) bool {
+func (t *tester) lookup(x expr.Expr, values arrow.Array, sought []words.Sought) func(zone int) bool {
 	var c *Column
 	col := plainColumn(x)
 	if col != nil {
@@ -123,7 +124,10 @@ func (t *tester) lookup(x expr.Expr, values arrow.Array, words []string) func(zo
 		values = t.narrowed(values, col.T)
 	}
 	return func(zone int) bool {
-		return (values == nil || c.Has == nil || c.Has(zone, values)) && (len(words) == 0 || c.HasWords == nil || c.HasWords(zone, words))
+		if values != nil && c.Has != nil && !c.Has(zone, values) {
+			return false
+		}
+		return len(sought) == 0 || c.HasWords == nil || c.HasWords(zone, sought)
 	}
 }
 
@@ -182,7 +186,7 @@ func (t *tester) in(x expr.Expr, list []expr.Expr) []outcome {
 	}
 	slices.SortFunc(found, func(a, b arrow.Array) int { return vec.Compare(a, 0, b, 0) })
 	values := t.keep(vec.Concat(t.c.Mem, found))
-	mayHave := t.lookup(x, values, nil)
+	mayHave := t.lookup(x, values, soughtValues(list...))
 	order := func(k int, bound funcs.Vec, i int) int { return vec.Compare(values, k, bound.Array, bound.At(i)) }
 	return t.each(func(i int) outcome {
 		first := 0 // the least value that is not below the zone

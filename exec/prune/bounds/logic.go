@@ -125,7 +125,7 @@ func (t *tester) predicate(e *expr.Call) []outcome {
 		return t.compare(name, e.Args[0], e.Args[1])
 	case "in":
 		return t.in(e.Args[0], e.Args[1:])
-	case "like", "starts_with", "search":
+	case "like", "starts_with", "search", "contains", "rlike", "regexp_like":
 		return t.match(e)
 	}
 	return t.unknown()

@@ -8,30 +8,35 @@ import (
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/text/words"
+	"github.com/winnowdb/winnow/exec/values/datatype"
 )
 
-// pattern holds a prefix and a set of words. Every string that matches a given call of LIKE, starts_with or search has this prefix and contains these
-// words.
+// pattern holds what every string has that matches a call such as LIKE.
 type pattern struct {
 	prefix string
-	enough bool // every text with the prefix matches
-	words  []string
+	enough bool           // every text with the prefix matches
+	sought []words.Sought // it contains one of these; nil: nothing is known
 }
 
-// patternOf returns the pattern of a call of LIKE, starts_with or search. It returns false if the pattern argument is not a constant.
+// patternOf returns the pattern of such a call. It returns false if the pattern argument is not a constant.
 func patternOf(e *expr.Call) (pattern, bool) {
 	if len(e.Args) != 2 && !hasUnusedEscape(e) {
 		return pattern{}, false
 	}
 	text, ok := textOf(e.Args[1])
-	if !ok || !utf8.ValidString(text) {
+	if !ok || !utf8.ValidString(text) || !datatype.IsText(e.Args[0].Type()) {
 		return pattern{}, false
 	}
 	switch nameOf(e) {
 	case "search":
-		return pattern{words: words.Of(text)}, true
+		return pattern{sought: anyOf(words.InAnyOrder(text))}, true
+	case "contains":
+		return pattern{sought: anyOf(words.InPieces(words.Whole(text, true, true)))}, true
+	case "rlike", "regexp_like":
+		sought := soughtByRegexp(text)
+		return pattern{sought: sought}, sought != nil
 	case "starts_with":
-		return pattern{prefix: text, enough: true, words: wholeWords(text, false, true)}, true
+		return pattern{prefix: text, enough: true, sought: anyOf(words.InPieces(words.Whole(text, false, true)))}, true
 	}
 	return likePattern(text), true
 }
@@ -50,6 +55,7 @@ func hasUnusedEscape(e *expr.Call) bool {
 // escapes the next character.
 func likePattern(text string) pattern {
 	var p pattern
+	var pieces []string
 	for first := true; ; first = false {
 		end := strings.IndexAny(text, `%_\`)
 		piece := text
@@ -59,40 +65,22 @@ func likePattern(text string) pattern {
 		if first {
 			p.prefix, p.enough = piece, text[len(piece):] == "%"
 		}
-		p.words = append(p.words, wholeWords(piece, !first, end >= 0)...)
+		pieces = append(pieces, words.Whole(piece, !first, end >= 0))
 		if end < 0 {
+			p.sought = anyOf(words.InPieces(pieces...))
 			return p
 		}
 		text = text[end+1:]
 	}
 }
 
-// wholeWords returns the complete words in a fragment of a string. If openStart or openEnd is set, more characters may precede or follow the fragment,
-// so a word that touches that end is omitted.
-func wholeWords(piece string, openStart, openEnd bool) []string {
-	inWord := func(r rune) bool { return len(words.Of(string(r))) > 0 }
-	if openStart {
-		piece = strings.TrimLeftFunc(piece, inWord)
-	}
-	if openEnd {
-		piece = strings.TrimRightFunc(piece, inWord)
-	}
-	return words.Of(piece)
-}
-
-// wordsOfValue returns the words of a string literal.
-func wordsOfValue(e expr.Expr) []string {
-	text, _ := textOf(e)
-	return words.Of(text)
-}
-
-// match returns the possible truth values of a call of LIKE, starts_with or search in each zone.
+// match returns the possible truth values of a call with a pattern in each zone.
 func (t *tester) match(e *expr.Call) []outcome {
 	p, ok := patternOf(e)
 	if !ok {
 		return t.unknown()
 	}
-	s, mayHave := t.summarize(e.Args[0]), t.lookup(e.Args[0], nil, p.words)
+	s, mayHave := t.summarize(e.Args[0]), t.lookup(e.Args[0], nil, p.sought)
 	if s.promised && isNoTime(e.Args[1]) {
 		return t.unknown()
 	}

@@ -6,23 +6,32 @@ import (
 )
 
 const (
-	blockBytes    = 32
+	// BlockBytes is the size of a block of a Bloom filter.
+	BlockBytes    = 32
 	bytesPerValue = 2 // a lookup of an absent value then succeeds about once in 800 times
 )
 
-// bloom is a Bloom filter of hashes. A hash sets eight bits, all in one block, so a lookup reads one CPU cache line. A filter without blocks excludes
+// Filter is a Bloom filter, which need not be in memory.
+type Filter interface{ MayHave(hash uint64) bool }
+
+// Bloom is a Bloom filter of hashes. A hash sets eight bits, all in one block, so a lookup reads one CPU cache line. A filter without blocks excludes
 // nothing.
-type bloom []byte
+type Bloom []byte
 
 // newBloom returns an empty filter for n values.
-func newBloom(n int) bloom {
-	return make(bloom, max(1, (n*bytesPerValue+blockBytes-1)/blockBytes)*blockBytes)
+func newBloom(n int) Bloom {
+	return make(Bloom, max(1, (n*bytesPerValue+BlockBytes-1)/BlockBytes)*BlockBytes)
 }
 
-// block returns the block for hash h. The block index grows monotonically with h, which the halved method relies on.
-func (f bloom) block(h uint64) *[blockBytes]byte {
-	i, _ := bits.Mul64(h, uint64(len(f)/blockBytes))
-	return (*[blockBytes]byte)(f[i*blockBytes:])
+// BlockOf returns which of so many blocks has hash h. That block alone, as a Bloom, gives the same answer for h. The
+// result grows with h, which halved and shared indexes rely on.
+func BlockOf(h uint64, blocks int) int {
+	i, _ := bits.Mul64(h, uint64(blocks))
+	return int(i)
+}
+
+func (f Bloom) block(h uint64) *[BlockBytes]byte {
+	return (*[BlockBytes]byte)(f[BlockOf(h, len(f)/BlockBytes)*BlockBytes:])
 }
 
 // masks returns the bits that hash h sets in each of the four words of its block.
@@ -30,7 +39,7 @@ func masks(h uint64) (a, b, c, d uint64) {
 	return 1<<(h&31) | 1<<32<<(h>>5&31), 1<<(h>>10&31) | 1<<32<<(h>>15&31), 1<<(h>>20&31) | 1<<32<<(h>>25&31), 1<<(h>>30&31) | 1<<32<<(h>>35&31)
 }
 
-func (f bloom) add(h uint64) {
+func (f Bloom) add(h uint64) {
 	p, le := f.block(h), binary.LittleEndian
 	a, b, c, d := masks(h)
 	le.PutUint64(p[0:], le.Uint64(p[0:])|a)
@@ -39,9 +48,9 @@ func (f bloom) add(h uint64) {
 	le.PutUint64(p[24:], le.Uint64(p[24:])|d)
 }
 
-// mayHave reports whether h may have been added. A false result means that it definitely was not.
-func (f bloom) mayHave(h uint64) bool {
-	if len(f) < blockBytes {
+// MayHave reports whether h may have been added. A false result means that it definitely was not.
+func (f Bloom) MayHave(h uint64) bool {
+	if len(f) < BlockBytes {
 		return true
 	}
 	p, le := f.block(h), binary.LittleEndian
@@ -50,11 +59,11 @@ func (f bloom) mayHave(h uint64) bool {
 }
 
 // halved returns a filter that contains the same hashes as f in half as many blocks. It overwrites f, which must have an even number of blocks.
-func (f bloom) halved() bloom {
+func (f Bloom) halved() Bloom {
 	le := binary.LittleEndian
 	for to := 0; to < len(f)/2; to += 8 {
-		from := to + to/blockBytes*blockBytes
-		le.PutUint64(f[to:], le.Uint64(f[from:])|le.Uint64(f[from+blockBytes:]))
+		from := to + to/BlockBytes*BlockBytes
+		le.PutUint64(f[to:], le.Uint64(f[from:])|le.Uint64(f[from+BlockBytes:]))
 	}
 	return f[:len(f)/2]
 }

@@ -14,15 +14,15 @@ import (
 	"github.com/winnowdb/winnow/exec/values/vec"
 )
 
-// Column decodes the summaries of a column of type t. ranges is the number of file ranges. load returns the requested kind of summary for range i, or
-// nil if there is none; its result only needs to stay valid until the next call. Bloom filters are loaded each time they are queried. The Arrow arrays
+// Column decodes the summaries of a column of type t. ranges is the number of file ranges. extent returns the summary for bounds.Range of range i, or
+// nil, and filter one of its Bloom filters, or an empty one. Their results only need to stay valid until the next call. The Arrow arrays
 // in the result need not be released.
-func Column(t arrow.DataType, ranges int, load func(need bounds.Need, i int) []byte) *bounds.Column {
+func Column(t arrow.DataType, ranges int, extent func(i int) []byte, filter func(bounds.Need, int) Filter) *bounds.Column {
 	least, largest := colbuf.NewColumn(t, memory.DefaultAllocator), colbuf.NewColumn(t, memory.DefaultAllocator)
 	c := &bounds.Column{Nulls: make([]bounds.Verdict, ranges)}
 	times, others := false, false
 	for i := range ranges {
-		e, ok := decodeExtent(load(bounds.Range, i))
+		e, ok := decodeExtent(extent(i))
 		switch {
 		case ok && e.values == 0:
 			c.Nulls[i] = bounds.All
@@ -44,11 +44,12 @@ func Column(t arrow.DataType, ranges int, load func(need bounds.Need, i int) []b
 			asked = values
 			hashes, hashed = hashesOf(values)
 		}
-		return !hashed || slices.ContainsFunc(hashes, bloom(load(bounds.Values, i)).mayHave)
+		return !hashed || slices.ContainsFunc(hashes, filter(bounds.Values, i).MayHave)
 	}
-	c.HasWords = func(i int, all []string) bool {
-		f := bloom(load(bounds.Words, i))
-		return !slices.ContainsFunc(all, func(w string) bool { return !f.mayHave(words.Hash(w)) })
+	c.HasWords = func(i int, sought []words.Sought) bool {
+		f := filter(bounds.Words, i)
+		isAbsent := func(h uint64) bool { return !f.MayHave(h) }
+		return slices.ContainsFunc(sought, func(s words.Sought) bool { return !slices.ContainsFunc(s.Words, isAbsent) })
 	}
 	return c
 }

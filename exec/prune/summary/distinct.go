@@ -3,6 +3,7 @@ package summary
 import (
 	"bytes"
 	"math/bits"
+	"slices"
 
 	"github.com/zeebo/xxh3"
 
@@ -11,6 +12,7 @@ import (
 )
 
 const (
+	recentSlots  = 1 << 11
 	leastSlots   = 1 << 8
 	mostExact    = 1 << 18 // distinct hashes that are stored exactly, in 6 MB
 	largestBloom = 1 << 23 // bytes; a power of two
@@ -22,14 +24,15 @@ const (
 // few hashes, distinct keeps them in a set. After that it fills a filter of the maximum size, and at the end halves that filter as often as the number
 // of hashes allows.
 type distinct struct {
-	hash func(dst []uint64, c *colbuf.Column, from, to int) []uint64
-	step []uint64
+	hash   func(dst []uint64, c *colbuf.Column, from, to int) []uint64
+	step   []uint64
+	recent [recentSlots]uint64
 
 	slots  []uint64 // a set with open addressing; 0 is an empty slot
 	hashes []uint64 // those in slots
 	zero   bool     // the hash 0 was added
 
-	large bloom
+	large Bloom
 	count int // of the hashes in large
 }
 
@@ -38,52 +41,82 @@ func (d *distinct) reset() {
 		d.slots = nil // clearing it for each of many small files would cost more than they do
 	}
 	clear(d.slots)
+	clear(d.recent[:])
 	d.hashes, d.zero, d.large, d.count = d.hashes[:0], false, nil, 0
 }
 
 func (d *distinct) add(c *colbuf.Column, from, to int) {
 	for ; from < to && d.count <= mostValues; from += stepValues {
 		d.step = d.hash(d.step[:0], c, from, min(to, from+stepValues))
-		rest := d.step
-		for d.large == nil && len(rest) > 0 {
-			if 2*len(d.hashes) >= len(d.slots) {
-				d.grow()
-				continue
-			}
-			n := min(len(rest), len(d.slots)/2-len(d.hashes))
-			d.insert(rest[:n])
-			rest = rest[n:]
+		d.addHashes(d.step)
+	}
+}
+
+// addHashes overwrites its argument.
+func (d *distinct) addHashes(hashes []uint64) {
+	rest := d.withoutRecent(hashes)
+	for d.large == nil && len(rest) > 0 {
+		if 2*len(d.hashes) >= len(d.slots) {
+			d.grow()
+			continue
 		}
-		for _, h := range rest {
-			if !d.large.mayHave(h) {
-				d.large.add(h)
-				d.count++
-			}
+		n := min(len(rest), len(d.slots)/2-len(d.hashes))
+		d.insert(rest[:n])
+		rest = rest[n:]
+	}
+	for _, h := range rest {
+		if !d.large.MayHave(h) {
+			d.large.add(h)
+			d.count++
 		}
 	}
 }
 
-// insert adds hashes to the set, which has room for them.
+// withoutRecent removes most repetitions from hashes. Unlike the set, it has no branch that the CPU could mispredict.
+func (d *distinct) withoutRecent(hashes []uint64) []uint64 {
+	n := 0
+	for _, h := range hashes {
+		// The low bits choose the slot, so one of them can mark it as used.
+		slot, mark := &d.recent[h%recentSlots], h|1
+		hashes[n] = h
+		n += int(nonZero(*slot ^ mark))
+		*slot = mark
+	}
+	return hashes[:n]
+}
+
+// nonZero returns 0 or 1.
+func nonZero(n uint64) uint64 { return (n | -n) >> 63 }
+
+func (d *distinct) memory() int64 {
+	return int64(8*(cap(d.slots)+cap(d.hashes)+cap(d.step)+recentSlots) + len(d.large))
+}
+
+// insert adds hashes to the set, which has room for them. Only a collision takes a branch.
 func (d *distinct) insert(hashes []uint64) {
 	slots, mask := d.slots, uint64(len(d.slots)-1)
+	n := len(d.hashes)
+	all := slices.Grow(d.hashes, len(hashes))[:n+len(hashes)]
 	for _, h := range hashes {
 		if h == 0 {
 			d.zero = true
 			continue
 		}
-		for i := h & mask; slots[i] != h; i = (i + 1) & mask {
-			if slots[i] == 0 {
-				slots[i], d.hashes = h, append(d.hashes, h)
-				break
-			}
+		i := h & mask
+		for nonZero(slots[i])&nonZero(slots[i]^h) != 0 {
+			i = (i + 1) & mask
 		}
+		all[n] = h
+		n += int(nonZero(slots[i] ^ h))
+		slots[i] = h
 	}
+	d.hashes = all[:n]
 }
 
 // grow enlarges the hash set. If the set has reached its size limit, grow replaces it with a Bloom filter of the maximum size.
 func (d *distinct) grow() {
 	if len(d.hashes) >= mostExact {
-		d.large, d.count = d.filled(make(bloom, largestBloom)), len(d.hashes)
+		d.large, d.count = d.filled(make(Bloom, largestBloom)), len(d.hashes)
 		return
 	}
 	d.slots = make([]uint64, min(max(leastSlots, 4*len(d.slots)), 2*mostExact))
@@ -93,7 +126,7 @@ func (d *distinct) grow() {
 }
 
 // filled adds the hashes of the set to f and returns f.
-func (d *distinct) filled(f bloom) bloom {
+func (d *distinct) filled(f Bloom) Bloom {
 	for _, h := range d.hashes {
 		f.add(h)
 	}
@@ -141,9 +174,11 @@ func (n number) hash() uint64 {
 	return mix(mix(uint64(n.high)^0xa0761d6478bd642f, 0xe7037ed1a0b428db)^n.low, 0x8ebc6af09c88c6e3)
 }
 
-func appendWordHashes(dst []uint64, c *colbuf.Column, from, to int) []uint64 {
+type wordHasher struct{ words.Hasher }
+
+func (w *wordHasher) appendHashes(dst []uint64, c *colbuf.Column, from, to int) []uint64 {
 	for i := from; i < to; i++ {
-		dst = words.AppendHashes(dst, bytesAt(c, i)) // NULL has no bytes
+		dst = w.AppendWords(dst, bytesAt(c, i)) // NULL has no bytes
 	}
 	return dst
 }

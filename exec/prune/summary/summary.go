@@ -1,5 +1,5 @@
 // Package summary builds small summaries of the values that one column has in a range of a file, and reads them as a bounds.Column. It does not
-// store them, and their bytes are valid only for the build of winnow that made them.
+// store them, and their bytes are valid only for the release of winnow that made them.
 //
 // Read Builder first, then Column.
 package summary
@@ -44,7 +44,7 @@ func NewBuilder(need bounds.Need, t arrow.DataType, fields ...uint32) *Builder {
 	case bounds.Values:
 		return &Builder{fields, &distinct{hash: appendValueHashes}}
 	case bounds.Words:
-		return &Builder{fields, &distinct{hash: appendWordHashes}}
+		return &Builder{fields, &distinct{hash: new(wordHasher).appendHashes}}
 	}
 	return nil
 }
@@ -90,7 +90,7 @@ func bytesAt(c *colbuf.Column, i int) []byte { return c.Data[c.Offsets[i]:c.Offs
 // Memory returns about how many bytes b takes.
 func (b *Builder) Memory() int64 {
 	if d, ok := b.of.(*distinct); ok {
-		return int64(8*(cap(d.slots)+cap(d.hashes)+cap(d.step)) + len(d.large))
+		return d.memory()
 	}
 	return 0
 }

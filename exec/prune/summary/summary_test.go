@@ -40,7 +40,8 @@ func summarized(t arrow.DataType, c *colbuf.Column) *bounds.Column {
 			made[need] = b.Finish()
 		}
 	}
-	return Column(t, 1, func(need bounds.Need, _ int) []byte { return made[need] })
+	filter := func(need bounds.Need, _ int) Filter { return Bloom(made[need]) }
+	return Column(t, 1, func(int) []byte { return made[bounds.Range] }, filter)
 }
 
 func TestSummariesHoldForEveryValue(t *testing.T) {
@@ -98,7 +99,7 @@ func check(s *bounds.Column, a arrow.Array) string {
 		switch {
 		case below < 0 || above > 0 && s.Largest.IsValid(0):
 			return fmt.Sprintf("value %d is outside %v and %v", i, s.Least, s.Largest)
-		case !s.Has(0, array.NewSlice(a, int64(i), int64(i+1))), isText && !s.HasWords(0, words.Of(text.Value(i))):
+		case !s.Has(0, array.NewSlice(a, int64(i), int64(i+1))), isText && !s.HasWords(0, []words.Sought{words.InAnyOrder(text.Value(i))}):
 			return fmt.Sprintf("value %d is not in a filter", i)
 		}
 		exact, least, largest = exact && !isLong(a, i), least || below == 0, largest || above == 0
@@ -153,9 +154,9 @@ func TestFilterSizeFollowsDistinctValues(t *testing.T) {
 		}
 		b.Add(col, 0, col.N)
 		b.Add(col, 0, col.N)
-		f, wrong := bloom(b.Finish()), 0
+		f, wrong := Bloom(b.Finish()), 0
 		for i := range c.distinct + 20000 {
-			if has := f.mayHave(number{high: int64(i)}.hash()); has && i >= c.distinct {
+			if has := f.MayHave(number{high: int64(i)}.hash()); has && i >= c.distinct {
 				wrong++
 			} else if !has && i < c.distinct {
 				t.Fatalf("%d of %d values is missing", i, c.distinct)

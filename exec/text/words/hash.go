@@ -3,17 +3,19 @@ package words
 import (
 	"encoding/binary"
 	"math/bits"
+	"sync"
 	"unicode/utf8"
+
+	"github.com/winnowdb/winnow/exec/text/textscan"
 )
 
 // Constants of the word hash. The hash is computed from the case-folded word in chunks of eight bytes, and the last chunk is padded with zeros. Setting
 // bit 0x20 in ASCII bytes folds the case of letters and keeps digits and _ distinct from letters.
 const (
-	seed      = 0xa0761d6478bd642f
-	eachByte  = 0x0101010101010101
-	highBits  = 0x80 * eachByte
-	caseBits  = 0x20 * eachByte
-	blockSize = 64
+	seed     = 0xa0761d6478bd642f
+	eachByte = 0x0101010101010101
+	highBits = 0x80 * eachByte
+	caseBits = 0x20 * eachByte
 )
 
 func mix(h, chunk uint64) uint64 {
@@ -23,7 +25,7 @@ func mix(h, chunk uint64) uint64 {
 
 func finish(h uint64) uint64 { return mix(h, 0x8ebc6af09c88c6e3) }
 
-// Hash returns the same hash that AppendHashes computes for word, which must be a single word in any letter case. The hash is the same in every process.
+// Hash returns the same hash that a Hasher computes for word, which must be a single word in any letter case. The hash is the same in every process.
 func Hash(word string) uint64 { return hashWord([]byte(word)) }
 
 func hashWord(word []byte) uint64 {
@@ -45,56 +47,70 @@ func hashWord(word []byte) uint64 {
 	return finish(mix(h, chunk))
 }
 
-// AppendHashes appends the hash of each word of text to dst, in their order and with repetitions. It allocates only if dst is too small.
-func AppendHashes(dst []uint64, text []byte) []uint64 {
-	var padded [blockSize + 8]byte // a chunk may be loaded from the last position of a block
-	for at := 0; at < len(text); { // at is not inside a word
-		block := &padded
-		if len(text)-at >= len(padded) {
-			block = (*[blockSize + 8]byte)(text[at:])
-		} else {
-			clear(padded[copy(padded[:], text[at:]):])
-		}
-		inWords, ascii := classify(block)
-		if !ascii || inWords == 1<<blockSize-1 {
-			for stop := min(len(text), at+blockSize); at < stop; {
-				var start int
-				if start, at = next(text, at); start < at {
-					dst = append(dst, hashWord(text[start:at]))
-				}
+// The classes of bytes. Those beyond ASCII count as parts of words until their characters are decoded.
+const (
+	wordClass = iota
+	digitClass
+	dotClass
+)
+
+var classes = sync.OnceValue(func() *textscan.Classes {
+	return textscan.NewClasses(
+		func(c byte) bool { return c >= utf8.RuneSelf || asciiInWord(c) },
+		isDigit,
+		func(c byte) bool { return c == '.' },
+	)
+})
+
+func isDigit(c byte) bool { return c-'0' < 10 }
+
+// Hasher hashes the words of texts, and reuses its buffers. It is not safe for concurrent use.
+type Hasher struct {
+	blocks    []textscan.Block // of the last text
+	padded    []byte           // that text, with room to load a chunk from its last byte
+	unescaped []byte
+}
+
+// AppendWords appends the hash of each word of text to dst, in their order and with repetitions.
+func (w *Hasher) AppendWords(dst []uint64, text []byte) []uint64 {
+	w.blocks = classes().Classify(w.blocks, text)
+	w.padded = binary.LittleEndian.AppendUint64(append(w.padded[:0], text...), 0)
+	padded := w.padded
+	var open uint64 // 1 if a word goes on from the last block
+	var openedAt int
+	for i := range w.blocks { // the last is empty
+		in, base := w.blocks[i][wordClass], i*textscan.BlockSize
+		starts, ends := in&^(in<<1|open), (in<<1|open)&^in
+		for ; ends != 0; ends &= ends - 1 {
+			start, end := openedAt, base+bits.TrailingZeros64(ends)
+			if open == 0 {
+				start = base + bits.TrailingZeros64(starts)
+				starts &= starts - 1
 			}
-			continue
-		}
-		// A word that reaches the end of the block may continue, so the next block begins with it.
-		done := blockSize - bits.LeadingZeros64(^inWords)
-		inWords &= 1<<done - 1
-		at += done
-		for starts, lasts := inWords&^(inWords<<1), inWords&^(inWords>>1); starts != 0; starts, lasts = starts&(starts-1), lasts&(lasts-1) {
-			from, last := bits.TrailingZeros64(starts), bits.TrailingZeros64(lasts)
-			h := uint64(seed)
-			for ; last-from >= 8; from += 8 {
-				h = mix(h, binary.LittleEndian.Uint64(block[from&63:])|caseBits)
+			open = 0
+			h, all, at := uint64(seed), uint64(0), start
+			for ; end-at > 8; at += 8 {
+				chunk := binary.LittleEndian.Uint64(padded[at:at+8]) | caseBits
+				h, all = mix(h, chunk), all|chunk
 			}
-			chunk := (binary.LittleEndian.Uint64(block[from&63:]) | caseBits) & (^uint64(0) >> ((56 - 8*(last-from)) & 63))
+			chunk := (binary.LittleEndian.Uint64(padded[at:at+8]) | caseBits) & (^uint64(0) >> ((8 * (at - end)) & 63))
+			if (all|chunk)&highBits != 0 {
+				dst = appendDecoded(dst, padded[start:end])
+				continue
+			}
 			dst = append(dst, finish(mix(h, chunk)))
+		}
+		if starts != 0 {
+			open, openedAt = 1, base+bits.TrailingZeros64(starts)
 		}
 	}
 	return dst
 }
 
-// classify returns a mask with one bit for each of the first blockSize bytes of block, set if the byte is part of a word. The mask is valid only if
-// ascii is true, which means that all these bytes are ASCII.
-func classify(block *[blockSize + 8]byte) (inWords uint64, ascii bool) {
-	// Adding 0x80-c to an ASCII byte sets its high bit if it is at least c.
-	between := func(w uint64, first, last uint64) uint64 {
-		return (w + (0x80-first)*eachByte) &^ (w + (0x7f-last)*eachByte)
+// appendDecoded is AppendWords for any characters.
+func appendDecoded(dst []uint64, text []byte) []uint64 {
+	for start, end := next(text, 0); start < end; start, end = next(text, end) {
+		dst = append(dst, hashWord(text[start:end]))
 	}
-	var all uint64
-	for i := 0; i < blockSize; i += 8 {
-		w := binary.LittleEndian.Uint64(block[i:])
-		all |= w
-		in := (between(w|caseBits, 'a', 'z') | between(w, '0', '9') | between(w, '_', '_')) & highBits
-		inWords = inWords>>8 | in*0x0002040810204081&(0xff<<56) // the product has the eight high bits in its last byte
-	}
-	return inWords, all&highBits == 0
+	return dst
 }

@@ -65,8 +65,8 @@ func TestRandomTexts(t *testing.T) {
 		if got := Of(text); !slices.Equal(got, all) {
 			t.Fatalf("Of(%q) = %q, want %q", text, got, all)
 		}
-		if got := AppendHashes(nil, []byte(text)); !slices.Equal(got, hashes) {
-			t.Fatalf("AppendHashes(%q) = %x, want %x", text, got, hashes)
+		if got := hasher.AppendWords(nil, []byte(text)); !slices.Equal(got, hashes) {
+			t.Fatalf("hasher.AppendWords(%q) = %x, want %x", text, got, hashes)
 		}
 		query := randomText(r, 3)
 		if len(all) > 0 {
@@ -89,16 +89,18 @@ const line = `10.1.22.3 - - [30/Dec/2011:23:00:01 +0000] "GET /shop/item/4711?re
 
 func TestNoAllocations(t *testing.T) {
 	text, query, q, dst := []byte(line+"Größe"), []byte("linux größe"), NewQuery("linux größe"), make([]uint64, 0, 100)
-	if n := testing.AllocsPerRun(5, func() { AppendHashes(dst, text); Contains(text, query); q.Matches(text) }); n != 0 {
+	if n := testing.AllocsPerRun(5, func() { hasher.AppendWords(dst, text); Contains(text, query); q.Matches(text) }); n != 0 {
 		t.Errorf("%v allocations", n)
 	}
 }
 
-func BenchmarkAppendHashes(b *testing.B) {
+func BenchmarkAppendWords(b *testing.B) {
 	text := []byte(strings.Repeat(line, 100))
 	b.SetBytes(int64(len(text)))
 	var dst []uint64
 	for b.Loop() {
-		dst = AppendHashes(dst[:0], text)
+		dst = hasher.AppendWords(dst[:0], text)
 	}
 }
+
+var hasher Hasher

@@ -6,6 +6,8 @@
 package property
 
 import (
+	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -25,7 +27,7 @@ var (
 		Exclude, Layout, Mostly, Notation, Shape, OtherFormats,
 		EventTime, TimeColumn, TimePattern, TimeZone, TimeSlack, TimeExample, DefaultedFormat, DroppedColumns, RenamedColumns)
 	// OfFiles lists the properties that apply to files of all formats. They and the following groups may be SerDe properties too.
-	OfFiles = settings.ListOf(Cache, OnBadFile, ReadRestored, Compression, WriteCompression, Export)
+	OfFiles = settings.ListOf(Cache, Index, OnBadFile, ReadRestored, Compression, WriteCompression, Export)
 	// OfText lists the properties that apply to all text formats.
 	OfText = settings.ListOf(Strict, BadRows, NullFormat, DecimalSeparator, TimestampFormats, Header, Footer, RecordStart, CommentPrefix, SkipBlank,
 		MaxLine, Encoding, LineDelimiter, RecordDelimiter, SerializationFormat, ColumnFormats, Currency, Exact, Stated, Detect)
@@ -148,7 +150,13 @@ var (
 // The properties that control how files of all formats are read and written. A compression codec is validated only when an INSERT uses it. The reason is
 // that tables created by other engines can name codecs that winnow can read but not write.
 var (
-	Cache     = settings.Bool(settings.Cache.Key, "true", "cache the table's file statistics, columns and query results for later queries")
+	Cache = settings.Bool(settings.Cache.Key, "true", "cache the table's file statistics, columns and query results for later queries")
+	Index = settings.New(settings.Declaration{
+		Key: "winnow.index", Doc: "the folder in which ANALYZE keeps the file statistics for all machines; default: --index",
+		Wanted: "an absolute path or a URL such as s3://bucket/index", Example: "/srv/index", Wrong: "index",
+	}, func(text string) (string, bool) {
+		return text, text == "" || path.IsAbs(text) || filepath.IsAbs(text) || strings.Contains(text, ":/")
+	})
 	OnBadFile = settings.Enum("on_bad_file", "error", []string{"error", "skip", "salvage"},
 		"how a damaged file is handled: fail the query (error), skip the file (skip), or read it up to the damage (salvage)")
 	ReadRestored     = settings.Bool("read_restored_glacier_objects", "false", "read archived (Glacier) S3 objects that have been restored, and skip those that have not")

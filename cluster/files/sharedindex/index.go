@@ -1,0 +1,235 @@
+package sharedindex
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
+	"github.com/winnowdb/winnow/exec/prune/summary"
+	"github.com/winnowdb/winnow/proto/budget"
+	"github.com/winnowdb/winnow/proto/diag/redact"
+	"github.com/winnowdb/winnow/proto/warning"
+)
+
+// Place says where the index of a table is.
+type Place struct {
+	Stores *connectors.Set
+	Folder string // as the user has named it
+	Root   string // the folder of the table
+	// Files is the same for tables that have the same files. They merge and remove each other's segments.
+	Files  string
+	Memory int64 // of the statement; 0: no limit
+}
+
+// Kind is a digest of all that a summary depends on, apart from its file.
+type Kind [16]byte
+
+// Key names one version of a range of a file.
+type Key struct {
+	Member   diskcache.Member
+	Path     string
+	Modified int64 // in seconds
+}
+
+// Index is the index of a table during one scan or ANALYZE. It is safe for concurrent use, and a nil *Index is empty.
+type Index struct {
+	ctx         context.Context // Filter has no parameter for it
+	store       connectors.Store
+	folder      string
+	root, owner uint64
+	room        int64        // for the stripes in memory, and for the entries that are not yet written
+	held        atomic.Int64 // bytes of those stripes
+	read        atomic.Int64 // see TakeBytes
+
+	mu       sync.Mutex
+	unlisted error               // why the folder cannot be listed
+	segments map[Kind][]*segment // nil before the listing
+	probed   int                 // the segments whose filters were tested
+	warnings warning.List
+	writer
+}
+
+// memoryPart is the divisor of a statement's memory for Index.room.
+const memoryPart = 4
+
+// Open returns the index at p, or nil if p is nil. It reads nothing before the first lookup.
+func (p *Place) Open(ctx context.Context) *Index {
+	if p == nil {
+		return nil
+	}
+	x := &Index{
+		ctx: ctx, folder: strings.TrimSuffix(p.Folder, "/") + "/" + Folder + "/",
+		root: rootOf(p.Root), owner: xxh3.HashString(p.Files),
+		room:   budget.Lower(segmentBytes, p.Memory/memoryPart),
+		writer: writer{batches: map[Kind]*batch{}},
+	}
+	x.store, x.unlisted = p.Stores.Store(x.folder)
+	return x
+}
+
+// of returns the segments of a kind, in an order that is the same for all processes.
+func (x *Index) of(kind Kind) []*segment {
+	if x.segments == nil {
+		x.segments = map[Kind][]*segment{}
+		if x.unlisted == nil {
+			x.unlisted = x.list()
+		}
+		if x.unlisted != nil {
+			x.failed(x.folder, x.unlisted)
+		}
+	}
+	return x.segments[kind]
+}
+
+func (x *Index) list() error {
+	var all []*segment
+	for o, err := range x.store.List(x.ctx, x.folder) {
+		if err != nil {
+			return err
+		}
+		if n, ok := parseName(path.Base(o.Path)); ok && !o.IsArchived() {
+			s := &segment{name: n, index: x, object: o}
+			s.directory = sync.OnceValues(s.readDirectory)
+			all = append(all, s)
+		}
+	}
+	slices.SortFunc(all, func(a, b *segment) int {
+		return cmp.Or(cmp.Compare(a.root, b.root), cmp.Compare(a.from, b.from), cmp.Compare(a.unique, b.unique))
+	})
+	for _, s := range all {
+		before := x.segments[s.kind]
+		if last := len(before) - 1; last >= 0 && before[last].root == s.root {
+			before[last].next = s
+		}
+		x.segments[s.kind] = append(before, s)
+	}
+	return nil
+}
+
+// Summary is a stored summary.
+type Summary struct {
+	Data   []byte
+	Filter summary.Filter // excludes nothing if there is none, or if it cannot be read
+}
+
+// Find returns a summary of a file range. One that this Index has added comes without its filter.
+func (x *Index) Find(kind Kind, key Key) (_ Summary, ok bool) {
+	if x == nil {
+		return Summary{}, false
+	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if data, ok := x.batchOf(kind).added[key.Member]; ok {
+		return Summary{data, summary.Bloom(nil)}, true
+	}
+	for _, s := range x.of(kind) {
+		if key.Modified < s.from || key.Modified > s.to || (s.root != x.root && !s.isAbove(key.Path)) {
+			continue
+		}
+		d := s.open()
+		if i, ok := s.places[key.Member]; ok {
+			s.used[i] = true
+			return Summary{d.entries[i].data, filter{s, i}}, true
+		}
+	}
+	return Summary{}, false
+}
+
+// All returns the data of all summaries of a kind.
+func (x *Index) All(kind Kind) (all [][]byte) {
+	if x == nil {
+		return nil
+	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	for _, s := range x.of(kind) {
+		if d := s.open(); d != nil {
+			for _, e := range d.entries {
+				all = append(all, e.data)
+			}
+		}
+	}
+	return all
+}
+
+// filter is the Bloom filter of an entry.
+type filter struct {
+	segment *segment
+	entry   int
+}
+
+// MayHave implements summary.Filter.
+func (f filter) MayHave(hash uint64) bool {
+	f.segment.index.mu.Lock()
+	defer f.segment.index.mu.Unlock()
+	return f.segment.mayHave(f.entry, hash)
+}
+
+// hashesAhead is the number of hashes that are read ahead. Nearly all files fail the first two.
+const hashesAhead = 2
+
+// prepareProbe makes room for the stripe of s with a hash, and reads ahead once a scan has gone beyond one segment.
+func (x *Index) prepareProbe(s *segment, hash uint64) {
+	if x.held.Load() > x.room {
+		x.held.Store(0)
+		for _, ofKind := range x.segments {
+			for _, other := range ofKind {
+				if other != s {
+					other.stripes.Clear()
+				}
+			}
+		}
+	}
+	if s.probed == nil {
+		s.probed = map[uint64]bool{}
+		x.probed++
+	}
+	if x.probed > 1 && len(s.probed) < hashesAhead && !s.probed[hash] {
+		s.probed[hash] = true
+		s.ahead(func(next *segment) { _, _ = next.stripe(hash) }) // its own probe gets the error
+	}
+}
+
+// isGone reports whether err says that a writer has merged a segment since the listing.
+func isGone(err error) bool {
+	return errors.Is(err, connectors.ErrChanged) || errors.Is(err, fs.ErrNotExist)
+}
+
+// failed notes that a part of the index cannot be read.
+func (x *Index) failed(what string, err error) {
+	switch what = redact.Text(what); {
+	case isGone(err) || x.ctx.Err() != nil || len(x.warnings) > 0:
+	case errors.Is(err, errDamaged):
+		x.warnings.Add(warning.Statistics.Newf("%s is damaged, so more files are read: delete it and run ANALYZE", what))
+	default:
+		x.warnings.Add(warning.Statistics.Newf("the index is not used, because %s cannot be read: %v", what, err))
+	}
+}
+
+// TakeBytes returns the number of bytes that were read since the last call.
+func (x *Index) TakeBytes() int64 {
+	if x == nil {
+		return 0
+	}
+	return x.read.Swap(0)
+}
+
+// Warnings says why a part of the index could not be used, if so.
+func (x *Index) Warnings() warning.List {
+	if x == nil {
+		return nil
+	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return slices.Clone(x.warnings)
+}

@@ -1,0 +1,202 @@
+package skipping_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/winnowdb/winnow/cluster/files/sharedindex"
+	"github.com/winnowdb/winnow/cluster/statement/coord"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/scaletest"
+	"github.com/winnowdb/winnow/proto/warning"
+)
+
+// These tests use a shared index. Unless they say otherwise there is no disk cache, as on a machine that is new.
+
+const analyzeRequests = "analyze table requests compute statistics for columns `$raw`"
+
+func withIndex(folder string) func(*coord.Config) {
+	return func(cfg *coord.Config) { cfg.Index = folder }
+}
+
+// elsewhere returns a rig for the same files with another warehouse and cache.
+func (r *rig) elsewhere(change ...func(*coord.Config)) *rig {
+	other := newRig(r.T, change...)
+	other.dir = r.dir
+	return other
+}
+
+func (r *rig) check(err error) {
+	r.Helper()
+	if err != nil {
+		r.Fatal(err)
+	}
+}
+
+func (r *rig) segments(index string) []string {
+	all, err := filepath.Glob(filepath.Join(index, sharedindex.Folder, "_*"))
+	r.check(err)
+	return all
+}
+
+func TestSharedIndexServesOtherMachines(t *testing.T) {
+	r := newRig(t)
+	r.requests(20)
+	r.run(r.cached, analyzeRequests) // into the cache, from which the next one copies
+	r.run(r.cached, "alter table requests set tblproperties ('winnow.index'='$DIR/requests')")
+	r.hour(8, 20)
+	if _, sum := r.run(r.cached, analyzeRequests); sum.Stats.Files != 1 {
+		t.Errorf("ANALYZE has read %d files, want only the new one", sum.Stats.Files)
+	}
+	r.hour(9, 20)
+	other := r.elsewhere(withoutDiskCache, withIndex(r.dir+"/requests"))
+	other.run(other.cached, requestsTable)
+	for _, rest := range []string{
+		"requests where id = 'id3x3'", "requests where ts = '2024-03-01 03:30:00'",
+		"'$DIR/requests' where ip = '10.3.5.1'", "'$DIR/requests/dt=2024-03-01' where " + grep(true, "id8x1"),
+	} {
+		if got := other.skipped("select id from " + rest); got != 8 {
+			t.Errorf("%s: skipped %d files, want all but the match and the new one", rest, got)
+		}
+	}
+}
+
+func TestSharedIndexKnowsLateFiles(t *testing.T) {
+	for _, from := range []string{"requests", "'$DIR/requests'"} {
+		r := newRig(t, withoutDiskCache, withIndex(t.TempDir()))
+		r.requests(2)
+		for n := 8; n < 24; n++ {
+			r.hour(n, 2)
+		}
+		r.write("requests/dt=2024-03-01/hour=13/b.json.gz", gzipped(`{"ts":"2024-03-01 01:10:00","id":"late"}`))
+		r.run(r.cached, "alter table requests set tblproperties ('winnow.time.column'='ts')")
+		r.run(r.cached, "analyze table "+from+" compute statistics")
+		got, sum := r.run(r.cached, "select id from "+from+" where ts = '2024-03-01 01:10:00'")
+		if guessed := sum.Stats.WarningList().WithCode(warning.PrunedByPath); got != "late" || len(guessed) > 0 {
+			t.Errorf("%s: got %q with %v", from, got, sum.Stats)
+		}
+	}
+}
+
+func TestUnwritableIndexFailsAnalyzeOnly(t *testing.T) {
+	r := newRig(t, withIndex("nowhere://index"))
+	r.requests(2)
+	if _, err := r.cached.Query(t.Context(), analyzeRequests); !strings.Contains(fmt.Sprint(err), "nowhere://") {
+		t.Errorf("ANALYZE gives the error %v", err)
+	}
+	got, sum := r.run(r.cached, "select ip from requests where id = 'id1x1'")
+	if got != "10.1.1.1" || len(sum.Stats.WarningList().WithCode(warning.Statistics)) != 1 {
+		t.Errorf("got %q with %v", got, sum.Stats)
+	}
+}
+
+// history changes the files of a table, and its index, at random.
+type history struct {
+	*rig
+	rnd     *rand.Rand
+	index   string
+	changed time.Time
+}
+
+func (h *history) file() string {
+	name := []string{"a.json", "b.json.gz"}[h.rnd.IntN(2)]
+	return fmt.Sprintf("requests/dt=2024-03-01/hour=%02d/%s", h.rnd.IntN(5), name)
+}
+
+// put adds or replaces a file. Uncompressed files keep their size.
+func (h *history) put() {
+	name, text := h.file(), ""
+	for range 3 {
+		text += fmt.Sprintf(`{"ts":"2024-03-01 0%d:00:00","id":"id%02d","ip":"10.%d.%d.1"}`+"\n",
+			h.rnd.IntN(9), h.rnd.IntN(20), h.rnd.IntN(4), h.rnd.IntN(4))
+	}
+	if strings.HasSuffix(name, ".gz") {
+		text = gzipped(text)
+	}
+	h.write(name, text)
+	h.changed = h.changed.Add(time.Duration(1+h.rnd.IntN(1500)) * time.Millisecond)
+	h.check(os.Chtimes(filepath.Join(h.dir, name), h.changed, h.changed))
+}
+
+// analyze runs one or two statements at once.
+func (h *history) analyze() {
+	var all errgroup.Group
+	for range 1 + h.rnd.IntN(2) {
+		sql := []string{
+			analyzeRequests, analyzeRequests, "analyze requests", "analyze " + ast.Quote(h.dir+"/requests"),
+			"analyze table requests partition (hour='01') compute statistics for columns id, `$raw`",
+		}[h.rnd.IntN(5)]
+		all.Go(func() error {
+			res, err := h.coord.Connect("ann").Query(h.Context(), sql)
+			if err != nil {
+				return err
+			}
+			return res.Close()
+		})
+	}
+	h.check(all.Wait())
+}
+
+func (h *history) damage() {
+	all := h.segments(h.index)
+	if len(all) == 0 {
+		return
+	}
+	name, other := all[h.rnd.IntN(len(all))], all[h.rnd.IntN(len(all))]
+	data, err := os.ReadFile(name)
+	h.check(err)
+	switch at := h.rnd.IntN(len(data) + 1); h.rnd.IntN(5) {
+	case 0:
+		h.check(os.Remove(name))
+	case 1:
+		h.check(os.Truncate(name, int64(at)))
+	case 2:
+		clear(data[at:])
+		h.check(os.WriteFile(name, data, 0o600))
+	case 3:
+		h.check(os.WriteFile(other, data, 0o600))
+	default: // as a newer release would name it
+		h.check(os.Rename(name, strings.Replace(name, "/_1_", "/_2_", 1)))
+	}
+}
+
+func (h *history) query() string {
+	id, ip := fmt.Sprintf("id%02d", h.rnd.IntN(20)), fmt.Sprintf("10.%d.%d.1", h.rnd.IntN(4), h.rnd.IntN(4))
+	conditions := []string{
+		"id = '" + id + "'", "ip = '" + ip + "'", grep(true, ip), grep(true, id, ip), grep(false, ip[1:]),
+		"not search(`$raw`, '" + id + "')", fmt.Sprintf("ts = '2024-03-01 0%d:00:00'", h.rnd.IntN(9)),
+	}
+	from := []string{"requests", "requests", "'$DIR/requests'"}[h.rnd.IntN(3)]
+	return "select hour(ts), id, ip, hour from " + from + " where " + conditions[h.rnd.IntN(len(conditions))]
+}
+
+func TestSharedIndexHistories(t *testing.T) {
+	var skipped int64
+	for seed := range scaletest.Count(t, 8) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			h := &history{rnd: rand.New(rand.NewPCG(uint64(seed), 3)), index: t.TempDir(), changed: time.Unix(17e8, 0)}
+			changes := []func(*coord.Config){withIndex(h.index), withoutDiskCache}
+			h.rig = newRig(t, changes[:2-seed%4/3]...) // a quarter have both places
+			h.hour(5, 3)
+			h.run(h.cached, requestsTable)
+			h.run(h.cached, "set winnow.time.infer=false")
+			h.run(h.plain, "set winnow.time.infer=false")
+			remove := func() { h.check(os.RemoveAll(filepath.Join(h.dir, h.file()))) }
+			steps := []func(){h.put, h.put, h.put, h.put, remove, h.analyze, h.analyze, h.damage}
+			for range 20 {
+				steps[h.rnd.IntN(len(steps))]()
+				skipped += h.skipped(h.query())
+			}
+		})
+	}
+	if t.Logf("%d files were skipped", skipped); skipped == 0 {
+		t.Error("the index was never used")
+	}
+}

@@ -1,0 +1,161 @@
+package skipping
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/winnowdb/winnow/cluster/files/sharedindex"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
+	"github.com/winnowdb/winnow/exec/op/scan"
+	"github.com/winnowdb/winnow/exec/prune/bounds"
+	"github.com/winnowdb/winnow/exec/prune/summary"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// This file finds a summary in its two places: the disk cache, and else the shared index.
+
+// stored is a summary as it is kept.
+type stored struct {
+	notes  []byte         // see notesOf
+	data   []byte         // valid until the next lookup; nil for a filter in the shared index
+	filter summary.Filter // if it is a Bloom filter
+}
+
+// entryKey identifies the cache entry that holds one kind of summary of one column for a pack. A pack is a group of
+// neighbouring file ranges that share their cache entries.
+type entryKey struct {
+	column *column
+	need   bounds.Need
+	pack   uint64
+}
+
+func (s *Scan) cacheKey(k entryKey) diskcache.Key {
+	return diskcache.Key{
+		Table: scan.CacheName(s.spec), Kind: diskcache.Statistics, Sum: k.column.sums[k.need], Pack: k.pack,
+		Common: k.column == s.verbatim,
+	}
+}
+
+func (c *column) kind(need bounds.Need) sharedindex.Kind {
+	sum := c.sums[need]
+	return sharedindex.Kind(sum[:])
+}
+
+func indexKey(f *winnowpb.FileRange, m diskcache.Member) sharedindex.Key {
+	return sharedindex.Key{Member: m, Path: f.Path, Modified: f.ModTimeUnixNanos / int64(time.Second)}
+}
+
+// members returns the names that a summary of f can have. The second is for one with flaws of whole records, such as
+// too many fields, which a further column may mend.
+func (s *Scan) members(f *winnowpb.FileRange) [2]diskcache.Member {
+	m := scan.Member(f)
+	return [2]diskcache.Member{m, {Name: m.Name, Version: m.Version ^ s.definition}}
+}
+
+// entry returns the cache entry that has the given summary of file range i and its name there, or nil.
+func (z *zones) entry(c *column, need bounds.Need, i int) (*diskcache.Entry, diskcache.Member) {
+	f := z.files[i]
+	in := func(k entryKey) (*diskcache.Entry, diskcache.Member) {
+		e := z.open(k)
+		if e == nil {
+			return nil, diskcache.Member{}
+		}
+		for _, m := range z.s.members(f) {
+			if e.Has(m) {
+				return e, m
+			}
+		}
+		return nil, diskcache.Member{}
+	}
+	k := entryKey{c, need, f.Pack}
+	e, m := in(k)
+	if e == nil {
+		if k, ok := periodKey(k, f); ok {
+			return in(k)
+		}
+	}
+	return e, m
+}
+
+func (z *zones) open(k entryKey) *diskcache.Entry {
+	e, ok := z.entries[k]
+	if !ok && k.pack != 0 && k.column.used&k.need != 0 {
+		e = z.s.cache.Entry(z.s.cacheKey(k))
+		z.entries[k] = e
+	}
+	return e
+}
+
+// cached returns a summary of file range i from the disk cache.
+func (z *zones) cached(c *column, need bounds.Need, i int) (found stored, _ diskcache.Member, ok bool) {
+	e, m := z.entry(c, need, i)
+	if e == nil {
+		return found, m, false
+	}
+	block, err := e.Blocks(m).Next()
+	if errors.Is(err, diskcache.ErrDamaged) { // the entry is empty now, but another may have the summary
+		return z.cached(c, need, i)
+	}
+	found.notes, found.data, _ = bytes.Cut(block, endOfNotes)
+	if need != bounds.Range {
+		found.filter = summary.Bloom(found.data)
+		z.s.filterBytes += int64(len(block))
+	}
+	return found, m, err == nil
+}
+
+// indexed returns a summary of file range i from the shared index.
+func (z *zones) indexed(c *column, need bounds.Need, i int) (found stored, ok bool) {
+	f := z.files[i]
+	if z.s.index == nil || f.Pack == 0 || c.used&need == 0 {
+		return found, false
+	}
+	for _, m := range z.s.members(f) {
+		if sum, ok := z.s.index.Find(c.kind(need), indexKey(f, m)); ok {
+			found.notes, found.data, _ = bytes.Cut(sum.Data, endOfNotes)
+			found.filter = sum.Filter
+			return found, true
+		}
+	}
+	return found, false
+}
+
+// find returns a summary of file range i from either place.
+func (z *zones) find(c *column, need bounds.Need, i int) (stored, bool) {
+	if found, _, ok := z.cached(c, need, i); ok {
+		return found, true
+	}
+	return z.indexed(c, need, i)
+}
+
+// has reports whether a summary of file range i need not be built. ANALYZE copies it into the shared index if only the
+// cache has it.
+func (z *zones) has(c *column, need bounds.Need, i int) bool {
+	if !z.s.fillsIndex() {
+		if e, _ := z.entry(c, need, i); e != nil {
+			return true
+		}
+	}
+	if _, ok := z.indexed(c, need, i); ok || !z.s.fillsIndex() {
+		return ok
+	}
+	found, m, ok := z.cached(c, need, i)
+	if ok {
+		z.s.share(c, need, indexKey(z.files[i], m), found.notes, bytes.Clone(found.data))
+	}
+	return ok
+}
+
+// fillsIndex reports whether new summaries go to the shared index, and not to the cache.
+func (s *Scan) fillsIndex() bool { return s.analyze && s.index != nil }
+
+// share adds a summary to the shared index, which retains data.
+func (s *Scan) share(c *column, need bounds.Need, key sharedindex.Key, notes, data []byte) {
+	if need == bounds.Range {
+		s.index.Add(c.kind(need), key, slices.Concat(notes, endOfNotes, data), nil)
+	} else {
+		s.index.Add(c.kind(need), key, bytes.Clone(notes), data)
+	}
+}

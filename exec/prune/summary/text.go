@@ -1,0 +1,50 @@
+package summary
+
+import (
+	"slices"
+
+	"github.com/winnowdb/winnow/exec/text/words"
+)
+
+// Text builds the Bloom filter of the terms in a file's text, for one range after another. The zero value is ready.
+type Text struct {
+	set    distinct
+	hasher words.Hasher
+}
+
+// irregular is a term that stands for MarkIrregular.
+const irregular = 0x9e3779b97f4a7c15
+
+// textStep is the number of bytes whose hashes are collected at once, so that they stay in the CPU's cache.
+const textStep = 8 << 10
+
+// Add adds whole records.
+func (t *Text) Add(text []byte) {
+	for d := &t.set; len(text) > 0 && d.count <= mostValues; {
+		n := words.EndOfRun(text, textStep)
+		d.step = t.hasher.AppendTerms(d.step[:0], text[:n])
+		d.addHashes(d.step)
+		text = text[n:]
+	}
+}
+
+// MarkIrregular notes that the text is not just JSON objects. See IsRegular.
+func (t *Text) MarkIrregular() { t.set.addHashes([]uint64{irregular}) }
+
+// Finish returns the filter.
+func (t *Text) Finish() Bloom { return t.set.encode() }
+
+// Reset discards what was added.
+func (t *Text) Reset() { t.set.reset() }
+
+// Memory returns about how many bytes t takes.
+func (t *Text) Memory() int64 { return t.set.memory() }
+
+// IsRegular reports whether the filter of a text was certainly built without MarkIrregular.
+func IsRegular(f Filter) bool { return !f.MayHave(irregular) }
+
+// TextMayHave reports whether the text with the filter f may yield one of the sought strings by the given change.
+func TextMayHave(f Filter, sought []words.Sought, change words.Change) bool {
+	isAbsent := func(t words.Term) bool { return t.Survives >= change && !f.MayHave(t.Hash) }
+	return slices.ContainsFunc(sought, func(s words.Sought) bool { return !slices.ContainsFunc(s.Terms, isAbsent) })
+}
