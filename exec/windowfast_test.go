@@ -96,9 +96,13 @@ func TestWindowWithoutOrder(t *testing.T) {
 // TestFirstRowsByRank: a window over the first rows of each partition returns them with the numbers that they have among all rows.
 func TestFirstRowsByRank(t *testing.T) {
 	r := windowRig(t)
+	keys := []expr.Expr{col(3, "double"), col(4, "string"), call("isnull", col(6, "double")), col(2, "bigint")}
 	for by, name := range []string{"row_number", "rank", "dense_rank"} {
-		for _, r.budget = range []int64{0, 2000} {
-			n := windowNode(r, "n int", []expr.Expr{col(0, "string")}, sortKeys(col(2, "bigint")), wcall(name, "int", nil))
+		for variant := range 8 * len(keys) {
+			r.budget = int64(variant & 1 * 2000)
+			order := sortKeys(keys[variant/8:]...)
+			order[0].Descending, order[0].NullsFirst = variant&2 > 0, variant&4 > 0
+			n := windowNode(r, "n int", []expr.Expr{col(0, "string")}, order, wcall(name, "int", nil))
 			first := over(r.tables[0].cols+", n int", &winnowpb.Node{Op: &winnowpb.Node_Filter{Filter: &winnowpb.Filter{
 				Predicate: pb(call("<=", col(7, "int"), expr.Int(3))),
 			}}}, n)
@@ -107,7 +111,7 @@ func TestFirstRowsByRank(t *testing.T) {
 			n.Inputs[0] = firstRowsNode(r, 3, []expr.Expr{col(0, "string")}, w.OrderBy)
 			n.Inputs[0].GetWindow().FirstBy = w.FirstBy
 			if got, want := fastAndPlain(r, first); len(want) == 0 || !slices.Equal(got, want) {
-				t.Errorf("%s, budget %d: got %q, want %q", name, r.budget, got, want)
+				t.Errorf("%s, variant %d: got %q, want %q", name, variant, got, want)
 			}
 		}
 	}

@@ -58,6 +58,8 @@ type Env struct {
 	Counters *Counters
 	// Shared holds the data that the tasks of the query share in this process, such as the hash table of a broadcast join.
 	Shared *Shared
+	// Top is set if the root of the task is its only sort, and other tasks compete for the same first rows.
+	Top *BoundShare
 	// Slots is the pool of this process. If it is nil, tasks need no slot, and no scan decompresses ahead.
 	Slots *slots.Pool
 	// Slot is the task's claim on Slots. Operators yield it in long loops, and release it while they wait.

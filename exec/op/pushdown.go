@@ -58,6 +58,10 @@ type TopKeyFilter interface {
 	Descending() bool
 	// Bounded reports whether the sort has seen enough rows to exclude others.
 	Bounded() bool
+	// Bound returns the row after which they are excluded, or nil.
+	Bound() *Bound
+	// Borrow sets whether the rows of other tasks count too; see BoundShare. Which rows are excluded then varies between runs.
+	Borrow(on bool)
 	// Candidates returns the indexes of the keys that can still be among the first. Call it only if Bounded is true.
 	Candidates(keys arrow.Array) []int32
 	// Contenders is like Candidates, but the keys also compete with each other, so all of their rows must be certain to
@@ -87,6 +91,8 @@ func PushTopKey(o Operator, e expr.Expr, f TopKeyFilter, every bool) {
 type nullsReplaced struct{ TopKeyFilter }
 
 func (nullsReplaced) Bounded() bool { return false }
+func (nullsReplaced) Bound() *Bound { return nil }
+func (nullsReplaced) Borrow(bool)   {}
 
 func (f nullsReplaced) Contenders(keys arrow.Array) []int32 {
 	if keys.NullN() == 0 {

@@ -115,30 +115,46 @@ func (s *Stage) open(key diskcache.Key) *diskcache.Entry {
 	return e
 }
 
+// A mark is a fact about a split, which is stored as an empty member.
+const (
+	halved = iota + 1
+	deferred
+)
+
 // NoteHalved records that two tasks have read the halves of the split. It does nothing if t is nil.
-func (t *Task) NoteHalved() {
+func (t *Task) NoteHalved() { t.note(halved) }
+
+// WasHalved reports whether an earlier query has called NoteHalved for the same split. t may be nil.
+func (t *Task) WasHalved() bool { return t != nil && t.isNoted(halved) }
+
+// MayDefer reports whether the task may save work in a way that makes its output unfit for the cache. That is so for the
+// first such query of plain local files, and if t is nil.
+func (t *Task) MayDefer() bool {
+	return t == nil || scan.IsPlainLocal(t.split.Files[0]) && !t.split.Caching.GetAgain() && !t.isNoted(deferred)
+}
+
+// NoteDeferred records that the task has done so. It does nothing if t is nil.
+func (t *Task) NoteDeferred() { t.note(deferred) }
+
+func (t *Task) note(mark uint64) {
 	if t != nil {
-		key, member := t.halvedMark()
+		key, member := t.placeOf(mark)
 		t.stage.store(key, member, nil)
 	}
 }
 
-// WasHalved reports whether an earlier query has called NoteHalved for the same split. t may be nil.
-func (t *Task) WasHalved() bool {
-	if t == nil {
-		return false
-	}
-	key, member := t.halvedMark()
+func (t *Task) isNoted(mark uint64) bool {
+	key, member := t.placeOf(mark)
 	t.stage.reading.Lock()
 	defer t.stage.reading.Unlock()
 	return t.stage.open(key).Has(member)
 }
 
-// halvedMark returns the place of the empty member that NoteHalved stores. It ignores the bounds of the filters, so
-// that a query over another time range finds it too.
-func (t *Task) halvedMark() (diskcache.Key, diskcache.Member) {
+// placeOf returns the place of a mark. It ignores the bounds of the filters, so that a query over another time range
+// finds it too.
+func (t *Task) placeOf(mark uint64) (diskcache.Key, diskcache.Member) {
 	unbounded := slices.Repeat([]skipping.Coverage{skipping.AllRows}, len(t.source.filters))
-	return t.entry(unbounded), diskcache.Member{Name: chain(t.member.Name, 1), Version: t.member.Version}
+	return t.entry(unbounded), diskcache.Member{Name: chain(t.member.Name, mark), Version: t.member.Version}
 }
 
 // NoteWarnings must be called with the counters of each task that has run. If a warning may concern the other tasks

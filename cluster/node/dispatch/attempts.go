@@ -85,12 +85,14 @@ func (q *Query) runHere(ctx context.Context, a *attempt) {
 		inputs.Service, inputs.Coordinator, inputs.Node = r.exchange, q.holder(), a.taker.Name
 	}
 	out, local := q.store.NewOutput(), &Local{Inputs: inputs, Shared: q.shared, Budget: q.budget, Counters: a.counters}
+	local.Top = a.task.boundShare()
 	end, err := q.budget.StartTask(ctx, worker.Width(a.task.stage.message.Root))
 	if err == nil {
 		err = q.cfg.Runner.Run(ctx, worker.NewTask(q.common, a.task.stage.message, a.Assignment), local, out.Add)
 		end()
 	}
-	q.ended(a, result{out: out, stats: a.counters.Snapshot(), err: err, elsewhere: op.IsSpillError(err)})
+	borrowed := local.Top != nil && local.Top.Borrowed
+	q.ended(a, result{out: out, stats: a.counters.Snapshot(), err: err, elsewhere: op.IsSpillError(err), borrowed: borrowed})
 }
 
 // result is the outcome of an attempt.
@@ -99,6 +101,7 @@ type result struct {
 	kept      int64            // the size of the output if it is stored on its worker
 	stats     *winnowpb.Stats
 	err       error
+	borrowed  bool // see op.BoundShare
 	elsewhere bool // err is the worker's fault
 }
 
@@ -172,7 +175,9 @@ func (q *Query) won(a *attempt, r result, rerun bool) error {
 		if err == nil && q.cfg.Read != nil {
 			err = q.cfg.Read(r.stats.GetBytesRead())
 		}
-		if err == nil && r.kept == 0 {
+		if r.borrowed {
+			it.cached.NoteDeferred()
+		} else if err == nil && r.kept == 0 {
 			err = it.keepOutput(r.out, r.stats)
 		}
 		if err != nil {

@@ -23,6 +23,7 @@ type Local struct {
 	Shared   *op.Shared
 	Budget   *budget.Budget
 	Counters *op.Counters
+	Top      *op.BoundShare
 	// Root marks the root task, which takes no slot because it waits for all other tasks.
 	Root    bool
 	Refusal func() error // see op.Env
@@ -46,6 +47,7 @@ func (r InProcess) Run(ctx context.Context, t *winnowpb.Task, l *Local, emit wor
 	if err != nil {
 		return err
 	}
+	env.Top = l.Top
 	if l.Root {
 		env.Slot = pool.Exempt(task.Session.User, task.QueryId)
 		env.Funcs.Slot = env.Slot

@@ -22,7 +22,9 @@ type stageState struct {
 	cacheable       bool                 // see findCacheable
 	fragments       *fragmentcache.Stage // set before its tasks are made; nil: their outputs are not cached
 	taskAllowance   int64                // see smallOutput
-	whole           chan struct{}        // closed when it is sealed, and each of its tasks has been committed once
+	sharesBound     bool
+	bound           atomic.Pointer[op.Bound]
+	whole           chan struct{} // closed when it is sealed, and each of its tasks has been committed once
 
 	tasks       []*taskState
 	sealed      bool // no more tasks are added
@@ -42,7 +44,7 @@ func newStages(plan *winnowpb.Plan, remote *Remote) []*stageState {
 	stages := make([]*stageState, max(len(plan.Stages)-1, 0))
 	for i := range stages {
 		s := plan.Stages[i]
-		stages[i] = &stageState{Stage: s, message: withoutScans(s), whole: make(chan struct{})}
+		stages[i] = &stageState{Stage: s, message: withoutScans(s), sharesBound: sharesBound(s), whole: make(chan struct{})}
 	}
 	for id, by := range readers(plan) {
 		for _, reader := range slices.Compact(by) {

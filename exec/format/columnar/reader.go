@@ -34,6 +34,8 @@ type Reader interface {
 	// CheckTexts returns an error if a column holds strings in the file but not in the table. It can be read, but all
 	// its values may become NULL.
 	CheckTexts() error
+	// IsLossless reports whether no value can be unfit or changed, so that unread rows hide no warning.
+	IsLossless() bool
 	// Changed returns a warning for each column in which values have been changed to fit the table's type.
 	Changed() warning.List
 	// Close releases the reader's memory and requests.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -225,6 +226,10 @@ func (r *reader) CheckTexts() error {
 		}
 	}
 	return nil
+}
+
+func (r *reader) IsLossless() bool {
+	return !slices.ContainsFunc(r.fields, func(f *field) bool { return f.change != nil })
 }
 
 func (r *reader) Changed() (all warning.List) {

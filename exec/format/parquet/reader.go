@@ -323,6 +323,16 @@ func (r *Reader) tellUnfit(i int) error {
 	return nil
 }
 
+// IsLossless implements columnar.Reader.
+func (r *Reader) IsLossless() bool {
+	for _, l := range r.leaves {
+		if text, isText := l.values.(*texts); l.change != nil || isText && text.runes > 0 {
+			return false
+		}
+	}
+	return true
+}
+
 // Changed implements columnar.Reader.
 func (r *Reader) Changed() (all warning.List) {
 	for c, l := range r.leaves {

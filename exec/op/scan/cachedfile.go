@@ -74,6 +74,9 @@ func (s *scan) cachedRows() int {
 func (s *scan) endsCachedBatch() bool {
 	const leastPart = 32 // of a full batch; fewer strings are copied faster than a batch is processed
 	rows, full := s.cols.Rows(), s.batchRows()
+	if s.file.cached != nil && s.hasFirstRows() {
+		return true
+	}
 	if s.file.cached == nil || rows*leastPart < full {
 		return false
 	}
@@ -126,7 +129,7 @@ func (s *scan) addCached(n int) bool {
 		}
 		s.summaries.add(s, s.cols.Rows(), s.cols.Rows()+n)
 	}
-	rows, ok := u.matching(s.cols, n, 0)
+	rows, ok := u.matching(s.cols, s.cachedConditions(), n, 0)
 	if ok {
 		rows, ok = s.narrowed(rows)
 	}

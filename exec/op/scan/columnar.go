@@ -245,6 +245,9 @@ func (p *columnarScan) filtered() (arrow.Record, error) {
 		return nil, nil
 	}
 	rows, err := p.filterRows(rows)
+	if len(rows) > 0 {
+		rows, err = p.contenders(rows)
+	}
 	if len(rows) == 0 {
 		return nil, err
 	}
@@ -436,6 +439,9 @@ func (p *columnarScan) openRange(ctx context.Context, r *columnarRange) error {
 	}
 	r.deleted, r.rows, r.stats = deleted, rows, stats
 	p.open = r
+	if p.top.filter != nil {
+		p.top.filter.Borrow(rows.IsLossless() && !p.bad.strict)
+	}
 	p.summaries.begin(rng, everySummary)
 	for _, g := range p.open.groups {
 		p.open.total += f.GroupRows(g)

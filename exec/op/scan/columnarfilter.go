@@ -136,11 +136,12 @@ func (p *columnarScan) PushFilter(key expr.Expr, f *op.DynamicFilter) error {
 }
 
 // PushTopKey implements op.TopKeyTarget.
-func (p *columnarScan) PushTopKey(column int, f op.TopKeyFilter, _ bool) {
+func (p *columnarScan) PushTopKey(column int, f op.TopKeyFilter, every bool) {
 	t := p.schema.Field(column).Type
 	if p.spec.Limit > 0 || p.env.Plain || datatype.IsNested(t) {
 		return
 	}
+	p.top = topKey{filter: f, column: column, every: every}
 	null := datatype.Nulls(p.env.Mem, t, 1)
 	p.owned = append(p.owned, null)
 	p.ahead.narrows = true
@@ -152,9 +153,29 @@ func (p *columnarScan) PushTopKey(column int, f op.TopKeyFilter, _ bool) {
 		return !f.Bounded() || best == nil || len(f.Candidates(best)) > 0 || b.Nulls != 0 && len(f.Candidates(null)) > 0
 	})
 	p.rowFilters = append(p.rowFilters, &rowFilter{
-		columns: []int{column}, calls: 4, ready: f.Bounded,
+		columns: []int{column}, calls: 1, ready: f.Bounded,
 		test: func(cols []arrow.Array, _ []int32) ([]int32, error) { return f.Candidates(cols[0]), nil },
 	})
+}
+
+// contenders returns those of the filtered rows that the others do not keep from being among the first of a sort, so
+// that the other columns are decoded only for them. The sort's bound lags behind if the rows get better and better, as
+// the newest ones of a log do.
+func (p *columnarScan) contenders(rows []int32) ([]int32, error) {
+	allReachSort := p.top.every && len(p.filters) == 0
+	if !allReachSort || len(p.want) < 2 || int64(len(rows))/2 <= p.top.filter.Limit() || !p.open.rows.IsLossless() {
+		return rows, nil
+	}
+	keys, err := p.array(p.top.column, rows)
+	if err != nil {
+		return nil, err
+	}
+	defer keys.Release()
+	kept := p.top.filter.Contenders(keys)
+	for k, i := range kept {
+		kept[k] = rows[i]
+	}
+	return kept, nil
 }
 
 // filterRows returns the subset of rows that passes the row filters. The elements of rows are indexes into the reader's batch. The filter with the

@@ -212,7 +212,7 @@ func (s *scan) settle() {
 	}
 	skip := int(min(f.skip, int64(n)))
 	s.cols.AddRows(-n)
-	rows, _ := s.unfiltered.matching(s.cols, n, skip) // it reads no block
+	rows, _ := s.unfiltered.matching(s.cols, s.unfiltered.conditions, n, skip) // it reads no block
 	s.unfiltered.add(s.cols, rows)
 	kept := len(rows)
 	if kept < n {

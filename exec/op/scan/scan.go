@@ -63,6 +63,7 @@ type scan struct {
 
 	file      *openFile  // nil between files
 	shortlist *shortlist // nil: there is no ORDER BY with LIMIT above
+	top       topKey
 	undivided undividedCache
 	header    headerCheck
 

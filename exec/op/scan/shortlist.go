@@ -16,8 +16,6 @@ import (
 // columns only where the key can be among the first. The sort's own bound would not do: logs ascend in time, so every
 // record is the newest so far. The records of a large chunk therefore compete with each other.
 type shortlist struct {
-	filter  op.TopKeyFilter
-	column  int // among the output columns
 	need    serde.Need
 	decoder serde.ChunkDecoder
 	forms   int // Forms of the table when decoder was made
@@ -44,12 +42,16 @@ const (
 func (s *scan) PushTopKey(column int, f op.TopKeyFilter, every bool) {
 	data, whole := s.columns.wholeColumn(column)
 	plainKey := whole && !datatype.IsNested(s.schema.Field(column).Type)
-	allReachSort := every && len(s.spec.Filters) == 0 && s.spec.Limit == 0
-	checksAllRows := s.bad.isError() || s.mayGainKeys() || s.mayWidenBesides(data)
+	allReachSort := every && len(s.spec.Filters) == 0
+	checksAllRows := s.mayGainKeys() || s.mayWidenBesides(data)
 	paysOff := len(s.columns.need.Columns) >= shortlistColumns && f.Limit() <= shortlistLimit
-	if plainKey && allReachSort && !checksAllRows && paysOff && !s.env.Plain {
+	if !plainKey || s.spec.Limit > 0 || s.bad.isError() || s.env.Plain {
+		return
+	}
+	s.top = topKey{filter: f, column: column, every: every}
+	if allReachSort && !checksAllRows && paysOff {
 		need := serde.Need{Mem: s.allocator(), Columns: []int{data}, Named: true}
-		s.shortlist = &shortlist{filter: f, column: column, need: need}
+		s.shortlist = &shortlist{need: need}
 	}
 }
 
@@ -70,7 +72,7 @@ func (s *scan) beginShortlist() error {
 		}
 		l.forms, l.keys = s.forms, s.table.NewColumns(l.need)
 	}
-	f.summarize = s.summaries.begin(f.rng, func(one *summarizer) bool { return int(one.wanted.Column) == l.column })
+	f.summarize = s.summaries.begin(f.rng, func(one *summarizer) bool { return int(one.wanted.Column) == s.top.column })
 	f.shortlisted, l.pieces = true, nil
 	s.reader.ChunkBytes = shortlistChunk
 	return nil
@@ -100,7 +102,7 @@ func (s *scan) findContenders(c textfile.Chunk) error {
 		return err
 	}
 	defer keys.Release()
-	wanted := s.shortlist.filter.Contenders(keys)
+	wanted := s.top.filter.Contenders(keys)
 	for i := range s.shortlist.pieces {
 		p := &s.shortlist.pieces[i]
 		n, _ := slices.BinarySearch(wanted, int32(p.first+p.rows))

@@ -47,17 +47,17 @@ func (u *unfiltered) reset(s *scan) {
 }
 
 // matching returns the indexes of the next rows in [skip, n) that meet all predicates. ok is false if a block is damaged.
-func (u *unfiltered) matching(cols *colbuf.Columns, n, skip int) (rows []uint32, ok bool) {
+func (u *unfiltered) matching(cols *colbuf.Columns, conditions []colbuf.Condition, n, skip int) (rows []uint32, ok bool) {
 	for u.sequence = slices.Grow(u.sequence, max(0, n-len(u.sequence))); len(u.sequence) < n; {
 		u.sequence = append(u.sequence, uint32(len(u.sequence)))
 	}
-	if len(u.conditions) == 0 {
+	if len(conditions) == 0 {
 		return u.sequence[skip:n], true
 	}
 	u.rows = append(u.rows[:0], u.sequence[skip:n]...)
 	rows, start := u.rows, cols.Rows()
-	for i := 0; i < len(u.conditions) && len(rows) > 0; i++ {
-		cond := &u.conditions[i]
+	for i := 0; i < len(conditions) && len(rows) > 0; i++ {
+		cond := &conditions[i]
 		p, c := &u.parts[cond.Output], cols.Cols[cond.Output]
 		inCache := c.N == start
 		if inCache && !p.load() {

@@ -27,6 +27,12 @@ func (s *Sorter) Spill(ctx context.Context) error {
 
 // Finish returns all rows in order and leaves the sorter empty. The caller closes the operator.
 func (s *Sorter) Finish(ctx context.Context) (op.Operator, error) {
+	if s.leaders != nil {
+		if err := s.truncate(ctx, s.survivors()); err != nil {
+			return nil, err
+		}
+		s.dropLeaders()
+	}
 	if len(s.runs.files) == 0 {
 		return s.inMemory(), nil
 	}
@@ -48,6 +54,7 @@ func (s *Sorter) Finish(ctx context.Context) (op.Operator, error) {
 // with the same keys, they are not copied.
 func (s *Sorter) inMemory() op.Operator {
 	refs := s.sort()
+	s.setBound(refs) // for later tasks
 	if int64(len(refs)) < s.rows || !slices.IsSortedFunc(refs, compareRefs) {
 		return s.rowsOf(refs)
 	}
@@ -63,6 +70,7 @@ func compareRefs(a, b vec.Ref) int {
 
 // Close frees all rows that Finish has not returned.
 func (s *Sorter) Close() error {
+	s.dropLeaders()
 	vec.ReleaseRecords(s.recs)
 	s.recs = nil
 	s.dropKeys()

@@ -47,6 +47,7 @@ func (f *prefilter) Next(ctx context.Context) (arrow.Record, error) {
 		case f.ended:
 			return nil, io.EOF
 		case f.passing:
+			f.rows.dropLeaders()
 			return f.Input.Next(ctx)
 		default:
 			if err := f.fill(ctx); err != nil {
@@ -62,7 +63,7 @@ func (f *prefilter) fill(ctx context.Context) error {
 	for f.out == nil {
 		rec, err := f.Input.Next(ctx)
 		if f.ended = errors.Is(err, io.EOF); f.ended {
-			f.out = s.inMemory()
+			f.out = s.rowsOf(s.survivors())
 			break
 		}
 		if err != nil {
@@ -77,7 +78,7 @@ func (f *prefilter) fill(ctx context.Context) error {
 		if !s.shouldTruncate() && !s.memory.ShouldSpill() {
 			continue
 		}
-		refs := s.sort()
+		refs := s.survivors()
 		kept := int64(len(refs))
 		f.passing = (f.seen-kept)*uselessDrop < f.seen
 		if f.passing || s.memory.ShouldSpill() || s.memory.Bytes()/s.rows*kept > maxPrefilterBytes {

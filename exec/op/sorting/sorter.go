@@ -1,7 +1,6 @@
 package sorting
 
 import (
-	"bytes"
 	"context"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -23,8 +22,12 @@ type Sorter struct {
 	recs    []arrow.Record
 	columns [][]arrow.Array // the keys of each of recs
 	rows    int64
-	kept    int64  // the rows that the last truncation left
-	bound   []byte // with a limit: a row with this key or a later one cannot be among the first
+	kept    int64     // the rows that the last truncation left
+	added   int64     // rows so far, also those that were dropped
+	ranked  int64     // rows when the bound was last set
+	borrows bool      // see Borrow
+	leaders *leaders  // nil: there are none
+	bound   *op.Bound // with a limit: a row with this key or a later one cannot be among the first
 	memory  op.Reservation
 	runs    runs
 	buf     vec.KeyBuffer
@@ -40,6 +43,7 @@ func newSorter(env *op.Env, schema *arrow.Schema, o Keys, first vec.First) *Sort
 		o = Keys{[]expr.Expr{expr.Bool(true)}, []vec.Order{{}}} // all rows tie
 	}
 	s := &Sorter{env: env, schema: schema, keys: o, first: first, batch: op.NewBatchSize(env, o.Exprs), memory: op.NewReservation(env.Budget)}
+	s.leaders = newLeaders(env, o, first)
 	s.runs = runs{env: env, schema: schema, keys: o, limit: s.limit()}
 	return s
 }
@@ -64,45 +68,59 @@ func (s *Sorter) Add(ctx context.Context, rec arrow.Record) error {
 // addBatch adds the rows of rec that can still be in the result. It returns the size in bytes of the keys that it computed.
 func (s *Sorter) addBatch(rec arrow.Record) (int64, error) {
 	rec.Retain()
-	if s.bound != nil {
+	s.added += rec.NumRows()
+	if s.Bounded() {
 		var err error
 		if rec, err = s.belowBound(rec); rec == nil {
 			return int64(len(s.buf.Data)), err
 		}
 	}
-	return s.keep(rec)
+	return s.keep(rec, true)
 }
 
 // sortBytes is the number of bytes that each row needs during a sort. It covers two copies of the row's 64-bit key word and position, plus its position
 // in the result.
 const sortBytes = 40
 
-// keep adds all rows of rec and takes ownership of rec. It returns the size in bytes of the keys that it computed.
-func (s *Sorter) keep(rec arrow.Record) (int64, error) {
+// keep adds the rows of rec, except new ones that the leaders beat, and takes ownership of rec. It returns the size in bytes of the keys that it computed.
+func (s *Sorter) keep(rec arrow.Record, isNew bool) (int64, error) {
 	cols, err := op.EvalAll(s.env, s.keys.Exprs, rec)
 	if err != nil {
 		rec.Release()
 		return 0, err
 	}
-	computed := int64(0)
-	for k, e := range s.keys.Exprs {
-		_, shared := e.(*expr.Column)
-		if _, nested := e.Type().(arrow.NestedType); nested || !shared { // the sort encodes nested values
-			computed += vec.ArraySize(cols[k])
+	computed := s.computedBytes(cols)
+	if isNew && s.leaders != nil { // not before the keys, since rows come again after an error
+		if rec, cols = s.dropLosers(rec, cols); rec == nil {
+			return computed, nil
 		}
 	}
 	s.recs, s.columns = append(s.recs, rec), append(s.columns, cols)
 	s.rows += rec.NumRows()
-	s.memory.Add(vec.Size(rec) + computed + sortBytes*rec.NumRows())
+	s.memory.Add(vec.Size(rec) + s.computedBytes(cols) + sortBytes*rec.NumRows())
 	return computed, nil
+}
+
+// computedBytes returns the memory that the keys of a batch take besides its columns.
+func (s *Sorter) computedBytes(cols []arrow.Array) (size int64) {
+	for k, e := range s.keys.Exprs {
+		_, shared := e.(*expr.Column)
+		if _, nested := e.Type().(arrow.NestedType); nested || !shared { // the sort encodes nested values
+			size += vec.ArraySize(cols[k])
+		}
+	}
+	return size
 }
 
 // makeRoom drops rows beyond the limit, and spills if there is too little memory.
 func (s *Sorter) makeRoom(ctx context.Context) error {
 	if s.shouldTruncate() {
-		if err := s.truncate(ctx, s.sort()); err != nil {
+		if err := s.truncate(ctx, s.survivors()); err != nil {
 			return err
 		}
+	} else if s.shouldRank() {
+		s.setBound(s.sort())
+		s.ranked = s.rows
 	}
 	if s.memory.ShouldSpill() {
 		return s.Spill(ctx)
@@ -127,95 +145,18 @@ func (s *Sorter) shouldTruncate() bool {
 	return s.first.Count > 0 && s.rows >= max(keptGrowth*s.kept, spareBatches*int64(s.env.BatchRows))
 }
 
-// belowBound returns the rows of rec that can still be among the top rows, or nil if there are none. It takes ownership of rec. It filters by the first
-// sort key alone before it encodes the other keys.
-func (s *Sorter) belowBound(rec arrow.Record) (arrow.Record, error) {
-	first, err := expr.EvalArray(s.env.Funcs, s.keys.Exprs[0], rec)
-	if err != nil {
-		rec.Release()
-		return nil, err
-	}
-	rec = op.KeepRows(s.env, rec, s.Candidates(first))
-	first.Release()
-	if rec == nil || len(s.keys.Exprs) == 1 {
-		return rec, nil
-	}
-	if err := s.keys.Encode(s.env, rec, &s.buf); err != nil {
-		rec.Release()
-		return nil, err
-	}
-	var keep []int32
-	for i := range int(rec.NumRows()) {
-		if bytes.Compare(s.buf.Key(i), s.bound) < 0 {
-			keep = append(keep, int32(i))
-		}
-	}
-	return op.KeepRows(s.env, rec, keep), nil
-}
-
-// Limit implements TopKeyFilter.
-func (s *Sorter) Limit() int64 { return s.first.Count }
-
-// Descending implements TopKeyFilter.
-func (s *Sorter) Descending() bool { return s.keys.Orders[0].Desc }
-
-// Bounded implements TopKeyFilter.
-func (s *Sorter) Bounded() bool { return s.bound != nil }
-
-// Candidates implements TopKeyFilter.
-func (s *Sorter) Candidates(first arrow.Array) []int32 {
-	vec.AppendSortKeys([]arrow.Array{first}, s.keys.Orders[:1], first.Len(), &s.buf)
-	most := 0 // with equal first keys, the other keys decide
-	if len(s.keys.Exprs) == 1 {
-		most = -1
-	}
-	var rows []int32
-	for i := range first.Len() {
-		key := s.buf.Key(i)
-		if bytes.Compare(key, s.bound[:min(len(key), len(s.bound))]) <= most {
-			rows = append(rows, int32(i))
-		}
-	}
-	return rows
-}
-
-// Contenders implements TopKeyFilter.
-func (s *Sorter) Contenders(first arrow.Array) []int32 {
-	last := s.bound
-	if int64(first.Len()) > s.limit() {
-		refs := vec.SortRows([][]arrow.Array{{first}}, s.keys.Orders[:1], vec.First{Count: s.limit()}, s.env.Slot.Yield)
-		order := s.keys.Orders[0]
-		own := vec.AppendSortKey(nil, first, int(refs[len(refs)-1].Row), order.Desc, order.NullsFirst)
-		if last == nil || bytes.Compare(own, last) < 0 {
-			last = own
-		}
-	}
-	vec.AppendSortKeys([]arrow.Array{first}, s.keys.Orders[:1], first.Len(), &s.buf)
-	var rows []int32
-	for i := range first.Len() {
-		key := s.buf.Key(i)
-		n := min(len(key), len(last))
-		if bytes.Compare(key[:n], last[:n]) <= 0 || first.IsNull(i) {
-			rows = append(rows, int32(i))
-		}
-	}
-	return rows
-}
-
-// truncate drops all rows except refs, which are the first rows in sort order.
+// truncate drops all rows except refs, the result of survivors.
 func (s *Sorter) truncate(ctx context.Context, refs []vec.Ref) error {
 	if s.kept = int64(len(refs)); s.kept == s.rows {
 		return nil
 	}
-	if s.kept == s.limit() {
-		last := refs[len(refs)-1]
-		s.bound = s.keys.appendKey(nil, s.columns[last.Batch], int(last.Row))
-	}
+	s.setBound(refs)
+	s.ranked = s.kept
 	rows := s.rowsOf(refs)
 	defer rows.Close()
 	return op.Drain(ctx, rows, func(rec arrow.Record) error {
 		rec.Retain()
-		_, err := s.keep(rec)
+		_, err := s.keep(rec, false)
 		return err
 	})
 }

@@ -131,6 +131,9 @@ func (r *Reader) loadDictionaries() error {
 	return in.end()
 }
 
+// HasNulls reports whether the loaded block may have any.
+func (r *Reader) HasNulls() bool { return r.block.valid != nil }
+
 // Keep is like Condition.Keep for the loaded block. If ok is false, nothing was tested; the caller must then append the
 // values to a column and test them there.
 // With a path, it tests that field of nested structs, by a condition that NULL does not meet.

@@ -1,0 +1,64 @@
+package instance_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cluster/instance/enginetest"
+)
+
+// sortedTables returns a process with the same rows in the tables json and packed, in six files and tasks each.
+func sortedTables(t *testing.T, slots int) process {
+	config := enginetest.Config(t.TempDir())
+	config.Slots = slots
+	e := enginetest.Open(t, config, instance.Cluster{})
+	p := process{e, t, enginetest.ConnectTo(t, e)}
+	const columns = "(id int, n int, s string, f double, ts timestamp) partitioned by (p int)"
+	p.do(`create table json ` + columns + ` stored as jsonfile; create table packed ` + columns + ` stored as parquet;
+		set hive.exec.compress.output=true;
+		insert into json select i, if(i % 700 = 0, null, i * 7919 % 101), if(i = 1500, null, concat('a prefix ', i * 31 % 97)),
+			if(i % 601 = 0, double('NaN'), sin(i)), cast(date_add('1969-01-01', i) as timestamp), i div 300
+		from (select explode(sequence(1, 1799)) i) s;
+		insert into packed select * from json; set winnow.split.bytes=2000`)
+	return p
+}
+
+// TestFirstRowsOfColumns compares ORDER BY and LIMIT with the start of the whole order.
+func TestFirstRowsOfColumns(t *testing.T) {
+	p, r := sortedTables(t, 2), rand.New(rand.NewPCG(1, 2))
+	p.do("set hive.query.results.cache.enabled=false; select * from json; select * from json")
+	one := func(of ...string) string { return of[r.IntN(len(of))] }
+	for range 80 {
+		key, columns, further := one("n", "s", "f", "ts"), "*", ", id desc"
+		if r.IntN(3) == 0 {
+			columns, further = key, "" // the order of ties is open
+		}
+		sql := fmt.Sprintf("select %s from %s where %s order by %s %s nulls %s%s", columns, one("json", "packed"),
+			one("true", "n > 90", "id % 7 = 0 or rand() > 2"), key, one("asc", "desc"), one("first", "last"), further)
+		limit := 1 + r.IntN(1<<r.IntN(7))
+		all, _, err := enginetest.Rows(p.conn, sql)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, _, err := enginetest.Rows(p.conn, fmt.Sprint(sql, " limit ", limit))
+		if want := strings.Join(strings.SplitAfter(all, "\n")[:limit], ""); err != nil || got != want {
+			t.Fatalf("%s limit %d: got\n%s\nwant\n%s%v", sql, limit, got, want, err)
+		}
+	}
+}
+
+// TestBorrowedBound: tasks skip the rows that another has beaten, and such outputs are not reused without that task.
+func TestBorrowedBound(t *testing.T) {
+	p := sortedTables(t, 1)
+	for first, read := range []int64{299, 1500, 0} { // with the bound; for the fragment cache; from it
+		sql := "select id from packed order by id limit 1"
+		got, summary, err := enginetest.Rows(p.conn, sql)
+		if err != nil || got != fmt.Sprintln(max(1, 300*first)) || summary.Stats.GetRowsRead() != read {
+			t.Errorf("%s: %q from %d rows: %v", sql, got, summary.Stats.GetRowsRead(), err)
+		}
+		p.do(fmt.Sprintf("alter table packed drop partition (p=%d)", first))
+	}
+}

@@ -1,0 +1,138 @@
+package sorting
+
+import (
+	"math/bits"
+	"slices"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/exec/values/hashtable"
+	"github.com/winnowdb/winnow/exec/values/vec"
+)
+
+// leaders finds rows that cannot be among the first of their partitions, without sorting. It keeps the best words (see
+// loadWords) of the first key that orders a partition. A row whose word is behind all of them has lost.
+type leaders struct {
+	first      vec.First
+	order      vec.Order
+	partitions *hashtable.Table
+	keys       hashtable.Keys
+	best       []uint64 // first.Count for each partition, inverted so that 0 is a free place, the largest first
+	memory     op.Reservation
+
+	ids  []uint32
+	rows []int32
+}
+
+const (
+	mostLeaders     = 32 // of a partition; they are inserted one by one
+	maxLeadersBytes = 32 << 20
+)
+
+// newLeaders returns nil if they would not help.
+func newLeaders(env *op.Env, o Keys, first vec.First) *leaders {
+	ranksPartitions := first.Per > 0 && first.Per < len(o.Exprs) && first.Count > 0
+	if !ranksPartitions || first.Count > mostLeaders || slices.ContainsFunc(o.Exprs, expr.IsVolatile) {
+		return nil
+	}
+	return &leaders{first: first, order: o.Orders[first.Per], partitions: hashtable.New(), memory: op.NewReservation(env.Budget)}
+}
+
+// unbeaten returns the rows that have not lost, given all their sort keys. Each row must be passed once as new, and may
+// then be tested again. The result is valid until the next call.
+func (l *leaders) unbeaten(cols []arrow.Array, areNew bool) []int32 {
+	n, count := cols[0].Len(), int(l.first.Count)
+	l.ids, l.rows = vec.Sized(l.ids, n), vec.Sized(l.rows, n)
+	l.keys.Set(cols[:l.first.Per], n)
+	l.partitions.Insert(&l.keys, l.ids)
+	if size := count * l.partitions.Len(); size > cap(l.best) {
+		l.best = append(make([]uint64, 0, 2*size), l.best...)
+	}
+	l.best = l.best[:count*l.partitions.Len()]
+	l.memory.Add(l.partitions.Size() + 8*int64(cap(l.best)) - l.memory.Bytes())
+
+	var buf [wordsAtOnce]uint64
+	kept := 0
+	for from := 0; from < n; from += len(buf) {
+		words := buf[:min(len(buf), n-from)]
+		loadWords(words, cols[l.first.Per], from, l.order)
+		rows := l.test(l.rows[kept:], words, from)
+		for i := 0; areNew && i < len(rows); i++ {
+			l.insert(l.best[int(l.ids[rows[i]])*count:][:count], ^words[int(rows[i])-from])
+		}
+		kept += len(rows)
+	}
+	return l.rows[:kept]
+}
+
+// test returns, in out, the rows that have not lost. Their words begin at row from.
+func (l *leaders) test(out []int32, words []uint64, from int) []int32 {
+	best, count, n := l.best, int(l.first.Count), 0
+	for i, id := range l.ids[from:][:len(words)] {
+		out[n] = int32(from + i)
+		_, lost := bits.Sub64(^words[i], best[int(id)*count+count-1], 0) // a branch would be mispredicted
+		n += 1 - int(lost)
+	}
+	return out[:n]
+}
+
+func (l *leaders) insert(best []uint64, word uint64) {
+	if l.first.By == vec.DenseRank && slices.Contains(best, word) {
+		return
+	}
+	for i, other := range best {
+		best[i], word = max(other, word), min(other, word)
+	}
+}
+
+// dropLosers takes new rows with their sort keys, and returns those that have not lost, or nil.
+func (s *Sorter) dropLosers(rec arrow.Record, cols []arrow.Array) (arrow.Record, []arrow.Array) {
+	rows := s.leaders.unbeaten(cols, true)
+	if m := &s.leaders.memory; m.Bytes() > maxLeadersBytes || m.ShouldSpill() {
+		s.dropLeaders()
+	}
+	defer vec.ReleaseAll(cols)
+	if rec = op.KeepRows(s.env, rec, rows); rec == nil {
+		return nil, nil
+	}
+	kept := make([]arrow.Array, len(cols))
+	for k, e := range s.keys.Exprs {
+		if c, ok := e.(*expr.Column); ok {
+			kept[k] = rec.Column(c.Index)
+			kept[k].Retain()
+		} else {
+			kept[k] = vec.Take(s.env.Mem, cols[k], rows)
+		}
+	}
+	return rec, kept
+}
+
+func (s *Sorter) dropLeaders() {
+	if s.leaders != nil {
+		s.leaders.memory.Free()
+		s.leaders = nil
+	}
+}
+
+// survivors is like sort, but if there are leaders, the result may be unsorted and have some more rows. Equal rows keep
+// their order.
+func (s *Sorter) survivors() []vec.Ref {
+	if s.leaders == nil {
+		return s.sort()
+	}
+	refs := make([]vec.Ref, 0, min(s.rows, int64(len(s.leaders.best))))
+	for b, cols := range s.columns {
+		for _, row := range s.leaders.unbeaten(cols, false) {
+			refs = append(refs, vec.Ref{Batch: int32(b), Row: row})
+		}
+	}
+	if len(refs) <= 2*len(s.leaders.best) {
+		return refs
+	}
+	if 2*int64(len(refs)) > s.added { // the words hardly tell the rows apart
+		s.dropLeaders()
+	}
+	return s.sort()
+}
