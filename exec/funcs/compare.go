@@ -258,7 +258,8 @@ func markText(dst []byte, texts byteView, want []byte, n int) {
 	for i := range copy(head[:], want) {
 		mask[i] = 0xff
 	}
-	word, offsets, data := binary.LittleEndian.Uint64, texts.offsets, texts.data
+	word := func(b []byte) uint64 { return binary.LittleEndian.Uint64(b) } // a method value would not be inlined
+	offsets, data := texts.offsets, texts.data
 	head0, head1, mask0, mask1 := word(head[:]), word(head[8:]), word(mask[:]), word(mask[8:])
 	from := 0
 	for ; from+8 <= n && int(offsets[from+7])+16 <= len(data); from += 8 {

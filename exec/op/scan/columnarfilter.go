@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/exec/values/simd"
 	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -282,7 +283,7 @@ func (p *columnarScan) applyToCodes(f *rowFilter, rows []int32) (kept []int32, o
 	case len(f.passes):
 		return rows, true, nil
 	}
-	if kept, ok = keepCodes(f.rows, rows, coded.Codes, f.passes); !ok {
+	if kept, ok = simd.Marked(f.rows, rows, coded.Codes, f.passes); !ok {
 		return nil, false, diag.Errorf(diag.BadFile, "%s: column %s: a value is not in the dictionary", p.open.rng.Path, p.want[column].Name)
 	}
 	return kept, true, nil
@@ -301,25 +302,10 @@ func (p *columnarScan) testDictionary(f *rowFilter, column int) (bool, error) {
 	}
 	f.rows = slices.Grow(f.rows, max(0, values.Len()-len(f.rows)))
 	passed, ok := p.test(f, []arrow.Array{values}, f.rows[:values.Len()])
-	f.passes, f.passing = vec.Sized(f.passes, values.Len()), len(passed)
+	f.passes, f.passing = vec.Sized(f.passes, values.Len()+simd.MarksSlack)[:values.Len()], len(passed)
 	clear(f.passes)
 	for _, code := range passed {
 		f.passes[code] = 1
 	}
 	return ok, nil
-}
-
-// keepCodes returns the rows whose dictionary codes are marked in passes, using out as storage. ok is false if a code is out of range. The loop writes
-// every row and advances only past those that pass, because a branch would be mispredicted too often.
-func keepCodes(out, rows []int32, codes []uint32, passes []uint8) (kept []int32, ok bool) {
-	n := 0
-	for _, row := range rows {
-		code := codes[row]
-		if uint(code) >= uint(len(passes)) {
-			return nil, false
-		}
-		out[n] = row
-		n += int(passes[code])
-	}
-	return out[:n], true
 }

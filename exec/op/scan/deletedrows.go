@@ -80,7 +80,7 @@ func (p *columnarScan) liveRows() []int32 {
 	}
 	p.live = vec.Sized(p.live, r.batch)
 	live, bits, from, n := p.live, r.deleted.bits, r.batchBit(), 0
-	for row := range live { // without a branch, as in keepCodes
+	for row := range live { // without a branch, as in simd.Marked
 		bit := from + row
 		live[n] = int32(row)
 		n += int(^bits[bit>>3] >> (bit & 7) & 1)

@@ -3,6 +3,7 @@
 package simd
 
 import (
+	"math"
 	"unsafe"
 
 	"golang.org/x/sys/cpu"
@@ -48,6 +49,13 @@ func withinVectors[U Narrow](out []uint32, v []U, first, lo, width uint32) (done
 	return done, n
 }
 
+func markedVectors(out []int32, codes []uint32, first int32, marks []uint8) (done, n int) {
+	if inVectors(out) == 0 || len(marks) == 0 || cap(marks)-len(marks) < MarksSlack {
+		return 0, 0
+	}
+	return markedAVX2(&out[0], &codes[0], inVectors(out), &marks[0], &setBits, first, int32(min(len(marks)-1, math.MaxInt32)))
+}
+
 // setBits has the positions of the set bits of each byte, one in each byte of a word.
 var setBits = func() (table [256]uint64) {
 	for b := 1; b < len(table); b++ {
@@ -85,6 +93,11 @@ func divideAVX2(dst *float64, src *int32, n int, unit float64)
 
 //go:noescape
 func withinAVX2(out *uint32, v unsafe.Pointer, n, size int, table *[256]uint64, first, lo, width uint32) (kept int)
+
+// markedAVX2 stops before a vector with a code above last.
+//
+//go:noescape
+func markedAVX2(out *int32, codes *uint32, n int, marks *uint8, table *[256]uint64, first, last int32) (done, kept int)
 
 // maxAVX2 stores the vector of the maximums of size bytes of integers, which have form bytes each.
 //

@@ -114,6 +114,49 @@ done:
 	MOVQ AX, kept+56(FP)
 	RET
 
+// func markedAVX2(out *int32, codes *uint32, n int, marks *uint8, table *[256]uint64, first, last int32) (done, kept int)
+TEXT ·markedAVX2(SB), NOSPLIT, $0-64
+	MOVQ out+0(FP), DI
+	MOVQ codes+8(FP), SI
+	MOVQ n+16(FP), CX
+	MOVQ marks+24(FP), R9
+	MOVQ table+32(FP), R8
+	MOVL first+40(FP), AX
+	SPREAD(X1, Y1)
+	MOVL last+44(FP), AX
+	SPREAD(X3, Y3)
+	MOVL $8, AX
+	SPREAD(X4, Y4)
+	XORL AX, AX
+	XORL DX, DX
+
+loop:
+	VMOVDQU    (SI)(DX*4), Y2
+	VPMAXUD    Y3, Y2, Y5
+	VPCMPEQD   Y3, Y5, Y5
+	VMOVMSKPS  Y5, BX
+	CMPL       BX, $0xff
+	JNE        done
+	VPXOR      Y0, Y0, Y0
+	VPGATHERDD Y5, (R9)(Y2*1), Y0
+	VPSLLD     $31, Y0, Y0
+	VMOVMSKPS  Y0, BX
+	VPMOVZXBD  (R8)(BX*8), Y0
+	VPADDD     Y1, Y0, Y0
+	VMOVDQU    Y0, (DI)(AX*4)
+	POPCNTL    BX, BX
+	ADDQ       BX, AX
+	VPADDD     Y4, Y1, Y1
+	ADDQ       $8, DX
+	CMPQ       DX, CX
+	JLT        loop
+
+done:
+	VZEROUPPER
+	MOVQ DX, done+48(FP)
+	MOVQ AX, kept+56(FP)
+	RET
+
 #define MAX(form, OP, loop, next) \
 	CMPQ DX, $form             \
 	JNE  next                  \

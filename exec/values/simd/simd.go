@@ -64,6 +64,33 @@ func within[U Narrow](out []uint32, v []U, first, lo, width uint32) (n int) {
 	return n
 }
 
+// MarksSlack is the capacity beyond their length with which the marks of Marked are read faster.
+const MarksSlack = 3
+
+// Marked returns the rows for which marks[codes[row]] is 1 and not 0. The rows ascend. The result is a prefix of out,
+// which must be as long as rows. ok is false if one of their codes has no mark.
+func Marked(out, rows []int32, codes []uint32, marks []uint8) (kept []int32, ok bool) {
+	done, n := 0, 0
+	if last := len(rows) - 1; last >= 0 && int(rows[last]-rows[0]) == last {
+		done, n = markedVectors(out[:len(rows)], codes[rows[0]:][:len(rows)], rows[0], marks)
+	}
+	more, ok := marked(out[n:], rows[done:], codes, marks)
+	return out[:n+more], ok
+}
+
+// marked writes every row and advances only past those that pass, because a branch would be mispredicted too often.
+func marked(out, rows []int32, codes []uint32, marks []uint8) (n int, ok bool) {
+	for _, row := range rows {
+		code := codes[row]
+		if uint(code) >= uint(len(marks)) {
+			return 0, false
+		}
+		out[n] = row
+		n += int(marks[code])
+	}
+	return n, true
+}
+
 // Max returns the largest of v, or 0 if there is none.
 func Max[U uint8 | uint16](v []U) U {
 	done, most := maxVectors(v)

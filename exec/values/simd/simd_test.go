@@ -80,6 +80,32 @@ func TestWithin(t *testing.T) {
 	checkWithin[uint32](t)
 }
 
+func randomMarks(n int) (rows []int32, codes []uint32, marks []uint8) {
+	marks = random[uint8](3, 256+MarksSlack)[:256]
+	for i := range marks {
+		marks[i] &= 1
+	}
+	for i, code := range random[uint8](4, n) {
+		rows, codes = append(rows, int32(i)), append(codes, uint32(code))
+	}
+	return rows, codes, marks
+}
+
+func TestMarked(t *testing.T) {
+	for n := 1; n < 70; n++ {
+		rows, codes, marks := randomMarks(n)
+		rows = slices.DeleteFunc(rows[n/5:], func(row int32) bool { return n%3 == 0 && row == 20 })
+		want := slices.DeleteFunc(slices.Clone(rows), func(row int32) bool { return marks[codes[row]] == 0 })
+		if got, ok := Marked(make([]int32, n), rows, codes, marks); !ok || !slices.Equal(got, want) {
+			t.Errorf("%d rows: got %v, want %v", n, got, want)
+		}
+		codes[rows[len(rows)/2]] = 256 << (n % 24)
+		if _, ok := Marked(make([]int32, n), rows, codes, marks); ok {
+			t.Errorf("%d rows: a code without a mark is accepted", n)
+		}
+	}
+}
+
 func TestMax(t *testing.T) {
 	for n := 1; n < longest; n++ {
 		if a, b := random[uint8](1, n), random[uint16](1, n); Max(a) != slices.Max(a) || Max(b) != slices.Max(b) {
@@ -132,6 +158,9 @@ func BenchmarkKernels(b *testing.B) {
 	run("divide/portable", func() { divide(floats, ints, 10) })
 	run("within/vector", func() { Within(rows, short, 0, 5, 9000) })
 	run("within/portable", func() { within(rows, short, 0, 5, 9000) })
+	all, codes, marks := randomMarks(n)
+	run("marked/vector", func() { Marked(out, all, codes, marks) })
+	run("marked/portable", func() { marked(out, all, codes, marks) })
 	run("max/vector", func() { short[0] = Max(short) })
 	run("max/portable", func() { short[0] = largest(short) })
 	run("add/vector", func() { Add(out, ints, ints) })
