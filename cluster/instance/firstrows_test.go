@@ -1,16 +1,20 @@
 package instance_test
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 )
 
-// sortedTables returns a process with the same rows in the tables json and packed, in six files and tasks each.
+// sortedTables returns a process with the same rows in the tables json and packed, in six files each.
 func sortedTables(t *testing.T, slots int) process {
 	config := enginetest.Config(t.TempDir())
 	config.Slots = slots
@@ -22,14 +26,21 @@ func sortedTables(t *testing.T, slots int) process {
 		insert into json select i, if(i % 700 = 0, null, i * 7919 % 101), if(i = 1500, null, concat('a prefix ', i * 31 % 97)),
 			if(i % 601 = 0, double('NaN'), sin(i)), cast(date_add('1969-01-01', i) as timestamp), i div 300
 		from (select explode(sequence(1, 1799)) i) s;
-		insert into packed select * from json; set winnow.split.bytes=2000`)
+		insert into packed select * from json; set winnow.split.bytes=9000`)
+	files, err := filepath.Glob(filepath.Join(config.Warehouse, "*", "p=*", "*"))
+	for _, name := range files { // nothing is cached of new files
+		err = errors.Join(err, os.Chtimes(name, time.Time{}, time.Now().Add(-time.Minute)))
+	}
+	if err != nil || len(files) < 12 {
+		t.Fatalf("%d files: %v", len(files), err)
+	}
 	return p
 }
 
 // TestFirstRowsOfColumns compares ORDER BY and LIMIT with the start of the whole order.
 func TestFirstRowsOfColumns(t *testing.T) {
 	p, r := sortedTables(t, 2), rand.New(rand.NewPCG(1, 2))
-	p.do("set hive.query.results.cache.enabled=false; select * from json; select * from json")
+	p.do("set hive.query.results.cache.nontransactional.tables.enabled=false; select * from json; select * from json")
 	one := func(of ...string) string { return of[r.IntN(len(of))] }
 	for range 80 {
 		key, columns, further := one("n", "s", "f", "ts"), "*", ", id desc"
@@ -43,9 +54,12 @@ func TestFirstRowsOfColumns(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, _, err := enginetest.Rows(p.conn, fmt.Sprint(sql, " limit ", limit))
+		got, summary, err := enginetest.Rows(p.conn, fmt.Sprint(sql, " limit ", limit))
 		if want := strings.Join(strings.SplitAfter(all, "\n")[:limit], ""); err != nil || got != want {
 			t.Fatalf("%s limit %d: got\n%s\nwant\n%s%v", sql, limit, got, want, err)
+		}
+		if strings.Contains(sql, "json") && summary.Stats.GetFilesCached() == 0 {
+			t.Errorf("%s has not used the column cache", sql)
 		}
 	}
 }
@@ -53,11 +67,13 @@ func TestFirstRowsOfColumns(t *testing.T) {
 // TestBorrowedBound: tasks skip the rows that another has beaten, and such outputs are not reused without that task.
 func TestBorrowedBound(t *testing.T) {
 	p := sortedTables(t, 1)
-	for first, read := range []int64{299, 1500, 0} { // with the bound; for the fragment cache; from it
+	p.do("set winnow.split.bytes=6000")
+	for first, want := range []string{"1 299 0", "300 1500 0", "600 1200 4"} { // with the bound; for the fragment cache; from it
 		sql := "select id from packed order by id limit 1"
 		got, summary, err := enginetest.Rows(p.conn, sql)
-		if err != nil || got != fmt.Sprintln(max(1, 300*first)) || summary.Stats.GetRowsRead() != read {
-			t.Errorf("%s: %q from %d rows: %v", sql, got, summary.Stats.GetRowsRead(), err)
+		got = fmt.Sprint(strings.TrimSpace(got)+" ", summary.Stats.GetRowsRead(), summary.Stats.GetFilesReused())
+		if err != nil || got != want {
+			t.Errorf("the result, rows read and files reused are %s, want %s: %v", got, want, err)
 		}
 		p.do(fmt.Sprintf("alter table packed drop partition (p=%d)", first))
 	}
