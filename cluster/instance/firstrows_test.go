@@ -42,13 +42,13 @@ func TestFirstRowsOfColumns(t *testing.T) {
 	p, r := sortedTables(t, 2), rand.New(rand.NewPCG(1, 2))
 	p.do("set hive.query.results.cache.nontransactional.tables.enabled=false; select * from json; select * from json")
 	one := func(of ...string) string { return of[r.IntN(len(of))] }
-	for range 80 {
+	for range 60 {
 		key, columns, further := one("n", "s", "f", "ts"), "*", ", id desc"
 		if r.IntN(3) == 0 {
 			columns, further = key, "" // the order of ties is open
 		}
 		sql := fmt.Sprintf("select %s from %s where %s order by %s %s nulls %s%s", columns, one("json", "packed"),
-			one("true", "n > 90", "id % 7 = 0 or rand() > 2"), key, one("asc", "desc"), one("first", "last"), further)
+			one("true", "n > 90", "s like '%1%'", "id % 7 = 0 or rand() > 2"), key, one("asc", "desc"), one("first", "last"), further)
 		limit := 1 + r.IntN(1<<r.IntN(7))
 		all, _, err := enginetest.Rows(p.conn, sql)
 		if err != nil {

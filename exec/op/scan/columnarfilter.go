@@ -164,7 +164,8 @@ func (p *columnarScan) PushTopKey(column int, f op.TopKeyFilter, every bool) {
 // the newest ones of a log do.
 func (p *columnarScan) contenders(rows []int32) ([]int32, error) {
 	allReachSort := p.top.every && len(p.filters) == 0
-	if !allReachSort || len(p.want) < 2 || int64(len(rows))/2 <= p.top.filter.Limit() || !p.open.rows.IsLossless() {
+	isWide := len(p.want) >= shortlistColumns
+	if !allReachSort || !isWide || int64(len(rows))/2 <= p.top.filter.Limit() || !p.open.rows.IsLossless() {
 		return rows, nil
 	}
 	keys, err := p.array(p.top.column, rows)

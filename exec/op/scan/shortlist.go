@@ -45,7 +45,8 @@ func (s *scan) PushTopKey(column int, f op.TopKeyFilter, every bool) {
 	allReachSort := every && len(s.spec.Filters) == 0
 	checksAllRows := s.mayGainKeys() || s.mayWidenBesides(data)
 	paysOff := len(s.columns.need.Columns) >= shortlistColumns && f.Limit() <= shortlistLimit
-	if !plainKey || s.spec.Limit > 0 || s.bad.isError() || s.env.Plain {
+	needsAllRows := s.spec.Limit > 0 || s.bad.isError() || slices.ContainsFunc(s.filters, mayComplain)
+	if !plainKey || needsAllRows || s.env.Plain {
 		return
 	}
 	s.top = topKey{filter: f, column: column, every: every}

@@ -3,6 +3,7 @@ package sorting
 import (
 	"bytes"
 	"math"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/memory"
@@ -132,6 +133,9 @@ func rowsBefore(a arrow.Array, o vec.Order, bound arrow.Array, at int, ties bool
 				}
 			}
 			rows = append(rows, int32(from+i))
+		}
+		if from == 0 { // the other rows are probably alike
+			rows = slices.Grow(rows, len(rows)*(a.Len()/len(buf)))
 		}
 	}
 	return rows

@@ -20,6 +20,7 @@ type leaders struct {
 	partitions *hashtable.Table
 	keys       hashtable.Keys
 	best       []uint64 // first.Count for each partition, inverted so that 0 is a free place, the largest first
+	seen       int64    // rows
 	memory     op.Reservation
 
 	ids  []uint32
@@ -31,13 +32,20 @@ const (
 	maxLeadersBytes = 32 << 20
 )
 
-// newLeaders returns nil if they would not help.
-func newLeaders(env *op.Env, o Keys, first vec.First) *leaders {
-	ranksPartitions := first.Per > 0 && first.Per < len(o.Exprs) && first.Count > 0
-	if !ranksPartitions || first.Count > mostLeaders || slices.ContainsFunc(o.Exprs, expr.IsVolatile) {
-		return nil
+// startLeaders is called before a truncation, and reports whether it has made the leaders. They only cost time unless
+// rows lose, which a sort must have shown first.
+func (s *Sorter) startLeaders() bool {
+	first := s.first
+	ranksPartitions := first.Per > 0 && first.Per < len(s.keys.Exprs) && first.Count <= mostLeaders
+	rowsLose := (s.rows-s.kept)*uselessDrop >= s.rows
+	if s.hadLeaders || !ranksPartitions || !rowsLose || slices.ContainsFunc(s.keys.Exprs, expr.IsVolatile) {
+		return false
 	}
-	return &leaders{first: first, order: o.Orders[first.Per], partitions: hashtable.New(), memory: op.NewReservation(env.Budget)}
+	s.hadLeaders = true
+	s.leaders = &leaders{
+		first: first, order: s.keys.Orders[first.Per], partitions: hashtable.New(), memory: op.NewReservation(s.env.Budget),
+	}
+	return true
 }
 
 // unbeaten returns the rows that have not lost, given all their sort keys. Each row must be passed once as new, and may
@@ -53,6 +61,9 @@ func (l *leaders) unbeaten(cols []arrow.Array, areNew bool) []int32 {
 	l.best = l.best[:count*l.partitions.Len()]
 	l.memory.Add(l.partitions.Size() + 8*int64(cap(l.best)) - l.memory.Bytes())
 
+	if areNew {
+		l.seen += int64(n)
+	}
 	var buf [wordsAtOnce]uint64
 	kept := 0
 	for from := 0; from < n; from += len(buf) {
@@ -131,7 +142,7 @@ func (s *Sorter) survivors() []vec.Ref {
 	if len(refs) <= 2*len(s.leaders.best) {
 		return refs
 	}
-	if 2*int64(len(refs)) > s.added { // the words hardly tell the rows apart
+	if 2*int64(len(refs)) > s.leaders.seen { // the words hardly tell the rows apart
 		s.dropLeaders()
 	}
 	return s.sort()

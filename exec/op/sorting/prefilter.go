@@ -63,7 +63,11 @@ func (f *prefilter) fill(ctx context.Context) error {
 	for f.out == nil {
 		rec, err := f.Input.Next(ctx)
 		if f.ended = errors.Is(err, io.EOF); f.ended {
-			f.out = s.rowsOf(s.survivors())
+			if s.leaders == nil {
+				f.out = s.inMemory()
+			} else {
+				f.out = s.rowsOf(s.survivors())
+			}
 			break
 		}
 		if err != nil {

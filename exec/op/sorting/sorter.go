@@ -19,18 +19,18 @@ type Sorter struct {
 	first  vec.First
 	batch  op.BatchSize // of the rows whose keys are computed together
 
-	recs    []arrow.Record
-	columns [][]arrow.Array // the keys of each of recs
-	rows    int64
-	kept    int64     // the rows that the last truncation left
-	added   int64     // rows so far, also those that were dropped
-	ranked  int64     // rows when the bound was last set
-	borrows bool      // see Borrow
-	leaders *leaders  // nil: there are none
-	bound   *op.Bound // with a limit: a row with this key or a later one cannot be among the first
-	memory  op.Reservation
-	runs    runs
-	buf     vec.KeyBuffer
+	recs       []arrow.Record
+	columns    [][]arrow.Array // the keys of each of recs
+	rows       int64
+	kept       int64    // the rows that the last truncation left
+	ranked     int64    // rows when the bound was last set
+	borrows    bool     // see Borrow
+	leaders    *leaders // nil: there are none
+	hadLeaders bool
+	bound      *op.Bound // with a limit: a row with this key or a later one cannot be among the first
+	memory     op.Reservation
+	runs       runs
+	buf        vec.KeyBuffer
 }
 
 // NewSorter returns an empty sorter that keeps the first limit rows, or all rows if limit is 0.
@@ -43,7 +43,6 @@ func newSorter(env *op.Env, schema *arrow.Schema, o Keys, first vec.First) *Sort
 		o = Keys{[]expr.Expr{expr.Bool(true)}, []vec.Order{{}}} // all rows tie
 	}
 	s := &Sorter{env: env, schema: schema, keys: o, first: first, batch: op.NewBatchSize(env, o.Exprs), memory: op.NewReservation(env.Budget)}
-	s.leaders = newLeaders(env, o, first)
 	s.runs = runs{env: env, schema: schema, keys: o, limit: s.limit()}
 	return s
 }
@@ -68,7 +67,6 @@ func (s *Sorter) Add(ctx context.Context, rec arrow.Record) error {
 // addBatch adds the rows of rec that can still be in the result. It returns the size in bytes of the keys that it computed.
 func (s *Sorter) addBatch(rec arrow.Record) (int64, error) {
 	rec.Retain()
-	s.added += rec.NumRows()
 	if s.Bounded() {
 		var err error
 		if rec, err = s.belowBound(rec); rec == nil {
@@ -152,11 +150,12 @@ func (s *Sorter) truncate(ctx context.Context, refs []vec.Ref) error {
 	}
 	s.setBound(refs)
 	s.ranked = s.kept
+	areNew := s.startLeaders()
 	rows := s.rowsOf(refs)
 	defer rows.Close()
 	return op.Drain(ctx, rows, func(rec arrow.Record) error {
 		rec.Retain()
-		_, err := s.keep(rec, false)
+		_, err := s.keep(rec, areNew)
 		return err
 	})
 }
