@@ -205,6 +205,12 @@ type Gatherer interface {
 	Gather(folders []string)
 }
 
+// DirGatherer is like Gatherer for a DirLister.
+type DirGatherer interface {
+	// GatherDirs prepares calls of ListDir for folders of one depth.
+	GatherDirs(ctx context.Context, folders []string)
+}
+
 // Mover is a Store that can rename files and folders. In stores that cannot, such as S3, folders stay in place and files move by copying.
 type Mover interface {
 	// Move renames from to to, creating the parent folders. Its error is fs.ErrExist if to exists, fs.ErrNotExist if from does not.

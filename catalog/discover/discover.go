@@ -87,6 +87,7 @@ func (tr *Tree) all(ctx context.Context) (*Found, error) {
 		if tr.choose != nil && !level[0].Partition {
 			level = tr.choose(level)
 		}
+		tr.gather(ctx, level)
 		below := make([][]Node, len(level))
 		tr.skipped = ""
 		g, listing := errgroup.WithContext(ctx)
@@ -117,6 +118,23 @@ func (tr *Tree) all(ctx context.Context) (*Found, error) {
 	}
 	found.Partitions, found.Warnings = catalog.NewRegistry(found.Partitions).Parts(), tr.warnings
 	return found, nil
+}
+
+// gather lets the store list the folders of a level together, if they are too many to be listed at once.
+func (tr *Tree) gather(ctx context.Context, level []Node) {
+	var folders []string
+	for _, n := range level {
+		if !n.Partition && n.Projected == nil {
+			folders = append(folders, n.Location)
+		}
+	}
+	if len(folders) <= listings || tr.sparing {
+		return
+	}
+	store, _ := tr.set.Lister(folders[0]) // Children reports the error
+	if many, ok := store.(connectors.DirGatherer); ok {
+		many.GatherDirs(ctx, folders)
+	}
 }
 
 // mismatch returns a warning that the folders of t are not named after its partition column. The warning omits the value in the folder's name, which the

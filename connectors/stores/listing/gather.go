@@ -1,6 +1,8 @@
 package listing
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"slices"
 	"strings"
@@ -17,14 +19,7 @@ const listings = 256
 // Gather starts listing folders in the background, in anticipation of List calls for them. If one page of a listing covers several of the folders, they
 // are listed together, in a single listing that begins at the first of them. Other folders are listed one by one.
 func (s *Store) Gather(folders []string) {
-	var wanted []string
-	for _, f := range folders {
-		if t, _ := s.known(connectors.WithSlash(f)); t == nil {
-			wanted = append(wanted, connectors.WithSlash(f))
-		}
-	}
-	slices.Sort(wanted)
-	wanted = slices.Compact(wanted)
+	wanted := s.unknown(folders)
 	if len(wanted) < 2 {
 		return // List is just as fast for one folder
 	}
@@ -43,6 +38,58 @@ func (s *Store) Gather(folders []string) {
 			from = i
 		}
 	}
+}
+
+// unknown returns those of the folders that are not listed yet, in order and with their slashes.
+func (s *Store) unknown(folders []string) (wanted []string) {
+	for _, f := range folders {
+		if t, _ := s.known(connectors.WithSlash(f)); t == nil {
+			wanted = append(wanted, connectors.WithSlash(f))
+		}
+	}
+	slices.Sort(wanted)
+	return slices.Compact(wanted)
+}
+
+// GatherDirs implements connectors.DirGatherer. It requests one page for each run of folders that should fit in it.
+// Those that do not are left to ListDir, because most of what is in them may not be wanted. So are errors.
+func (s *Store) GatherDirs(ctx context.Context, folders []string) {
+	wanted := s.unknown(folders)
+	if len(wanted) == 0 {
+		return
+	}
+	size, _ := s.perPage(wanted[0])
+	var g errgroup.Group
+	g.SetLimit(listings)
+	for len(wanted) > 0 {
+		n := 1
+		for n < min(size, len(wanted)) && precedes(wanted[n-1], wanted[n]) {
+			n++
+		}
+		if together := wanted[:n]; n > 1 {
+			g.Go(func() error { return s.listInOnePage(ctx, together) })
+		}
+		wanted = wanted[n:]
+	}
+	g.Wait()
+}
+
+func (s *Store) listInOnePage(ctx context.Context, folders []string) error {
+	page, err := s.first(ctx, common(folders[0], folders[len(folders)-1]), folders[0])
+	if err != nil {
+		return err
+	}
+	charge(s.ctx, page.Objects)
+	r := run{folders: folders}
+	for range folders {
+		r.trees = append(r.trees, &tree{ready: make(chan struct{})})
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for i := range r.fill(page, nil) {
+		s.trees[folders[i]] = cmp.Or(s.trees[folders[i]], r.trees[i]) // a statement sees one listing of a folder
+	}
+	return nil
 }
 
 // precedes reports whether a is listed before b both in byte order and by a server that goes folder by folder. The

@@ -222,7 +222,8 @@ func (s *Store) level(ctx context.Context, dir string) ([]connectors.Object, err
 		objects, err := t.wait(ctx, dir)
 		return entries(objects, dir), err
 	}
-	fits, sampled := s.fits(dir)
+	perPage, sampled := s.perPage(dir)
+	fits := perPage > 0
 	type result struct {
 		objects []connectors.Object
 		err     error
@@ -280,13 +281,13 @@ func (s *Store) first(ctx context.Context, folder, after string) (connectors.Pag
 	return connectors.Page{Last: true}, nil
 }
 
-// fits reports whether everything below dir is likely to fit in one page. The estimate is based on s.sample, the first page of a parent folder's
-// listing. If that page covers several folders at the same depth as dir, dir is likely to fit. sampled is false if there is no such page for dir.
-func (s *Store) fits(dir string) (fits, sampled bool) {
+// perPage estimates how many folders of the same depth as dir fit in one page, with everything below them. It counts them in s.sample, the first page
+// of a parent folder's listing. sampled is false if there is no such page for dir.
+func (s *Store) perPage(dir string) (n int, sampled bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.of == "" || !strings.HasPrefix(dir, s.of) {
-		return false, false
+		return 0, false
 	}
 	depth := strings.Count(dir[len(s.of):], "/")
 	folders, last := 0, ""
@@ -305,7 +306,7 @@ func (s *Store) fits(dir string) (fits, sampled bool) {
 			folders++
 		}
 	}
-	return folders > 1, true
+	return max(0, folders-1), true // the last may go on
 }
 
 // entries returns the direct children of dir, given all objects below dir.

@@ -106,6 +106,9 @@ func TestSame(t *testing.T) {
 		looks := append([]string{"s3://b/t", "s3://b/t/a=1", "s3://b/t/a=2", "s3://b/none"}, folders...)
 		rnd.Shuffle(len(looks), func(i, j int) { looks[i], looks[j] = looks[j], looks[i] })
 		for i, p := range looks {
+			if i == len(looks)/4 {
+				s.GatherDirs(t.Context(), folders)
+			}
 			if i == len(looks)/2 {
 				s.Gather(folders)
 			}
@@ -144,6 +147,28 @@ func TestFewRequests(t *testing.T) {
 		}
 	}
 	if n := f.requests.Load(); n > 10 {
+		t.Errorf("%d requests", n)
+	}
+}
+
+func TestLevelsOfAYearInFewRequests(t *testing.T) {
+	f := &fake{size: 1000}
+	var days []string
+	for day := range 365 {
+		days = append(days, fmt.Sprintf("s3://b/t/d=%03d", day))
+		for hour := range 24 {
+			f.paths = append(f.paths, fmt.Sprintf("%s/h=%02d/a", days[day], hour))
+		}
+	}
+	s := Once(t.Context(), &connectors.Set{Stores: map[string]connectors.Store{"s3": f}}).Stores["s3"].(*Store)
+	gathered(s.ListDir(t.Context(), "s3://b/t"))
+	s.GatherDirs(t.Context(), days)
+	for _, day := range days {
+		if got := gathered(s.ListDir(t.Context(), day)); len(got) != 24 {
+			t.Fatalf("%s: %q", day, got)
+		}
+	}
+	if n := f.requests.Load(); n > 11 {
 		t.Errorf("%d requests", n)
 	}
 }

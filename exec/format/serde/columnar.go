@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/winnowdb/winnow/exec/format/columnar"
 	"github.com/winnowdb/winnow/exec/format/orc"
@@ -14,8 +15,13 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Columnars returns the formats whose files have typed columns instead of text records.
-func Columnars() []*columnar.Format { return []*columnar.Format{parquet.Columnar(), orc.Columnar()} }
+// Columnars returns the formats whose files have typed columns instead of text records. Callers share them, since a
+// listing asks for each file.
+func Columnars() []*columnar.Format { return columnars() }
+
+var columnars = sync.OnceValue(func() []*columnar.Format {
+	return []*columnar.Format{parquet.Columnar(), orc.Columnar()}
+})
 
 // DefaultColumnar returns the format that winnow chooses, or recommends, where text would lose values.
 func DefaultColumnar() *columnar.Format { return parquet.Columnar() }
