@@ -54,7 +54,7 @@ type Index struct {
 	mu       sync.Mutex
 	unlisted error               // why the folder cannot be listed
 	segments map[Kind][]*segment // nil before the listing
-	probed   int                 // the segments whose filters were tested
+	first    *segment            // whose filters were tested first
 	warnings warning.List
 	writer
 }
@@ -175,6 +175,20 @@ func (f filter) MayHave(hash uint64) bool {
 	return f.segment.mayHave(f.entry, hash)
 }
 
+// Expect implements summary.Filter.
+func (f filter) Expect(hash uint64) {
+	s := f.segment
+	s.index.mu.Lock()
+	defer s.index.mu.Unlock()
+	if len(s.expected) < mostExpected && !slices.Contains(s.expected, hash) {
+		s.expected = append(s.expected, hash)
+		go s.prefetch(hash)
+	}
+}
+
+// mostExpected limits the requests that Expect makes for one segment.
+const mostExpected = 32
+
 // hashesAhead is the number of hashes that are read ahead. Nearly all files fail the first two.
 const hashesAhead = 2
 
@@ -190,13 +204,10 @@ func (x *Index) prepareProbe(s *segment, hash uint64) {
 			}
 		}
 	}
-	if s.probed == nil {
-		s.probed = map[uint64]bool{}
-		x.probed++
-	}
-	if x.probed > 1 && len(s.probed) < hashesAhead && !s.probed[hash] {
-		s.probed[hash] = true
-		s.ahead(func(next *segment) { _, _ = next.stripe(hash) }) // its own probe gets the error
+	x.first = cmp.Or(x.first, s)
+	if s != x.first && len(s.probed) < hashesAhead && !slices.Contains(s.probed, hash) {
+		s.probed = append(s.probed, hash)
+		s.ahead(func(next *segment) { next.prefetch(hash) })
 	}
 }
 

@@ -21,10 +21,11 @@ type segment struct {
 	directory func() (*directory, error)
 	stripes   sync.Map // of func() (*stripe, error), by number
 
-	opened bool
-	places map[diskcache.Member]int // of its entries; nil if it cannot be read
-	used   []bool                   // by entry: a listed file has needed it
-	probed map[uint64]bool          // the hashes for which the next segments were read ahead
+	opened   bool
+	places   map[diskcache.Member]int // of its entries; nil if it cannot be read
+	used     []bool                   // by entry: a listed file has needed it
+	expected []uint64                 // see filter.Expect
+	probed   []uint64                 // the hashes for which the next segments were read ahead
 }
 
 // stripe is a stripe in memory.
@@ -106,6 +107,13 @@ func (s *segment) stripe(hash uint64) (*stripe, error) {
 		}))
 	}
 	return read.(func() (*stripe, error))()
+}
+
+// prefetch reads the stripe that has a hash, if there is room. An error is kept for the probe.
+func (s *segment) prefetch(hash uint64) {
+	if s.index.held.Load() < s.index.room {
+		_, _ = s.stripe(hash)
+	}
 }
 
 func (s *segment) readStripe(r io.Reader, d *directory, k int) (*stripe, error) {

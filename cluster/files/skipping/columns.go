@@ -37,9 +37,10 @@ type column struct {
 	inputs  []*winnowpb.ScanColumn // of a computed time
 	value   expr.Expr              // of a computed time, as filters have it; nil: they do not
 
-	used   bounds.Need // the summaries that are looked up
-	wanted bounds.Need // those of them that tasks build if they are missing
-	sums   map[bounds.Need][sha256.Size]byte
+	used    bounds.Need // the summaries that are looked up
+	decides bool        // they can exclude files from this scan
+	wanted  bounds.Need // those of them that tasks build if they are missing
+	sums    map[bounds.Need][sha256.Size]byte
 }
 
 func outputColumns(n *winnowpb.Node) ([]*column, error) {

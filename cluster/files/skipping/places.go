@@ -109,7 +109,8 @@ func (z *zones) cached(c *column, need bounds.Need, i int) (found stored, _ disk
 // indexed returns a summary of file range i from the shared index.
 func (z *zones) indexed(c *column, need bounds.Need, i int) (found stored, ok bool) {
 	f := z.files[i]
-	if z.s.index == nil || f.Pack == 0 || c.used&need == 0 {
+	isWorthRequests := c.used&need != 0 && (c.decides || z.s.analyze)
+	if z.s.index == nil || f.Pack == 0 || !isWorthRequests {
 		return found, false
 	}
 	for _, m := range z.s.members(f) {

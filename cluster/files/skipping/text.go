@@ -24,7 +24,7 @@ import (
 func (s *Scan) addText(id scan.Identity) {
 	ofText := func(what []byte) *column {
 		sum := sha256.Sum256(fmt.Append(what, " text ", unicode.Version))
-		return &column{used: bounds.Words, sums: map[bounds.Need][sha256.Size]byte{bounds.Words: sum}}
+		return &column{used: bounds.Words, decides: true, sums: map[bounds.Need][sha256.Size]byte{bounds.Words: sum}}
 	}
 	if serde.ReadsVerbatim(s.spec.Format, s.spec.Properties) {
 		s.verbatim = ofText(nil)

@@ -12,7 +12,11 @@ const (
 )
 
 // Filter is a Bloom filter, which need not be in memory.
-type Filter interface{ MayHave(hash uint64) bool }
+type Filter interface {
+	MayHave(hash uint64) bool
+	// Expect announces a call of MayHave, so that several blocks can be fetched at once.
+	Expect(hash uint64)
+}
 
 // Bloom is a Bloom filter of hashes. A hash sets eight bits, all in one block, so a lookup reads one CPU cache line. A filter without blocks excludes
 // nothing.
@@ -56,6 +60,28 @@ func (f Bloom) MayHave(h uint64) bool {
 	p, le := f.block(h), binary.LittleEndian
 	a, b, c, d := masks(h)
 	return a&^le.Uint64(p[0:])|b&^le.Uint64(p[8:])|c&^le.Uint64(p[16:])|d&^le.Uint64(p[24:]) == 0
+}
+
+// Expect implements Filter.
+func (Bloom) Expect(uint64) {}
+
+// mayHaveAll reports whether f may have each hash. Chance rarely lets two pass, so the others are then fetched together.
+func mayHaveAll(f Filter, hashes []uint64) bool {
+	for i, h := range hashes {
+		if i == 2 {
+			expect(f, hashes[i:])
+		}
+		if !f.MayHave(h) {
+			return false
+		}
+	}
+	return true
+}
+
+func expect(f Filter, hashes []uint64) {
+	for _, h := range hashes {
+		f.Expect(h)
+	}
 }
 
 // halved returns a filter that contains the same hashes as f in half as many blocks. It overwrites f, which must have an even number of blocks.

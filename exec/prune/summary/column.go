@@ -44,12 +44,13 @@ func Column(t arrow.DataType, ranges int, extent func(i int) []byte, filter func
 			asked = values
 			hashes, hashed = hashesOf(values)
 		}
-		return !hashed || slices.ContainsFunc(hashes, filter(bounds.Values, i).MayHave)
+		f := filter(bounds.Values, i)
+		expect(f, hashes)
+		return !hashed || slices.ContainsFunc(hashes, f.MayHave)
 	}
 	c.HasWords = func(i int, sought []words.Sought) bool {
 		f := filter(bounds.Words, i)
-		isAbsent := func(h uint64) bool { return !f.MayHave(h) }
-		return slices.ContainsFunc(sought, func(s words.Sought) bool { return !slices.ContainsFunc(s.Words, isAbsent) })
+		return slices.ContainsFunc(sought, func(s words.Sought) bool { return mayHaveAll(f, s.Words) })
 	}
 	return c
 }

@@ -45,6 +45,9 @@ func IsRegular(f Filter) bool { return !f.MayHave(irregular) }
 
 // TextMayHave reports whether the text with the filter f may yield one of the sought strings by the given change.
 func TextMayHave(f Filter, sought []words.Sought, change words.Change) bool {
-	isAbsent := func(t words.Term) bool { return t.Survives >= change && !f.MayHave(t.Hash) }
-	return slices.ContainsFunc(sought, func(s words.Sought) bool { return !slices.ContainsFunc(s.Terms, isAbsent) })
+	for _, s := range sought {
+		terms := s.Terms[change]
+		expect(f, terms[:min(1, len(terms))])
+	}
+	return slices.ContainsFunc(sought, func(s words.Sought) bool { return mayHaveAll(f, s.Terms[change]) })
 }

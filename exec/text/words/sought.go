@@ -15,14 +15,8 @@ const (
 // Sought is what each string that meets a condition contains.
 type Sought struct {
 	Words []uint64 // the hashes of its words
-	Terms []Term   // the most selective first
-}
-
-// Term is a term of a sought string.
-type Term struct {
-	Hash uint64
-	// Survives is the greatest change between a record and the string after which the record must still have the term.
-	Survives Change
+	// Terms has, for each Change, the hashes that the record of such a string has, the most selective first.
+	Terms [Reprinted + 1][]uint64
 }
 
 // Change says how far a string can differ from the text of its record.
@@ -53,17 +47,25 @@ func InPieces(pieces ...string) Sought {
 
 func sought(all []string, addresses []uint64, survives Change) (s Sought) {
 	for _, h := range addresses {
-		s.Terms = append(s.Terms, Term{h, survives})
+		s.addTerm(h, survives)
 	}
 	slices.SortStableFunc(all, func(a, b string) int { return len(b) - len(a) })
 	for _, word := range all {
 		s.Words = append(s.Words, Hash(word))
 		if isOctet := len(addresses) > 0 && len(word) <= 3 && mayBeNumber(word); !isOctet {
-			s.Terms = append(s.Terms, Term{Hash(word), min(survives, survivedBy(word))})
+			s.addTerm(Hash(word), min(survives, survivedBy(word)))
 		}
 	}
-	s.Terms = s.Terms[:min(len(s.Terms), mostTerms)]
 	return s
+}
+
+// addTerm adds a term that the record still has after any change up to the given one.
+func (s *Sought) addTerm(hash uint64, survives Change) {
+	for change := range survives + 1 {
+		if len(s.Terms[change]) < mostTerms {
+			s.Terms[change] = append(s.Terms[change], hash)
+		}
+	}
 }
 
 func survivedBy(word string) Change {

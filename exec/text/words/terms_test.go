@@ -30,8 +30,8 @@ func TestTextHasTheTermsOfItsSubstrings(t *testing.T) {
 			from := rnd.IntN(len(text) + 1)
 			to := min(len(text), from+rnd.IntN(120))
 			part := string(text[from:to])
-			isAbsent := func(term Term) bool { return !slices.Contains(terms, term.Hash) }
-			if slices.ContainsFunc(InPieces(Whole(part, from > 0, to < len(text))).Terms, isAbsent) {
+			isAbsent := func(term uint64) bool { return !slices.Contains(terms, term) }
+			if slices.ContainsFunc(InPieces(Whole(part, from > 0, to < len(text))).Terms[Unchanged], isAbsent) {
 				t.Fatalf("%q lacks a term of %q", stored, part)
 			}
 		}
