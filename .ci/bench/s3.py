@@ -1,4 +1,4 @@
-"""The tables about S3: winnow and four peers over text in an S3 server with latency, and the CPU time of `select 1`."""
+"""The tables about S3: winnow and four peers over text and Parquet in an S3 server with latency, and the CPU time of `select 1`."""
 
 import collections
 import concurrent.futures
@@ -20,12 +20,14 @@ COUNT = "select status, count(*) from t group by status"
 FILTER = "select status, count(*), sum(n) from t where ms >= 200 group by status"
 # A file consists of blocks of lines. threads is the setting for chDB, DuckDB and DataFusion, whose threads each wait for one or two objects.
 # It was chosen for each case after runs with 2 to 256 threads. With 256, DuckDB and DataFusion are faster still in the case "small".
-Case = collections.namedtuple("Case", "bucket delay sql files blocks lines gz threads")
+Case = collections.namedtuple("Case", "bucket delay sql files blocks lines gz threads parquet", defaults=[False])
 CASES = {
     "small": Case("small", "50ms", COUNT, 5000, 1, 68, False, 128),
     "hours": Case("hours", "20ms", FILTER, 720, 1, 13500, True, 16),
     "one": Case("one", "20ms", FILTER, 1, 120, 13500, True, 2),
     "local": Case("hours", None, FILTER, 720, 1, 13500, True, 0),
+    "parquet-small": Case("parquet-small", "20ms", FILTER, 720, 1, 4000, False, 64, True),
+    "parquet-large": Case("parquet-large", "20ms", FILTER, 4, 30, 122880, False, 64, True),
 }
 AGENTS = [
     "Mozilla/5.0 (Windows NT 10.0; Win64; x64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/124.0 Safari/537.36",
@@ -54,12 +56,18 @@ def block(lines):
     ]
 
 
-def generate(data, case):
+def generate(data, case, python):
     """Writes the files of a case, once."""
     folder = f"{data}/{case.bucket}"
     if os.path.exists(folder):
         return
     text = "".join("\t".join(row) + "\n" for row in block(case.lines)).encode()
+
+    if case.parquet:
+        job = {"folder": folder + ".new", "case": case._asdict(), "columns": COLUMNS, "text": text.decode().replace("#####", "0")}
+        subprocess.run([python, workload.HERE / "peers/s3_parquet.py"], input=json.dumps(job), text=True, check=True)
+        os.rename(folder + ".new", folder)
+        return
 
     def write(i):
         per = -(-case.files // 720)  # Files for each hour.
@@ -91,9 +99,10 @@ class Bench:
         self.env = workload.s3_environment(self.url, args.scratch)
         self.shell = [args.binary, "sql", "-q", "--format", "csv", "--no-header", "--warehouse", f"{args.scratch}/{name}"]
         location = f"s3://{self.case.bucket}/" if self.case.delay else f"{args.data}/{self.case.bucket}"
+        form = "stored as parquet" if self.case.parquet else "row format delimited fields terminated by '\t'"
         ddl = (
-            f"create external table t ({COLUMNS}) partitioned by (day string, hour string) row format delimited "
-            f"fields terminated by '\t' location '{location}' tblproperties ('winnow.partitions'='path')"
+            f"create external table t ({COLUMNS}) partitioned by (day string, hour string) {form} "
+            f"location '{location}' tblproperties ('winnow.partitions'='path')"
         )
         subprocess.run([*self.shell, "-e", ddl], env=self.env, check=True)
         self.requests = timing.s3_requests(self.url)
@@ -181,11 +190,12 @@ def compare_startup(args):
 def run(args):
     names = workload.select(["small"] if args.size == "small" else CASES, args.only)
     for name in names:
-        generate(args.data, CASES[name])
+        generate(args.data, CASES[name], args.peers)
     with contextlib.ExitStack() as stack:
         benches = {name: Bench(args, stack, name) for name in names}
         right = compare_peers(benches, args.rounds)
         if "hours" in benches and "local" in benches:
             compare_disk_cache(args, benches["hours"], benches["local"])
-    compare_startup(args)
+    if not args.only:
+        compare_startup(args)
     return right

@@ -10,7 +10,7 @@ import time
 from types import SimpleNamespace
 
 
-def pairs(columns):
+def pairs(columns: str) -> list[list[str]]:
     return [column.split() for column in columns.split(", ")]
 
 
@@ -19,8 +19,10 @@ def polars(case, url, columns):
 
     login = {"aws_endpoint_url": url, "aws_allow_http": "true", "aws_region": "us-east-1", "aws_access_key_id": "x", "aws_secret_access_key": "x"}
 
-    def query():
-        t = pl.scan_csv(
+    def scan():
+        if case.parquet:
+            return pl.scan_parquet(f"s3://{case.bucket}/", storage_options=login, hive_partitioning=False)
+        return pl.scan_csv(
             f"s3://{case.bucket}/",
             has_header=False,
             separator="\t",
@@ -28,16 +30,16 @@ def polars(case, url, columns):
             storage_options=login,
             schema={name: pl.Int32 if kind == "int" else pl.String for name, kind in pairs(columns)},
         )
-        return pl.SQLContext(t=t).execute(case.sql).collect(engine="streaming").rows()
 
-    return query
+    return lambda: pl.SQLContext(t=scan()).execute(case.sql).collect(engine="streaming").rows()
 
 
 def chdb(case, url, columns):
     import chdb
 
     con = chdb.connect(":memory:")
-    t = f"s3('{url}/{case.bucket}/**', 'x', 'x', 'TSV', '{columns.replace('string', 'String')}')"
+    form = "Parquet" if case.parquet else "TSV"
+    t = f"s3('{url}/{case.bucket}/**', 'x', 'x', '{form}', '{columns.replace('string', 'String')}')"
     settings = f" settings max_threads = {case.threads}, input_format_tsv_detect_header = 0, use_hive_partitioning = 0"
     return lambda: json.loads(con.query(case.sql.replace("from t", "from " + t) + settings, "JSONCompact").bytes())["data"]
 
@@ -53,6 +55,8 @@ def duckdb(case, url, columns):
         f"read_csv('s3://{case.bucket}/**', auto_detect = false, delim = '\t', quote = '', escape = '', new_line = '\\n', "
         f"hive_partitioning = false, compression = '{'gzip' if case.gz else 'none'}', columns = {dict(pairs(columns))})"
     )
+    if case.parquet:
+        t = f"read_parquet('s3://{case.bucket}/**', hive_partitioning = false)"
     return lambda: con.execute(case.sql.replace("from t", "from " + t)).fetchall()
 
 
@@ -63,12 +67,14 @@ def datafusion(case, url, columns):
     context = datafusion.SessionContext(datafusion.SessionConfig().with_target_partitions(case.threads))
     store = AmazonS3(bucket_name=case.bucket, region="us-east-1", access_key_id="x", secret_access_key="x", endpoint=url, allow_http=True)
     context.register_object_store("s3://", store, None)
+    options = (
+        "options ('format.has_header' 'false', 'format.delimiter' '\t', 'format.quote' '\x02', "
+        f"'format.compression' '{'gzip' if case.gz else 'uncompressed'}')"
+    )
+    form = "parquet" if case.parquet else "csv " + options
 
     def query():
-        context.sql(
-            f"create external table t ({columns}) stored as csv location 's3://{case.bucket}/' options ('format.has_header' 'false', "
-            f"'format.delimiter' '\t', 'format.quote' '\x02', 'format.compression' '{'gzip' if case.gz else 'uncompressed'}')"
-        )
+        context.sql(f"create external table t ({columns}) stored as {form} location 's3://{case.bucket}/'")
         return [tuple(row.values()) for row in context.sql(case.sql).to_pylist()]
 
     return query
