@@ -123,6 +123,8 @@ func (q *Query) ended(a *attempt, r result) {
 	if r.err != nil && diag.KindOf(r.err) != diag.BadFile {
 		if q.tasks.Err() != nil {
 			q.q.close()
+			// The query has ended early, as with a LIMIT, but these bytes were downloaded.
+			defer q.note(func(p *Progress) { p.Stats.BytesRead += r.stats.GetBytesRead() })
 		}
 		b, err := q.blame(a.taker, r)
 		q.q.lose(a, b, err)

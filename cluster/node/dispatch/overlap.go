@@ -1,8 +1,6 @@
 package dispatch
 
 import (
-	"math"
-
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -12,25 +10,29 @@ import (
 const (
 	// leastOverlap is the number of further tasks on a worker with fewer slots than that.
 	leastOverlap = 14
-	// overlapBytes is how much of the query's memory limit it takes to allow one further task.
-	overlapBytes = 64 << 20
+	// A further task takes this much of the query's memory limit, and more for each column. Wide scans gain little,
+	// because their tasks wait for a small part of their time.
+	overlapBytes       = 64 << 20
+	overlapColumnBytes = 16 << 20
 )
 
-// mayOverlap reports whether all tasks of a scan are needed, and hold little while they wait.
-func (q *Query) mayOverlap(s *stageState, scan *winnowpb.Scan) bool {
+// overlapOf returns how many further tasks a scan can afford. They must all be needed, and hold little while they wait.
+func (q *Query) overlapOf(s *stageState, scan *winnowpb.Scan) int {
 	mayStop := s.Limited || scan.Limit > 0
 	holdsMuch := s.Root.GetWrite() != nil || q.leastTaskBytes(s) > 0 || callsOutside(s.Root)
-	return !mayStop && !holdsMuch
+	if mayStop || holdsMuch {
+		return 0
+	}
+	if q.cfg.MemoryBytes == 0 {
+		return leastOverlap
+	}
+	return int(q.cfg.MemoryBytes / (overlapBytes + overlapColumnBytes*int64(len(scan.Columns))))
 }
 
-// overlap lets further tasks of s begin, within the query's memory limit, which is 0 if there is none.
-func (q *queue) overlap(s *stageState, memory int64) {
+func (q *queue) setOverlap(s *stageState, tasks int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	s.overlap = math.MaxInt
-	if memory > 0 {
-		s.overlap = int(memory / overlapBytes)
-	}
+	s.overlap = tasks
 }
 
 // hasRoom reports whether t can take another task of s.

@@ -13,16 +13,16 @@ import (
 
 // taskMaker turns the splits of one scan into tasks while the listing continues.
 type taskMaker struct {
-	q        *Query
-	stage    *stageState
-	src      *winnowpb.ScanSource
-	skip     *skipping.Scan
-	balance  *balance
-	listing  splits.Listing
-	ahead    bool   // what the tasks read is announced before they begin
-	overlaps bool   // tasks that wait for their store may outnumber the slots
-	least    int64  // see leastTaskBytes
-	index    uint32 // of the next task
+	q       *Query
+	stage   *stageState
+	src     *winnowpb.ScanSource
+	skip    *skipping.Scan
+	balance *balance
+	listing splits.Listing
+	ahead   bool   // what the tasks read is announced before they begin
+	overlap int    // see overlapOf
+	least   int64  // see leastTaskBytes
+	index   uint32 // of the next task
 
 	open load
 	held []load // their sizes depend on how much more is listed
@@ -148,8 +148,8 @@ func (m *taskMaker) queue(ctx context.Context, it *taskState) {
 	bytes := splits.StoredBytes(it.splits...)
 	m.q.note(func(p *Progress) { p.BytesTotal += bytes })
 	node := wire.ScanNode(m.stage.Stage, m.src)
-	if m.overlaps && scan.PlansReads(m.q.cfg.Set, node.GetScan(), it.splits[0]) {
-		m.q.q.overlap(m.stage, m.q.cfg.MemoryBytes)
+	if m.overlap > 0 && scan.PlansReads(m.q.cfg.Set, node.GetScan(), it.splits[0]) {
+		m.q.q.setOverlap(m.stage, m.overlap)
 	}
 	if m.ahead {
 		ctx, it.endExpecting = context.WithCancel(ctx)

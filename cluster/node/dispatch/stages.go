@@ -49,7 +49,7 @@ func (q *Query) scanTasks(ctx context.Context, s *stageState) error {
 		spec := wire.ScanNode(s.Stage, src).GetScan()
 		m := &taskMaker{
 			q: q, stage: s, src: src, skip: skip, balance: common.forScan(src, spec),
-			ahead: q.readsAll(s, spec), overlaps: q.mayOverlap(s, spec), least: q.leastTaskBytes(s), index: index,
+			ahead: q.readsAll(s, spec), overlap: q.overlapOf(s, spec), least: q.leastTaskBytes(s), index: index,
 		}
 		out := make(chan *winnowpb.Split, 64)
 		g, gctx := errgroup.WithContext(ctx)

@@ -60,10 +60,11 @@ func (s *span) index(off int64) int {
 
 // Plan is the requests for sections that are needed together. They are sent, at the latest, when one of them is read.
 type Plan struct {
-	in              *Input
-	spans           []*span
-	mayStop         bool
-	requested, used bool
+	in        *Input
+	spans     []*span
+	mayStop   bool
+	requested bool
+	started   int // how many pieces of every span
 }
 
 // Plan prepares the requests for the sections of some columns of a remote file. It leaves out what the plans in beside
@@ -128,17 +129,18 @@ func (p *Plan) Request() {
 
 // reach returns the piece of s at which a reader has arrived. What is needed next no longer waits in the queue.
 func (p *Plan) reach(s *span, off int64) *piece {
-	if !p.used {
-		p.used = true
-		for _, other := range p.spans {
-			p.in.start(other.pieces[0])
-		}
-		p.Request()
-	}
+	const firstRows = 2 // pieces, for a dictionary and a page
 	i := s.index(off)
+	for ; p.started <= min(i, firstRows); p.started++ { // the other columns will need as much for these rows
+		for _, other := range p.spans {
+			if p.started < len(other.pieces) {
+				p.in.start(other.pieces[p.started])
+			}
+		}
+	}
+	p.Request()
 	p.in.start(s.pieces[i])
 	p.in.release(s.pieces[:i]...)
-	const firstRows = 2 // pieces, for a dictionary and a page
 	if goesOn := !p.mayStop || i >= firstRows; goesOn && i+1 < len(s.pieces) {
 		p.in.start(s.pieces[i+1])
 	}
@@ -146,7 +148,7 @@ func (p *Plan) reach(s *span, off int64) *piece {
 }
 
 // Wasted reports whether the plan has bytes of which none has been read.
-func (p *Plan) Wasted() bool { return !p.used && len(p.spans) > 0 }
+func (p *Plan) Wasted() bool { return p.started == 0 && len(p.spans) > 0 }
 
 // Close ends the requests and frees their memory.
 func (p *Plan) Close() {
