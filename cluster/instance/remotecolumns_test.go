@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"math/rand/v2"
 	"net/http"
 	"path"
 	"slices"
@@ -23,10 +24,12 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
 	"github.com/winnowdb/winnow/exec/format/columnar"
 	"github.com/winnowdb/winnow/exec/format/parquet"
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/proto/budget"
 )
 
 // grid is the shape of a file whose columns c0, c1 and so on have the numbers of the rows, in 8 bytes each.
@@ -259,4 +262,26 @@ func TestRemoteFileChangesAfterItsFooter(t *testing.T) {
 			r.t.Errorf("%q after %d requests: %v", rows, r.requests.Load(), err)
 		}
 	})
+}
+
+func TestRemoteColumnsWithoutMemory(t *testing.T) {
+	const size, total = 3 << 20, 32 << 20 // leaves room for one request
+	data := make([]byte, size)
+	rand.NewChaCha8([32]byte{}).Read(data)
+	enginetest.StartBucket(t).Put("a", data)
+	store := enginetest.Open(t, enginetest.Config(t.TempDir()), instance.Cluster{}).Set.Stores["s3"]
+	statement := budget.NewProcess(budget.Levels{Total: total}, nil).Statement(nil)
+	statement.Part(total).BoundBuffers()
+	in := columnar.NewInput(budget.NewContext(t.Context(), statement), store, connectors.Object{Path: "s3://b/a", Size: size}, nil)
+	sections := []columnar.Section{{From: 0, To: size / 2}, {From: size / 2, To: size}}
+	in.Plan([][]columnar.Section{sections}, nil, false).Request()
+	got := make([]byte, size)
+	for _, s := range slices.Backward(sections) {
+		if err := columnar.ReadAt(in, s.From, got[s.From:s.To]); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if in.Close(); !bytes.Equal(got, data) || in.Delivered() != size || statement.Peak() != 1<<20 {
+		t.Errorf("%d bytes were delivered with %d of memory, or are wrong", in.Delivered(), statement.Peak())
+	}
 }

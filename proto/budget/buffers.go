@@ -40,6 +40,7 @@ type Purpose int
 const (
 	Reading Purpose = iota
 	Prefetching
+	Fetching // of the columns of remote files
 	Uploading
 	Workbooks
 	purposes
@@ -57,6 +58,9 @@ const (
 	// A buffer of more than 1/hugePart of that memory is preceded by a garbage collection. The runtime would begin one
 	// only afterwards, and the buffer of the previous turn would still be there.
 	hugePart = 8
+	// Fetching has at most 1/fetchingPart of that memory. It comes before the pages that are decoded from it, which
+	// are larger and not optional.
+	fetchingPart = 32
 	// smallUse is the size up to which nobody waits.
 	smallUse = 4 << 20
 	// A turn passes on if its holder has not advanced for longestStall. It may be waiting for the one that is next.
@@ -69,7 +73,11 @@ func (b *Budget) BoundBuffers() {
 		return
 	}
 	for i := range b.statement.allowances {
-		b.statement.allowances[i].limit.Store(max(b.limit, leastAllowance))
+		limit := max(b.limit, leastAllowance)
+		if total := b.statement.process.levels.Total; Purpose(i) == Fetching && total > 0 {
+			limit = min(limit, total/fetchingPart)
+		}
+		b.statement.allowances[i].limit.Store(limit)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/budget"
 )
 
 // fetched is a part that belongs to the caller of Fetch. Open does not find it.
@@ -15,12 +16,14 @@ type fetched struct {
 // Fetch queues a request for r; see connectors.Expecter.
 func (q *Queue) Fetch(ctx context.Context, limit *Limit, r connectors.Range) connectors.Part {
 	s := &readPlan{limit: limit}
-	s.parts = append(s.parts, newPart(ctx, s, r.Object, r.Off, r.Len))
+	p := newPart(ctx, s, r.Object, r.Off, r.Len)
+	p.purpose = budget.Fetching
+	s.parts = append(s.parts, p)
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.single = append(q.single, s)
 	q.pump()
-	return fetched{q, s.parts[0]}
+	return fetched{q, p}
 }
 
 // Start implements connectors.Part.

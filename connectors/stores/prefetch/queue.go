@@ -74,12 +74,13 @@ type part struct {
 
 	begun, ended, opened, released bool // guarded by the queue's mu
 
-	memory *budget.Buffers // for buf
-	buf    []byte
-	mu     sync.Mutex
-	filled int
-	err    error
-	more   chan struct{} // holds a token when filled or err has changed
+	purpose budget.Purpose
+	memory  *budget.Buffers // for buf
+	buf     []byte
+	mu      sync.Mutex
+	filled  int
+	err     error
+	more    chan struct{} // holds a token when filled or err has changed
 }
 
 // Expect announces that the given ranges will be read soon, in this order. If few is set, the reader may stop early, so fewer parts are prefetched.
@@ -113,7 +114,7 @@ func (q *Queue) Expect(ctx context.Context, limit *Limit, ranges []connectors.Ra
 }
 
 func newPart(ctx context.Context, s *readPlan, o connectors.Object, off, n int64) *part {
-	p := &part{of: s, object: o, off: off, n: n, more: make(chan struct{}, 1)}
+	p := &part{of: s, object: o, off: off, n: n, purpose: budget.Prefetching, more: make(chan struct{}, 1)}
 	// The reader that opens the part may outlive the context that announced it.
 	p.ctx, p.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	return p
@@ -175,7 +176,7 @@ func (q *Queue) admit(p *part, must bool) bool {
 	if !p.of.limit.begin(must) {
 		return false
 	}
-	p.memory = budget.NewBuffers(p.ctx, budget.Prefetching)
+	p.memory = budget.NewBuffers(p.ctx, p.purpose)
 	if p.memory.Want("part", 1<<sizeClass(p.n)) {
 		return true
 	}
