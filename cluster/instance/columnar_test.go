@@ -3,6 +3,7 @@ package instance_test
 import (
 	"fmt"
 	"net/http"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -122,4 +123,33 @@ func TestAnswersFromFooters(t *testing.T) {
 	}
 	p.do("alter table plain change n n tinyint cascade; alter table packed change n n tinyint cascade")
 	check("select min(n), max(n), count(n) from %s", false)
+}
+
+// DuckDB wrote the file. For k from 0 to 79 it has n = k - 40, big = n * 10^10 and s = 'v' || k. The first of its two row
+// groups has the even k.
+func TestBloomFiltersSkipRowGroups(t *testing.T) {
+	file, err := filepath.Abs("testdata/bloom.parquet")
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := processIn(t, t.TempDir())
+	p.do(fmt.Sprintf(`set winnow.cache=false; create external table t like file '%s';
+		create external table changed (n bigint, big string, s varchar(2)) stored as parquet location '%[1]s'`, filepath.ToSlash(file)))
+	check := func(from string, count int, groups int64) {
+		t.Helper()
+		rows, summary, err := enginetest.Rows(p.conn, "select count(*) from "+from)
+		if read := summary.Stats.GetRowsRead(); err != nil || rows != fmt.Sprintln(count) || read != 2048*groups {
+			t.Errorf("%s: counted %q in %d rows: %v", from, rows, read, err)
+		}
+	}
+	for k := 5; k < 78; k += 7 {
+		check(fmt.Sprint("t where n = ", k-40), 52, 1)
+		check(fmt.Sprint("t where big = ", int64(k-40)*1e10), 52, 1)
+		check(fmt.Sprintf("t where s = 'v%d'", k), 52, 1)
+	}
+	check("t where s in ('v2x', 'v3x')", 0, 0)
+	check("t where n in (2, 3)", 104, 2)
+	check("t where n <> 2", 4096-52, 2)
+	check("changed where n = 2", 52, 2)
+	check("changed where s = 'v2'", 11*52, 2)
 }

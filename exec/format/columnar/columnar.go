@@ -31,6 +31,8 @@ type File interface {
 	GroupRows(g int) int64
 	// Bounds returns the statistics of column c in group g, in the type of c.
 	Bounds(g int, c Column, cast Cast) Bounds
+	// MayContain returns false if a Bloom filter shows that c has none of the values in group g. It makes small reads.
+	MayContain(src Source, g int, c Column, values arrow.Array) bool
 	// Distinct estimates the number of distinct values of c in the file. It returns 0 if that is unknown.
 	Distinct(c Column) int64
 

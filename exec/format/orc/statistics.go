@@ -51,6 +51,8 @@ func (f *file) Bounds(g int, c columnar.Column, cast columnar.Cast) columnar.Bou
 	return out
 }
 
+func (f *file) MayContain(columnar.Source, int, columnar.Column, arrow.Array) bool { return true }
+
 // nullsOf returns the number of NULLs, or -1. A writer that keeps no statistics also counts no values.
 func nullsOf(m message, rows int64) int64 {
 	nulls := rows - m.length(statsValues)

@@ -27,6 +27,8 @@ type chunkMeta struct {
 	oldMin, oldMax []byte // of writers that knew signed numbers only
 	nulls          int64  // -1: unknown
 	distinct       int64
+	inexact        bool  // the writer says that min or max is only a bound
+	bloomAt        int64 // 0: there is no Bloom filter
 }
 
 // cutRowGroups returns the row groups of a footer, and a copy of the footer without them.
@@ -119,6 +121,8 @@ func (m *chunkMeta) read(t *compact) {
 			m.dataAt = t.long()
 		case id == 11:
 			m.dictionaryAt = t.long()
+		case id == 14:
+			m.bloomAt = t.long()
 		default:
 			return false
 		}
@@ -135,6 +139,8 @@ func (m *chunkMeta) readStatistics(t *compact) {
 			m.nulls = t.long()
 		case id == 4 && kind == compactLong:
 			m.distinct = t.long()
+		case (id == 7 || id == 8) && kind == compactFalse:
+			m.inexact = true
 		case kind != compactBytes:
 			return false
 		case id == 1:

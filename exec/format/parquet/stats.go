@@ -39,7 +39,7 @@ func (f *File) Bounds(g int, c columnar.Column, cast columnar.Cast) columnar.Bou
 		out.Max = f.bound(n, c.Type, hi, cast)
 		// Old times can change their order with the calendar, which lacks some Julian leap days.
 		reordered := f.calendar().julianTimes && int8(lo[len(lo)-1]) < 0 && columnar.IsTimestamp(c.Type)
-		out.Exact = change == nil && ordered(n.col.PhysicalType()) && !reordered
+		out.Exact = change == nil && ordered(n.col.PhysicalType()) && !reordered && !m.inexact
 	}
 	return out
 }

@@ -34,7 +34,8 @@ func (p *columnarScan) mayHave(r *columnarRange, group int) bool {
 }
 
 // verdicts returns what the statistics of each row group tell about the conditions of the scan.
-func (p *columnarScan) verdicts(f columnar.File, groups []int) map[int]bounds.Verdict {
+func (p *columnarScan) verdicts(r *columnarRange) map[int]bounds.Verdict {
+	f, groups := r.file, r.groups
 	if len(p.written) == 0 {
 		return nil
 	}
@@ -48,6 +49,9 @@ func (p *columnarScan) verdicts(f columnar.File, groups []int) map[int]bounds.Ve
 		mayHideNaN = mayHideNaN || datatype.IsFloating(c.T)
 		if known[i] == nil {
 			known[i] = zonesOf(f, groups, p.want[i], c.T)
+			if !r.src.NeedsPlans() { // otherwise each lookup would be a round trip
+				known[i].Has = func(zone int, values arrow.Array) bool { return f.MayContain(r.src, groups[zone], p.want[i], values) }
+			}
 		}
 		return known[i]
 	}

@@ -70,7 +70,6 @@ func (p *columnarScan) openFooter(ctx context.Context, r *columnarRange) {
 		return
 	}
 	r.file, r.groups = f, f.Groups(r.rng.Offset, r.rng.Offset+r.rng.Length)
-	r.verdicts = p.verdicts(f, r.groups)
 	if r.src.NeedsPlans() && len(p.want) > 0 {
 		r.unplanned = r.groups
 	}
@@ -83,6 +82,7 @@ func (p *columnarScan) openFooter(ctx context.Context, r *columnarRange) {
 			p.requestTail(next)
 		}
 	}
+	r.verdicts = p.verdicts(r)
 }
 
 // leaveRange ends the requests for a range whose turn is over.
