@@ -49,14 +49,21 @@ func (l *lake) open(cluster instance.Cluster, onlyGlue bool) *instance.Engine {
 
 // row writes a data file with one row.
 func (l *lake) row(folder string, id int64) iceberg.File {
-	dir, name := l.t.TempDir(), fmt.Sprint("n", id)
-	enginetest.SortedRows(l.t, l.maker,
-		fmt.Sprintf("insert overwrite directory '%s' stored as parquet select %dL id, '%s' name", dir, id, name))
+	name := fmt.Sprint("n", id)
+	f := l.file(folder+"/"+name, fmt.Sprintf("%dL id, '%s' name", id, name))
+	f.Tens, f.From, f.To = id/10*10, name, name
+	return f
+}
+
+// file writes a Parquet file with one row of these columns.
+func (l *lake) file(key, columns string) iceberg.File {
+	dir := l.t.TempDir()
+	enginetest.SortedRows(l.t, l.maker, fmt.Sprintf("insert overwrite directory '%s' stored as parquet select %s", dir, columns))
 	written, err := filepath.Glob(dir + "/[^._]*")
 	l.Check(err)
 	data, err := os.ReadFile(written[0])
 	l.Check(err)
-	f := iceberg.File{Path: "s3://b/" + folder + "/" + name, Size: len(data), Rows: 1, Tens: id / 10 * 10, From: name, To: name}
+	f := iceberg.File{Path: "s3://b/" + key, Size: len(data), Rows: 1}
 	l.Put(f.Path, data)
 	return f
 }
@@ -316,4 +323,23 @@ func TestManifestsAreCached(t *testing.T) {
 	l.Commit(l.row("t/data", 12))
 	l.Commit(l.row("t/data", 21))
 	inNewProcess("", "40", 4)
+}
+
+func TestDataAndDeleteFilesTakeOneRequest(t *testing.T) {
+	l := newLake(t)
+	deletes := l.file("t/data/deletes", "'s3://b/t/data/n1' file_path, 0L pos")
+	deletes.Content = 1
+	l.publish(l.Commit(deletes))
+	var requests, bytes atomic.Int64
+	l.bucket.Before(func(_ http.ResponseWriter, r *http.Request) bool {
+		if key, isData := strings.CutPrefix(r.URL.Path, "/b/t/data/"); isData {
+			requests.Add(1)
+			bytes.Add(int64(len(l.bucket.Object("t/data/" + key))))
+		}
+		return false
+	})
+	reported := l.returns("select min(id), max(id), count(id) from hive.default.t", "2 | 11 | 2").Stats.GetBytesRead()
+	if requests.Load() != 4 || reported != bytes.Load() {
+		t.Errorf("%d requests for %d bytes, of which %d are reported", requests.Load(), bytes.Load(), reported)
+	}
 }

@@ -40,10 +40,13 @@ func (l *loop) help(p *Pool, do func(i int) error) {
 }
 
 // Parallel calls do for 0 to n-1 on all cores. It is for short work outside tasks, and panics if a call does.
-func Parallel(n int, do func(i int)) {
+func Parallel(n int, do func(i int)) { Concurrent(n, Cores(), do) }
+
+// Concurrent is Parallel with up to width calls at a time, for calls that mostly wait.
+func Concurrent(n, width int, do func(i int)) {
 	l := newLoop(n)
 	work := func() { l.work(nil, func(_ *Slot, i int) { do(i) }) }
-	for range min(n, Cores()) - 1 {
+	for range min(n, width) - 1 {
 		l.running.Go(work)
 	}
 	work()

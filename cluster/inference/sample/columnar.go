@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/format/columnar"
@@ -60,15 +59,10 @@ func openFooters(
 	ctx context.Context, format *columnar.Format, store connectors.Store, files []connectors.Object,
 ) ([]columnar.File, []error) {
 	opened, errs := make([]columnar.File, len(files)), make([]error, len(files))
-	var g errgroup.Group
-	g.SetLimit(max(16, slots.Cores())) // most of the time is waiting for the store
-	for i, o := range files {
-		g.Go(func() error {
-			opened[i], errs[i] = format.OpenObject(ctx, store, o)
-			return nil
-		})
-	}
-	g.Wait() // errs has the errors
+	const requests = 16
+	slots.Concurrent(len(files), max(requests, slots.Cores()), func(i int) {
+		opened[i], errs[i] = format.OpenObject(ctx, store, files[i])
+	})
 	return opened, errs
 }
 
