@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"math"
-	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -12,6 +11,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/exec/values/simd"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -135,9 +135,10 @@ func (s *minMax[T]) Update(groups []uint32, args []Vec) error {
 	return nil
 }
 
-func raiseIntegers[T ordered](best []T, seen []bool, groups []uint32, values []T) {
+func raiseIntegers[T integer](best []T, seen []bool, groups []uint32, values []T) {
 	if len(best) == 1 && len(values) > 0 {
-		best[0], seen[0] = max(best[0], slices.Max(values)), true
+		_, most := simd.Extremes(values)
+		best[0], seen[0] = max(best[0], most), true
 		return
 	}
 	seen = seen[:len(best)]
@@ -146,9 +147,10 @@ func raiseIntegers[T ordered](best []T, seen []bool, groups []uint32, values []T
 	}
 }
 
-func lowerIntegers[T ordered](best []T, seen []bool, groups []uint32, values []T) {
+func lowerIntegers[T integer](best []T, seen []bool, groups []uint32, values []T) {
 	if len(best) == 1 && len(values) > 0 {
-		best[0], seen[0] = min(best[0], slices.Min(values)), true
+		least, _ := simd.Extremes(values)
+		best[0], seen[0] = min(best[0], least), true
 		return
 	}
 	seen = seen[:len(best)]

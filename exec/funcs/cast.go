@@ -163,6 +163,21 @@ func castToInt[R integer](from, to arrow.DataType, bits int) Kernel {
 
 func convertIntegers[A, R integer](out []R, in []A) { simd.Convert(out, in, 0) }
 
+// smallToFloats is convertAll, with vector instructions for doubles.
+func smallToFloats[A int8 | int16 | int32, R floating](out []R, in []A) {
+	doubles, ok := any(out).([]float64)
+	if !ok {
+		convertAll(out, in)
+		return
+	}
+	ints, ok := any(in).([]int32)
+	if !ok {
+		ints = arrow.GetData[int32](arrow.GetBytes(doubles))[len(in):]
+		simd.Convert(ints, in, 0)
+	}
+	simd.Divide(doubles, ints, 1)
+}
+
 func convertAll[A, R realNumber](out []R, in []A) {
 	out = out[:len(in)]
 	for ; len(in) >= 8 && len(out) >= 8; in, out = in[8:], out[8:] { // the loop itself costs more than a conversion
@@ -207,11 +222,11 @@ func wholeOf(v decimal128.Num, scale int) (int64, bool) {
 func castToFloat[R floating](from, to arrow.DataType) Kernel {
 	switch from.ID() {
 	case arrow.INT8:
-		return mapAll(to, convertAll[int8, R])
+		return mapAll(to, smallToFloats[int8, R])
 	case arrow.INT16:
-		return mapAll(to, convertAll[int16, R])
+		return mapAll(to, smallToFloats[int16, R])
 	case arrow.INT32:
-		return mapAll(to, convertAll[int32, R])
+		return mapAll(to, smallToFloats[int32, R])
 	case arrow.INT64:
 		return mapAll(to, convertAll[int64, R])
 	case arrow.FLOAT32:

@@ -47,7 +47,7 @@ func nameSeed(name string) uint32 { return crc32.Checksum([]byte(name), castagno
 func blockSum(seed uint32, m Member, offset int64, data []byte) uint32 {
 	const odd = 0x9e3779b97f4a7c15
 	h := ((m.Name*odd+m.Version)*odd + uint64(offset)) * odd
-	return crc32.Update(seed^uint32(h>>32), castagnoli, data)
+	return crc32.Update(seed^uint32(h>>32), crc32.IEEETable, data) // Go computes this one with the widest vectors
 }
 
 // Entry is a cache entry that is open for reading. It holds a list of byte blocks for each of its members (see Member). It is not safe for concurrent

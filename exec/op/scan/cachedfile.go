@@ -26,6 +26,7 @@ func (s *scan) openCached(f *openFile) bool {
 	if c.found == nil {
 		return false
 	}
+	var dictionaries int64
 	for i, e := range s.cache.entries[:s.cache.records()] {
 		blocks := e.Blocks(Member(f.rng))
 		if err := s.unfiltered.parts[i].reader.Open(blocks, s.cols.Cols[i], c.found.Rows); err != nil {
@@ -33,6 +34,10 @@ func (s *scan) openCached(f *openFile) bool {
 			return false
 		}
 		s.cache.used.Add(blocks.Size())
+		dictionaries += s.unfiltered.parts[i].reader.Memory()
+	}
+	if dictionaries > largeBatch && !s.memory.Want("cached dictionaries", dictionaries) {
+		return false
 	}
 	f.cached, f.summarize = c, s.summaries.begin(f.rng, everySummary)
 	s.file = f

@@ -130,10 +130,13 @@ type answers struct {
 
 // answersTo tests the entries, unless test has so far been applied to only a few rows; n more are to be tested.
 func (t *texts) answersTo(test *Test, n int) *answers {
-	const entriesForRow = 16
+	const entriesForRow, mostTests = 16, 64
 	d := t.dictionary
 	at := slices.IndexFunc(d.answers, func(a answers) bool { return a.test == test })
 	if at < 0 {
+		if len(d.answers) == mostTests { // each new bound of a sort is another test
+			d.answers = nil
+		}
 		at, d.answers = len(d.answers), append(d.answers, answers{test: test})
 	}
 	a, size := &d.answers[at], d.len()

@@ -105,14 +105,11 @@ func likelyFactor(v []int64, lo uint64) uint64 {
 }
 
 // rangeOf returns the minimum of v, and the difference between its maximum and its minimum.
-func rangeOf[T signed](v []T) (lo, span uint64) {
+func rangeOf[T signed | simd.Narrow](v []T) (lo, span uint64) {
 	if len(v) == 0 {
 		return 0, 0
 	}
-	least, most := int64(v[0]), int64(v[0])
-	for _, x := range v {
-		least, most = min(least, int64(x)), max(most, int64(x))
-	}
+	least, most := simd.Extremes(v)
 	return uint64(least), uint64(most) - uint64(least)
 }
 
@@ -146,22 +143,15 @@ func appendSteps[T signed](dst []byte, v []T, lo, span uint64) []byte {
 	dst, steps, width := beginNumbers(dst, len(v), lo, 1, span)
 	switch width {
 	case 1:
-		subtract(steps, v, lo)
+		simd.Convert(steps, v, uint8(-lo))
 	case 2:
-		subtract(inBytes[uint16](steps), v, lo)
+		simd.Convert(inBytes[uint16](steps), v, uint16(-lo))
 	case 4:
-		subtract(inBytes[uint32](steps), v, lo)
+		simd.Convert(inBytes[uint32](steps), v, uint32(-lo))
 	case 8:
-		subtract(inBytes[uint64](steps), v, lo)
+		simd.Convert(inBytes[uint64](steps), v, -lo)
 	}
 	return dst
-}
-
-func subtract[U unsigned, T signed](steps []U, v []T, lo uint64) {
-	steps = steps[:len(v)]
-	for i, x := range v {
-		steps[i] = U(uint64(x) - lo)
-	}
 }
 
 // appendMultiples is like appendSteps, but divides the steps by factor. ok is false if x - lo is not a multiple of factor for some value x.

@@ -7,8 +7,6 @@ import (
 	"unsafe"
 
 	"github.com/klauspost/compress/s2"
-
-	"github.com/winnowdb/winnow/exec/values/simd"
 )
 
 // texts is the encoding of strings or binary values in a block. A byte says whether they are coded. Then follow either
@@ -119,13 +117,13 @@ func (t *texts) codesFit(n int) bool {
 	if p.base != 0 || p.factor != 1 || p.width > 2 {
 		return false
 	}
-	var largest int
+	var least, span uint64
 	if p.width == 2 {
-		largest = int(simd.Max(inBytes[uint16](p.steps)))
+		least, span = rangeOf(inBytes[uint16](p.steps))
 	} else {
-		largest = int(simd.Max(p.steps))
+		least, span = rangeOf(p.steps)
 	}
-	if largest >= d.len() {
+	if int(least+span) >= d.len() {
 		return false
 	}
 	size := n * d.longest

@@ -120,7 +120,7 @@ func (r *Reader) loadDictionaries() error {
 	r.block.dropDictionaries()
 	p := r.pieces[r.dictionaries]
 	size := int(p.to - p.from)
-	owner := r.like.buffer(r.like.Mem.Allocate(size + textSlack))
+	owner := r.like.buffer(r.like.Mem.Allocate(roomFor(size)))
 	defer owner.Release()
 	data, err := r.source.ReadInto(owner.Bytes()[:size], p.from)
 	if err != nil {
@@ -133,6 +133,24 @@ func (r *Reader) loadDictionaries() error {
 
 // HasNulls reports whether the loaded block may have any.
 func (r *Reader) HasNulls() bool { return r.block.valid != nil }
+
+// roomFor returns the memory for dictionaries of this size. Large ones get the same amount, so that they can reuse it.
+func roomFor(size int) int {
+	if size > fullBytes/4 {
+		return max(size+textSlack, fullBytes*5/4)
+	}
+	return size + textSlack
+}
+
+// Memory returns about the most bytes that the dictionaries of the open file take at a time.
+func (r *Reader) Memory() (n int64) {
+	for _, p := range r.pieces {
+		if p.rows == 0 {
+			n = max(n, int64(roomFor(int(p.to-p.from))))
+		}
+	}
+	return n
+}
 
 // Keep is like Condition.Keep for the loaded block. If ok is false, nothing was tested; the caller must then append the
 // values to a column and test them there.

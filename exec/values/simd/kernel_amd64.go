@@ -64,12 +64,19 @@ var setBits = func() (table [256]uint64) {
 	return table
 }()
 
-func maxVectors[U uint8 | uint16](v []U) (done int, most U) {
-	var lanes [vectorBytes]U
-	if done = inVectors(v); done > 0 {
-		maxAVX2(start(lanes[:]), start(v), done*sizeOf(v), sizeOf(v))
+func extremeVectors[T Signed | Narrow](v []T) (done int, least, most T) {
+	size := sizeOf(v)
+	if done = inVectors(v); done == 0 || size > 4 {
+		return 0, v[0], v[0]
 	}
-	return done, largest(lanes[:])
+	form := size
+	if isSigned := ^T(0) < 0; isSigned {
+		form = -size
+	}
+	var lanes [2 * vectorBytes]T
+	extremesAVX2(start(lanes[:]), start(v), done*size, form)
+	least, most = extremes(lanes[:len(lanes)/size], v[0], v[0])
+	return done, least, most
 }
 
 func addVectors[T Signed](out, a, b []T, subtracts bool) (done int, ok bool) {
@@ -99,10 +106,10 @@ func withinAVX2(out *uint32, v unsafe.Pointer, n, size int, table *[256]uint64, 
 //go:noescape
 func markedAVX2(out *int32, codes *uint32, n int, marks *uint8, table *[256]uint64, first, last int32) (done, kept int)
 
-// maxAVX2 stores the vector of the maximums of size bytes of integers, which have form bytes each.
+// extremesAVX2 stores a vector of minimums and one of maximums. The integers have form bytes, or -form if signed.
 //
 //go:noescape
-func maxAVX2(lanes, v unsafe.Pointer, size, form int)
+func extremesAVX2(lanes, v unsafe.Pointer, size, form int)
 
 // addAVX2 adds integers of form bytes, or subtracts integers of -form bytes.
 //

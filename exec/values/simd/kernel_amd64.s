@@ -52,10 +52,16 @@ TEXT ·divideAVX2(SB), NOSPLIT, $0-32
 	MOVQ         n+16(FP), CX
 	VBROADCASTSD unit+24(FP), Y1
 	XORL         AX, AX
+	MOVQ         $0x3ff0000000000000, DX // 1.0
+	XORQ         unit+24(FP), DX
 
 loop:
 	VCVTDQ2PD (SI)(AX*4), Y0
+	TESTQ     DX, DX
+	JEQ       store
 	VDIVPD    Y1, Y0, Y0
+
+store:
 	VMOVUPD   Y0, (DI)(AX*8)
 	ADDQ      $4, AX
 	CMPQ      AX, CX
@@ -157,28 +163,38 @@ done:
 	MOVQ AX, kept+56(FP)
 	RET
 
-#define MAX(form, OP, loop, next) \
-	CMPQ DX, $form             \
-	JNE  next                  \
-loop:                          \
-	OP   -32(SI)(CX*1), Y0, Y0 \
-	SUBQ $32, CX               \
-	JNE  loop                  \
-	JMP  done                  \
+#define EXTREMES(form, MIN, MAX, loop, next) \
+	CMPQ    DX, $form       \
+	JNE     next            \
+loop:                       \
+	VMOVDQU (SI)(AX*1), Y2  \
+	MIN     Y2, Y0, Y0      \
+	MAX     Y2, Y1, Y1      \
+	ADDQ    $32, AX         \
+	CMPQ    AX, CX          \
+	JLT     loop            \
+	JMP     done            \
 next:
 
-// func maxAVX2(lanes, v unsafe.Pointer, size, form int)
-TEXT ·maxAVX2(SB), NOSPLIT, $0-32
-	MOVQ  lanes+0(FP), DI
-	MOVQ  v+8(FP), SI
-	MOVQ  size+16(FP), CX
-	MOVQ  form+24(FP), DX
-	VPXOR Y0, Y0, Y0
-	MAX(1, VPMAXUB, loop1, not1)
-	MAX(2, VPMAXUW, loop2, not2)
+// func extremesAVX2(lanes, v unsafe.Pointer, size, form int)
+TEXT ·extremesAVX2(SB), NOSPLIT, $0-32
+	MOVQ    lanes+0(FP), DI
+	MOVQ    v+8(FP), SI
+	MOVQ    size+16(FP), CX
+	MOVQ    form+24(FP), DX
+	XORL    AX, AX
+	VMOVDQU (SI), Y0
+	VMOVDQU Y0, Y1
+	EXTREMES(1, VPMINUB, VPMAXUB, loop1, not1)
+	EXTREMES(2, VPMINUW, VPMAXUW, loop2, not2)
+	EXTREMES(4, VPMINUD, VPMAXUD, loop4, not4)
+	EXTREMES(-1, VPMINSB, VPMAXSB, signed1, notSigned1)
+	EXTREMES(-2, VPMINSW, VPMAXSW, signed2, notSigned2)
+	EXTREMES(-4, VPMINSD, VPMAXSD, signed4, notSigned4)
 
 done:
 	VMOVDQU Y0, (DI)
+	VMOVDQU Y1, 32(DI)
 	VZEROUPPER
 	RET
 

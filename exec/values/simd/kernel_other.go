@@ -12,4 +12,4 @@ func markedVectors([]int32, []uint32, int32, []uint8) (done, n int) { return 0, 
 
 func addVectors[T Signed](_, _, _ []T, _ bool) (done int, ok bool) { return 0, true }
 
-func maxVectors[U uint8 | uint16]([]U) (done int, most U) { return 0, 0 }
+func extremeVectors[T Signed | Narrow](v []T) (done int, least, most T) { return 0, v[0], v[0] }

@@ -44,6 +44,12 @@ func Divide(dst []float64, src []int32, unit float64) {
 }
 
 func divide(dst []float64, src []int32, unit float64) {
+	if unit == 1 {
+		for i, x := range src {
+			dst[i] = float64(x)
+		}
+		return
+	}
 	for i, x := range src {
 		dst[i] = float64(x) / unit
 	}
@@ -91,18 +97,18 @@ func marked(out, rows []int32, codes []uint32, marks []uint8) (n int, ok bool) {
 	return n, true
 }
 
-// Max returns the largest of v, or 0 if there is none.
-func Max[U uint8 | uint16](v []U) U {
-	done, most := maxVectors(v)
-	return max(most, largest(v[done:]))
+// Extremes returns the least and the largest of v, which must not be empty.
+func Extremes[T Signed | Narrow](v []T) (least, most T) {
+	done, least, most := extremeVectors(v)
+	return extremes(v[done:], least, most)
 }
 
-func largest[U uint8 | uint16](v []U) U {
-	var most uint32
+func extremes[T Signed | Narrow](v []T, least, most T) (T, T) {
+	lo, hi := int64(least), int64(most) // bytes have no conditional move
 	for _, x := range v {
-		most = max(most, uint32(x))
+		lo, hi = min(lo, int64(x)), max(hi, int64(x))
 	}
-	return U(most)
+	return T(lo), T(hi)
 }
 
 // Add sets out[i] to a[i] + b[i], and returns false if a sum overflows. out may be a.

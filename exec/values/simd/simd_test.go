@@ -51,8 +51,11 @@ func TestConvert(t *testing.T) {
 func TestDivide(t *testing.T) {
 	for n := range longest {
 		src, got, want := random[int32](1, n), make([]float64, n+1), make([]float64, n+1)
-		divide(want, src, 1000)
-		if Divide(got, src, 1000); !slices.Equal(got, want) {
+		unit := []float64{1, 10, 1000}[n%3]
+		for i, x := range src {
+			want[i] = float64(x) / unit
+		}
+		if Divide(got, src, unit); !slices.Equal(got, want) {
 			t.Fatalf("%v, want %v", got, want)
 		}
 	}
@@ -106,12 +109,23 @@ func TestMarked(t *testing.T) {
 	}
 }
 
-func TestMax(t *testing.T) {
+func checkExtremes[T Signed | Narrow](t *testing.T) {
 	for n := 1; n < longest; n++ {
-		if a, b := random[uint8](1, n), random[uint16](1, n); Max(a) != slices.Max(a) || Max(b) != slices.Max(b) {
-			t.Fatalf("%d of %v, and %d of %v", Max(a), a, Max(b), b)
+		v := random[T](1, n)
+		if least, most := Extremes(v); least != slices.Min(v) || most != slices.Max(v) {
+			t.Fatalf("%d and %d of %v", least, most, v)
 		}
 	}
+}
+
+func TestExtremes(t *testing.T) {
+	checkExtremes[int8](t)
+	checkExtremes[int16](t)
+	checkExtremes[int32](t)
+	checkExtremes[int64](t)
+	checkExtremes[uint8](t)
+	checkExtremes[uint16](t)
+	checkExtremes[uint32](t)
 }
 
 func checkExact[T Signed](t *testing.T, loop func(out, a, b []T) bool, exact func(z, a, b *big.Int) *big.Int) {
@@ -161,8 +175,8 @@ func BenchmarkKernels(b *testing.B) {
 	all, codes, marks := randomMarks(n)
 	run("marked/vector", func() { Marked(out, all, codes, marks) })
 	run("marked/portable", func() { marked(out, all, codes, marks) })
-	run("max/vector", func() { short[0] = Max(short) })
-	run("max/portable", func() { short[0] = largest(short) })
+	run("extremes/vector", func() { short[0], short[1] = Extremes(short) })
+	run("extremes/portable", func() { short[0], short[1] = extremes(short, 0, 0) })
 	run("add/vector", func() { Add(out, ints, ints) })
 	run("add/portable", func() { add(out, ints, ints) })
 }
