@@ -4,7 +4,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/winnowdb/winnow/exec/text/javaregex"
-	"github.com/winnowdb/winnow/exec/text/words"
 )
 
 // Matcher applies a Pattern in this process, without its Invert. It is not safe for concurrent use.
@@ -15,7 +14,7 @@ type Matcher struct {
 
 // Matcher returns an error if p is not valid.
 func (p Pattern) Matcher() (*Matcher, error) {
-	expressions, err := p.expressions(`(?<![`+words.Class+`])`, `(?![`+words.Class+`])`)
+	expressions, err := p.expressions(true, true)
 	if err != nil {
 		return nil, err
 	}

@@ -33,28 +33,58 @@ type Pattern struct {
 	Invert     bool // selects the records without a match; under Table.EveryLine, those without one in their first line
 }
 
-// mostJoined is the number of bytes up to which alternatives share a regular expression, whose size is limited.
-const mostJoined = 32 << 10
+// The numbers of bytes up to which alternatives share a regular expression, whose size is limited.
+const (
+	mostJoined = 32 << 10
+	mostInList = javaregex.MaxWithLists - mostJoined
+)
 
-// java returns regular expressions in Java's syntax, of which one must match. It applies only Text and Syntax.
-func (p Pattern) java() (all []string, err error) {
+// leastInList is the size in bytes below which one DFA for all alternatives is fast enough.
+const leastInList = 2 << 10
+
+// java returns regular expressions in Java's syntax, of which one must match. It applies only Text and Syntax. The
+// first of them are lists of plain texts (see javaregex.IsItem), if mayList is set and there are enough.
+func (p Pattern) java(mayList bool) (all []string, lists int, err error) {
 	if !utf8.ValidString(p.Text) {
-		return nil, diag.Errorf(diag.Syntax, "the pattern is not valid UTF-8")
+		return nil, 0, diag.Errorf(diag.Syntax, "the pattern is not valid UTF-8")
 	}
-	for line := range strings.SplitSeq(p.Text, "\n") {
-		re, err := p.translate(line)
-		if err != nil {
-			return nil, err
+	lines := strings.Split(p.Text, "\n")
+	var items, others []string
+	for i, line := range lines {
+		if lines[i], err = p.translate(line); err != nil {
+			return nil, 0, err
 		}
-		// Back-references count the groups from the start of their expression.
-		last := len(all) - 1
-		if last < 0 || len(all[last])+len(re) > mostJoined || backReference().MatchString(re) {
-			all = append(all, re)
+		if javaregex.IsItem(lines[i]) {
+			items = append(items, lines[i])
 		} else {
-			all[last] += "|" + re
+			others = append(others, lines[i])
 		}
 	}
-	return all, nil
+	keepsOrder := p.Syntax == Perl && others != nil // the first alternative wins, not the longest
+	isShort := len(items) < javaregex.LeastItems || len(p.Text) < leastInList
+	if !mayList || keepsOrder || isShort {
+		return joined(lines, mostJoined), 0, nil
+	}
+	all = joined(items, mostInList)
+	return append(all, joined(others, mostJoined)...), len(all), nil
+}
+
+// joined returns alternations of about that many bytes at most.
+func joined(alternatives []string, most int) (all []string) {
+	from, size := 0, 0
+	for i, re := range alternatives {
+		// Back-references count the groups from the start of their expression.
+		refersBack := !javaregex.IsItem(re) && backReference().MatchString(re)
+		if i > 0 && (size+len(re) > most || refersBack) {
+			all = append(all, strings.Join(alternatives[from:i], "|"))
+			from, size = i, 0
+		}
+		size += len(re) + len("|")
+	}
+	if from < len(alternatives) {
+		all = append(all, strings.Join(alternatives[from:], "|"))
+	}
+	return all
 }
 
 func (p Pattern) translate(line string) (re string, err error) {
@@ -69,27 +99,31 @@ func (p Pattern) translate(line string) (re string, err error) {
 		}
 		re, err = fromPOSIX(line, p.Syntax == Basic)
 	}
-	if err == nil {
+	if err == nil && !javaregex.IsItem(re) {
 		_, err = javaregex.Compile(re, 0) // alone, so that its parentheses must be balanced
 	}
 	return re, err
 }
 
-// expressions is like java, but applies all of p, without negating. The arguments match the edges of a whole word.
-func (p Pattern) expressions(wordStart, wordEnd string) ([]string, error) {
+// expressions is like java, but applies all of p, without negating. Unless exact is set, a match may include
+// the characters next to a whole word.
+func (p Pattern) expressions(mayList, exact bool) ([]string, error) {
 	flags := "(?dm)" // ^ and $ match at each line of a record, and only a newline ends one
 	if p.IgnoreCase {
 		flags = "(?dmiu)"
 	}
-	all, err := p.java()
+	all, lists, err := p.java(mayList)
 	for i, re := range all {
+		isList := i < lists
 		switch {
 		case p.WholeLines:
 			all[i] = "^(?:" + re + ")" + lineEnd
-		case p.WholeWords:
-			all[i] = wordStart + "(?:" + re + ")" + wordEnd
+		case p.WholeWords && (exact || isList):
+			all[i] = "(?<![" + words.Class + "])(?:" + re + ")(?![" + words.Class + "])"
+		case p.WholeWords: // a DFA can run this
+			all[i] = words.Before + "(?:" + re + ")" + words.After
 		}
-		if strings.Contains(all[i], "^") && matchesEmpty(re) { // in Java, no line starts at the end of a text
+		if !isList && strings.Contains(all[i], "^") && matchesEmpty(re) { // in Java, no line starts at the end of a text
 			all[i] += `|\A\z`
 			if !p.Invert { // a blank line after an entry is no reason to drop it
 				all[i] += `|\n\z`
@@ -112,9 +146,9 @@ func matchesEmpty(pattern string) bool {
 
 // foundIn returns the SQL condition that text, an expression of t, has a match.
 func (p Pattern) foundIn(t *Table, text string) (string, error) {
-	all, err := p.expressions(words.Before, words.After) // look-around would be slower
+	all, err := p.expressions(t.takesLists, false)
 	for i, re := range all {
-		all[i] = "regexp_like(" + text + ", " + t.Quote(re) + ")"
+		all[i] = "regexp_like(" + text + ", " + t.quoteLong(re) + ")"
 	}
 	if len(all) == 1 {
 		return all[0], nil
@@ -172,8 +206,11 @@ func (p Pattern) SeeksCR() bool {
 
 // wholeWords returns a space-separated list of words that must occur as whole words in every matching record.
 func (p Pattern) wholeWords() string {
-	all, err := p.java()
-	if err != nil || len(all) > 1 {
+	if strings.Contains(p.Text, "\n") {
+		return ""
+	}
+	all, _, err := p.java(false)
+	if err != nil {
 		return ""
 	}
 	re, err := javaregex.Compile(all[0], 0)

@@ -45,8 +45,10 @@ type Table struct {
 	// Omitted lists the files that a search leaves to another table.
 	Omitted []string
 
-	files   string // the table of its files, as a query names it
-	dialect dialect.Dialect
+	files      string // the table of its files, as a query names it
+	dialect    dialect.Dialect
+	takesLists bool              // the server accepts patterns with long lists, which version 0.2 does not
+	long       map[string]string // the results of quoteLong, and their values
 	definition
 	derived *derived // nil unless DeriveTime has found the time
 }
@@ -54,7 +56,8 @@ type Table struct {
 // Open returns the description of the named table. If database is "", the table is looked up in the current database.
 // It reads no files.
 func Open(ctx context.Context, c client.Client, database, name string) (*Table, error) {
-	t := &Table{Name: name, From: ast.HiveName(name), dialect: c.State().Dialect}
+	state := c.State()
+	t := &Table{Name: name, From: ast.HiveName(name), dialect: state.Dialect, takesLists: state.Level != ""}
 	t.files = ast.HiveName(name + "$files")
 	if database != "" {
 		t.files = ast.HiveName(database) + "." + t.files

@@ -36,7 +36,7 @@ var regexes = []Scalar{
 	{Name: "str_to_map", Doc: "str_to_map(s[, d1 = ',', d2 = ':']): parses s into a map. The regular expression d1 separates the entries, and d2 separates each key from its value; str_to_map('a:1,b:2')['b'] is '2'", Bind: bindStrToMap},
 }
 
-// Engine returns the name of the regular expression engine that the named function uses for pattern: literal, linear or backtracking. The backtracking
+// Engine returns the name of the regular expression engine that the named function uses for pattern: literal, linear, list or backtracking. The backtracking
 // engine has a step limit. The result is "" if the function has no pattern argument or the pattern is invalid.
 func Engine(name, pattern string) string {
 	for _, f := range regexes {

@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/text/javaregex"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/logical"
 )
@@ -80,58 +81,100 @@ func mergeSearches(conds []expr.Expr, negated bool) []expr.Expr {
 	if len(conds) < 2 {
 		return conds
 	}
-	var out []expr.Expr
+	type target struct {
+		value int
+		frame
+	}
 	var values expr.Set
-	var places []int // in out, for each of values
-	var patterns [][]string
-	for _, c := range conds {
-		value, pattern := searchOf(c, negated)
-		if value != nil {
-			if k, isNew := values.Add(value); !isNew {
-				patterns[k] = append(patterns[k], pattern)
+	searches, targets := make([]search, len(conds)), make([]target, len(conds))
+	items := map[target]int{}
+	for i, c := range conds {
+		if s := searchOf(c, negated); s.value != nil {
+			k, _ := values.Add(s.value)
+			searches[i], targets[i] = s, target{k, s.frame}
+			items[targets[i]]++
+		}
+	}
+	var out []expr.Expr
+	places, patterns := map[target]int{}, map[target][]string{}
+	for i, s := range searches {
+		t, pattern := targets[i], s.item
+		if isListed := s.item != "" && items[t] >= javaregex.LeastItems; !isListed {
+			t.frame, pattern = frame{}, s.pattern
+		}
+		if pattern != "" {
+			if patterns[t] = append(patterns[t], pattern); len(patterns[t]) > 1 {
 				continue
 			}
-			places, patterns = append(places, len(out)), append(patterns, []string{pattern})
+			places[t] = len(out)
 		}
-		out = append(out, c)
+		out = append(out, conds[i])
 	}
-	for k, value := range values.List() {
-		if len(patterns[k]) == 1 {
+	for t, place := range places {
+		if len(patterns[t]) == 1 {
 			continue
 		}
-		b := expr.Builder{At: out[places[k]].Span()}
-		merged := b.Call("rlike", value, expr.String(strings.Join(patterns[k], "|")))
+		b := expr.Builder{At: out[place].Span()}
+		merged := b.Call("rlike", values.List()[t.value], expr.String(t.before+strings.Join(patterns[t], "|")+t.after))
 		if negated {
 			merged = b.Call("not", merged)
 		}
 		if b.Err != nil { // too long together, or with the same name of a group
 			return conds
 		}
-		out[places[k]] = merged
+		out[place] = merged
 	}
 	return out
 }
 
-// searchOf returns the value that the condition e searches in, and the search as one alternative of a regular expression. value is nil if e is not a
-// search, or if it only tests the start or the end of a value, which is already cheap.
-func searchOf(e expr.Expr, negated bool) (value expr.Expr, pattern string) {
+// search is a condition as an alternative of a regular expression.
+type search struct {
+	value expr.Expr // nil: it is no search
+	// pattern is "" if merging a few such searches gains nothing, as for tests of the start or the end of a value.
+	pattern string
+	// item is its form in a list (see javaregex.IsItem), or "". A list is fastest as a pattern of its own.
+	item string
+	frame
+}
+
+// frame is what stands around a list.
+type frame struct{ before, after string }
+
+// setItem sets s.item if pattern is one, apart from its anchors.
+func (s *search) setItem(flags, pattern string) {
+	f := frame{flags + "(?:", ")"}
+	pattern, atStart := strings.CutPrefix(pattern, "^")
+	if atStart {
+		f.before = "^" + f.before
+	}
+	if rest, atEnd := strings.CutSuffix(pattern, `\z`); atEnd && javaregex.IsItem(rest) {
+		pattern, f.after = rest, `)\z`
+	}
+	if javaregex.IsItem(pattern) {
+		s.item, s.frame = pattern, f
+	}
+}
+
+// searchOf returns the search that the condition e is, or that it negates.
+func searchOf(e expr.Expr, negated bool) search {
 	if expr.IsTentative(e) {
-		return nil, ""
+		return search{}
 	}
 	call, ok := e.(*expr.Call)
 	if ok && negated {
 		if call.Name != "not" {
-			return nil, ""
+			return search{}
 		}
 		call, ok = call.Args[0].(*expr.Call)
 	}
 	if !ok || len(call.Args) < 2 {
-		return nil, ""
+		return search{}
 	}
 	text, ok := stringLiteral(call.Args[1])
 	if !ok || text == "" || strings.ContainsRune(text, utf8.RuneError) || expr.IsVolatile(call) {
-		return nil, ""
+		return search{}
 	}
+	s := search{value: call.Args[0]}
 	switch strings.TrimPrefix(call.Name, dialect.Athena.Functions) {
 	case "like":
 		r := funcs.HiveEscape
@@ -140,22 +183,39 @@ func searchOf(e expr.Expr, negated bool) (value expr.Expr, pattern string) {
 			escape, ok = stringLiteral(call.Args[2])
 			r, _ = utf8.DecodeRuneInString(escape)
 		}
-		pattern, ok = funcs.LikeRegex(text, r), ok && text[0] == '%' && text[len(text)-1] == '%'
+		pattern := funcs.LikeRegex(text, r)
+		s.setItem("", pattern)
+		if text[0] == '%' && text[len(text)-1] == '%' {
+			s.pattern = pattern
+		}
+	case "ilike":
+		isASCII := utf8.RuneCountInString(text) == len(text) // beyond it, ILIKE and (?iu) differ in a few letters
+		ok = isASCII && len(call.Args) == 2
+		s.setItem("(?iu)", funcs.LikeRegex(text, funcs.HiveEscape))
 	case "contains":
-		pattern, ok = regexp.QuoteMeta(text), datatype.IsText(call.Args[0].Type())
+		s.pattern, ok = regexp.QuoteMeta(text), datatype.IsText(s.value.Type())
+		s.setItem("", s.pattern)
 	case "rlike", "regexp_like":
-		// A \Q quotation or a comment would extend into the next branch, and back-references would count the groups of all branches.
-		pattern, ok = text, !strings.Contains(text, `\Q`) && !strings.Contains(text, "#") && funcs.Engine("rlike", text) != "backtracking"
+		s.setItem("", text)
+		s.pattern, ok = text, s.item != "" || canBeBranch(text)
 		if strings.Contains(text, "(?") { // flags end with their group
-			pattern = "(?:" + text + ")"
+			s.pattern = "(?:" + text + ")"
 		}
 	default:
 		ok = false
 	}
 	if !ok {
-		return nil, ""
+		return search{}
 	}
-	return call.Args[0], pattern
+	return s
+}
+
+// canBeBranch reports whether a pattern keeps its meaning and its speed in an alternation. A \Q quotation or a comment
+// would extend into the next branch, and back-references would count the groups of all branches.
+func canBeBranch(pattern string) bool {
+	engine := funcs.Engine("rlike", pattern)
+	mayExtend := strings.Contains(pattern, `\Q`) || strings.Contains(pattern, "#")
+	return !mayExtend && engine != "backtracking" && engine != "list"
 }
 
 func stringLiteral(e expr.Expr) (string, bool) {

@@ -16,6 +16,8 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/cluster/statement/coord/coordtest"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/sheet/textsheet"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -34,7 +36,10 @@ type archive struct {
 
 func newArchive(t *testing.T) *archive {
 	a := &archive{T: t, dir: t.TempDir()}
-	c, m := coordtest.New(t, func(cfg *coord.Config) { cfg.ResultCacheBytes, a.cache = -1, cfg.Cache })
+	c, m := coordtest.New(t, func(cfg *coord.Config) {
+		cfg.ResultCacheBytes, a.cache = -1, cfg.Cache
+		cfg.Set.Handlers = map[string]connectors.Handler{"csv": textsheet.CSV(cfg.Set, cfg.Machine)}
+	})
 	m.Now = func() time.Time { return time.Now().Add(time.Minute) } // all files are settled
 	a.cached, a.plain = c.Connect("ann"), c.Connect("bob")
 	for i := range days * hours {
@@ -245,6 +250,16 @@ func TestJoinsFollowTheirSmallTables(t *testing.T) {
 				a.want(sql, days*hours)
 			}
 		}
+	}
+}
+
+func TestJoinWithSpreadsheet(t *testing.T) {
+	a := newArchive(t)
+	a.set("create external table s (k int) stored by 'csv' location '" + filepath.Join(a.TempDir(), "s.csv") + "'")
+	for range 2 {
+		a.set("insert into s values (3), (4)")
+		a.want("select k, count(*) from t left join s on id = k group by 1", 0)
+		a.want("select k, count(*) from t left join s on id = k group by 1", days*hours)
 	}
 }
 

@@ -50,6 +50,7 @@ var all = []Feature{
 	Warnings,
 	{"the corrected results of 0.2.0", 12, differsIn11},
 	RecordedTimes,
+	{"long lists in regular expressions", 13, mayHaveLongPattern},
 	{"partial states of DISTINCT calls", 13, sendsDistinct},
 	{"numbers and times in the text cells of workbooks", 13, parsesCells},
 	{"leading NUL bytes are skipped", 13, skipsHoles},
@@ -89,6 +90,12 @@ func sendsDistinct(part proto.Message) bool {
 	agg, _ := part.(*winnowpb.Aggregate)
 	isPartial := agg.GetPhase() == winnowpb.Aggregate_PARTIAL
 	return isPartial && slices.ContainsFunc(agg.Calls, (*winnowpb.AggCall).GetDistinct)
+}
+
+// mayHaveLongPattern finds the constants that an older worker would refuse as patterns with LIMIT, which is not retried.
+func mayHaveLongPattern(part proto.Message) bool {
+	call, _ := part.(*winnowpb.Call)
+	return len(call.GetArgs()) > 1 && len(call.Args[1].GetLiteral().GetBytes()) > 64<<10
 }
 
 func sumsStrings(part proto.Message) bool {

@@ -383,7 +383,8 @@ func (r *grepRun) query(ctx context.Context, sql string, unwritten error, each f
 	if !s.agreed(ctx, sql) {
 		return nil
 	}
-	return s.eachRow(ctx, sql, each, func(sum coord.Summary) { r.long = max(r.long, sum.Stats.GetLongLines()) })
+	sql, args := logsearch.WithParameters(sql, r.tables)
+	return s.eachRow(ctx, sql, each, func(sum coord.Summary) { r.long = max(r.long, sum.Stats.GetLongLines()) }, args...)
 }
 
 // grep implements \grep.

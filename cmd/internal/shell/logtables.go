@@ -349,6 +349,7 @@ func (src *logTables) keep(ctx context.Context, search logsearch.Search) {
 	if len(src.tables) < 2 {
 		return
 	}
+	search.Pattern = logsearch.Pattern{} // it needs no column, and may be too long for a statement
 	var kept []*logsearch.Table
 	var refusals []func()
 	for _, t := range src.tables {

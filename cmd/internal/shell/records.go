@@ -98,7 +98,7 @@ func (c cells) record(i int) record {
 
 // eachRow runs a query. It calls the first callback for every row, and the second one when the query has ended. It flushes the output after each batch.
 // A returned error has already been shown to the user.
-func (s *Shell) eachRow(ctx context.Context, sql string, each func(c cells, i int) error, end func(coord.Summary)) error {
+func (s *Shell) eachRow(ctx context.Context, sql string, each func(c cells, i int) error, end func(coord.Summary), args ...any) error {
 	return s.statement(ctx, sql, func(ctx context.Context, rows client.Rows, bar *progress) error {
 		for rec, err := range render.Batches(ctx, rows.Next) {
 			bar.stop()
@@ -113,7 +113,7 @@ func (s *Shell) eachRow(ctx context.Context, sql string, each func(c cells, i in
 		}
 		end(rows.Summary())
 		return nil
-	})
+	}, args...)
 }
 
 // record writes each line of a record with its prefix.

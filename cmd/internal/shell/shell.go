@@ -158,10 +158,10 @@ var errInterrupted = fmt.Errorf("interrupted: %w", context.Canceled)
 type printer func(ctx context.Context, rows client.Rows, bar *progress) error
 
 // statement is like Statement, but shows the rows with show.
-func (s *Shell) statement(ctx context.Context, sql string, show printer) error {
+func (s *Shell) statement(ctx context.Context, sql string, show printer, args ...any) error {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	defer stop()
-	err := s.supervised(ctx, sql, func(ctx context.Context) error { return s.answer(ctx, sql, show) })
+	err := s.supervised(ctx, sql, func(ctx context.Context) error { return s.answer(ctx, sql, show, args...) })
 	if err != nil && !errors.Is(err, syscall.EPIPE) && !errors.Is(err, errInterrupted) {
 		s.show(sql, err)
 	}
@@ -196,10 +196,10 @@ func (s *Shell) supervised(ctx context.Context, sql string, run func(context.Con
 	return err
 }
 
-func (s *Shell) answer(ctx context.Context, sql string, show printer) (err error) {
+func (s *Shell) answer(ctx context.Context, sql string, show printer, args ...any) (err error) {
 	bar := s.startProgress(ctx) // a query by path, or a write, does its work before Query returns
 	defer bar.stop()
-	rows, err := s.opts.Client.Query(ctx, sql)
+	rows, err := s.opts.Client.Query(ctx, sql, args...)
 	if err != nil {
 		return err
 	}

@@ -76,13 +76,15 @@ func (t *Table) Clues(s Sought) (clues []Clue) {
 	if !ok {
 		return nil
 	}
+	if s.List != nil {
+		return t.listClues(s, p)
+	}
 	l := s.Literal
 	if p.cased {
 		l = l.AnyCase()
 	}
 	isUnsure := func(i int) bool {
-		isControl := l.Text[i]&^l.Ignore[i] < ' '
-		return isControl || l.MayBe(i, p.unsure) || p.cased && !l.Slice(i, i+1).IsASCII()
+		return p.mayLack(l, i) || p.cased && !l.Slice(i, i+1).IsASCII()
 	}
 	for _, part := range l.Split(isUnsure) {
 		if p.printed {
@@ -95,6 +97,28 @@ func (t *Table) Clues(s Sought) (clues []Clue) {
 		}
 	}
 	return append(clues, t.casedClues(s, p)...)
+}
+
+// mayLack reports whether a record may lack byte i of a literal that its string has.
+func (p spelling) mayLack(l textsearch.Literal, i int) bool {
+	isControl := l.Text[i]&^l.Ignore[i] < ' '
+	return isControl || l.MayBe(i, p.unsure)
+}
+
+// listClues is Clues for a list, which is sought only if records have its texts unchanged. To search whole records for
+// a list costs about as much as to decode JSON or delimited text and search one column.
+func (t *Table) listClues(s Sought, p spelling) []Clue {
+	isQuickToDecode := s.Column != WholeRecord && t.Format.Name == "delimited"
+	if isQuickToDecode || p.json || p.cased || p.quote != "" {
+		return nil
+	}
+	alphabet := s.List.Alphabet()
+	for i := range len(alphabet.Text) {
+		if p.mayLack(alphabet, i) {
+			return nil
+		}
+	}
+	return []Clue{{[]textsearch.Literal{s.Literal}, p.escapesOf(alphabet), t.foreignFor(alphabet, p)}}
 }
 
 // ends returns l, or its two ends if it is long. Paths and ids often differ at one end only.

@@ -94,7 +94,7 @@ func longerFirst(a, b serde.Clue) int {
 	shortest := func(c serde.Clue) int {
 		n := textsearch.MaxLength / 2
 		for _, l := range c.Literals {
-			n = min(n, len(l.Text))
+			n = min(n, l.Len())
 		}
 		return n
 	}
@@ -152,8 +152,11 @@ func textOf(e expr.Expr) (string, bool) {
 
 // requiredBy returns literals of which each match of a pattern has one, or nil.
 func requiredBy(pattern string) *textsearch.Set {
-	// The point makes it look for literals in an anchored pattern too.
-	re, err := javaregex.Compile(`.?(?:`+pattern+`)`, 0)
+	re, err := javaregex.Compile(pattern, 0)
+	if err == nil && !re.HasList() { // a list is too costly to compile again
+		// The point makes it look for literals in an anchored pattern too.
+		re, err = javaregex.Compile(`.?(?:`+pattern+`)`, 0)
+	}
 	if err != nil {
 		return nil // the function reports it
 	}

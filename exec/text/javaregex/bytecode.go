@@ -49,8 +49,10 @@ const (
 	codeProgress                // to first if the position is that in slot
 	codeGrapheme                // \X
 	codeResume                  // \G
+	codeList                    // an item of node
 	codeMemoSplit               // codeSplit that remembers failures
 	codeMemoRun                 // codeRun or codeRunes that does so
+	codeMemoList                // codeList that does so
 	codeMatch
 )
 
@@ -167,6 +169,8 @@ func (c *compiler) node(n *node) {
 		} else {
 			c.add(instruction{op: codeBackref, slot: 2 * n.group, node: n})
 		}
+	case opList:
+		c.add(instruction{op: codeList, node: n})
 	case opGrapheme:
 		c.add(instruction{op: codeGrapheme})
 	}
@@ -268,6 +272,8 @@ const endless = math.MaxInt32
 func width(n *node) (least, most int) {
 	switch n.op {
 	case opLook:
+	case opList:
+		return 1, n.max * utf8.UTFMax
 	case opBackref, opGrapheme:
 		return 0, endless
 	case opSet:

@@ -14,7 +14,8 @@
 //
 // A pattern is parsed into sets and operators. A search then uses the cheapest of these steps that gives a result:
 //
-//   - A search for literals that every match needs, or begins with, skips most text (literals.go).
+//   - A search for literals that every match needs, or begins with, skips most text (literals.go). A long
+//     alternation of literals is searched and matched as a whole (list.go).
 //   - A DFA that is built on demand decides whether there is a match (nfa.go, dfa.go). If it only approximates an
 //     operator (see isApproximated), it can only rule a match out. It discards its states at maxDFABytes.
 //   - A backtracking matcher finds the match and its groups, within a budget that is linear in the length of the text

@@ -65,6 +65,11 @@ func (p *program) follow(start int) (next *byteSet, atEnd bool) {
 			if in.min == 0 {
 				visit(pc + 1)
 			}
+		case codeList:
+			alphabet := in.node.list.Alphabet()
+			for i, b := range []byte(alphabet.Text) {
+				next[b], next[b^alphabet.Ignore[i]] = true, true
+			}
 		case codeSplit:
 			visit(in.first)
 			visit(in.second)

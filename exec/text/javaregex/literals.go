@@ -31,7 +31,7 @@ func shortest(literals []textsearch.Literal) int {
 	if len(literals) == 0 {
 		return 0
 	}
-	return len(slices.MinFunc(literals, func(a, b textsearch.Literal) int { return len(a.Text) - len(b.Text) }).Text)
+	return slices.MinFunc(literals, func(a, b textsearch.Literal) int { return a.Len() - b.Len() }).Len()
 }
 
 // rarity estimates how selective a set of literals is: the fewer strings contain one of them, the higher the score. The score is zero if every string
@@ -53,6 +53,8 @@ func (f literalFinder) beginnings(n *node) beginnings {
 		b = emptyBeginning()
 	case opSet:
 		b = spellings(n.set)
+	case opList:
+		b = beginnings{[]textsearch.Literal{{List: n.list}}, true}
 	case opConcat, opCapture, opAtomic:
 		b = f.sequence(n.subs)
 	case opAlternate:
@@ -84,6 +86,12 @@ func (f literalFinder) sequence(parts []*node) beginnings {
 	b := emptyBeginning()
 	for i, part := range parts {
 		next := f.beginnings(part)
+		if slices.ContainsFunc(next.literals, isList) { // it cannot be joined with other literals
+			if isFirst := len(b.literals) == 1 && b.literals[0].Text == ""; isFirst {
+				return beginnings{next.literals, next.complete && i == len(parts)-1}
+			}
+			return beginnings{literals: b.literals}
+		}
 		if i > 2*textsearch.MaxLength || len(b.literals)*len(next.literals) > textsearch.MaxLiterals {
 			return beginnings{literals: b.literals}
 		}
@@ -169,7 +177,16 @@ func (f literalFinder) required(n *node) []textsearch.Literal {
 	return best
 }
 
-func isOneLiteral(b beginnings) bool { return b.complete && len(b.literals) == 1 }
+func isOneLiteral(b beginnings) bool {
+	return b.complete && len(b.literals) == 1 && !isList(b.literals[0])
+}
+
+func isList(l textsearch.Literal) bool { return l.List != nil }
+
+// isSlowList reports whether l is a list whose filter may pass so many positions that a DFA is faster.
+func isSlowList(l textsearch.Literal) bool {
+	return isList(l) && (l.Len() < 4 || l.List.Folding == textsearch.FoldUnicode)
+}
 
 // findLiterals extracts from the pattern the literals that searches use to skip text that cannot match, and stores them in re.
 func (re *Regexp) findLiterals() {
@@ -178,6 +195,9 @@ func (re *Regexp) findLiterals() {
 	}
 	f := literalFinder{}
 	first, required := f.beginnings(re.root), f.required(re.root)
+	if slices.ContainsFunc(required, isSlowList) && !re.root.any(isApproximated) {
+		return
+	}
 	if !re.anchored && shortest(first.literals) > 0 {
 		re.prefixes = textsearch.NewSet(first.literals)
 		re.onlyLiterals = first.complete && !re.root.any(func(n *node) bool {

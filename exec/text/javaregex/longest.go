@@ -25,7 +25,7 @@ func (s *Searcher) Longest(text string, from int) (start, end int, err error) {
 
 // offersChoice reports whether the first way to match n may be shorter than another.
 func offersChoice(n *node) bool {
-	return n.op == opAlternate || n.op == opRepeat && n.subs[0].op != opSet
+	return n.op == opAlternate || n.op == opList || n.op == opRepeat && n.subs[0].op != opSet
 }
 
 // dependsOnOrder reports whether positions alone do not decide where n matches.
@@ -49,6 +49,14 @@ func (n *node) ends(text []byte, starts []int) (ends []int) {
 	case opAlternate:
 		for _, sub := range n.subs {
 			ends = append(ends, sub.ends(text, starts)...)
+		}
+		slices.Sort(ends)
+		ends = slices.Compact(ends)
+	case opList:
+		for _, at := range starts {
+			for m := n.list.At(text, at, 0); m.Number >= 0; m = n.list.At(text, at, m.Number+1) {
+				ends = append(ends, m.End)
+			}
 		}
 		slices.Sort(ends)
 		ends = slices.Compact(ends)

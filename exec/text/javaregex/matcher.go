@@ -44,6 +44,7 @@ const (
 	recordFailure                  // pc has failed from pos to last
 	tryShorter                     // the codeMemoRun at pc, whose first end is pos, has failed with the end last
 	tryLonger                      // the same for a lazy run
+	tryItems                       // the list at pc can still match at pos, from the item last on
 )
 
 func (m *Matcher) push(kind retryKind, pc, pos, last int) {
@@ -172,6 +173,13 @@ func (m *Matcher) run(pc, p int) (int, Verdict) {
 				pc = in.first
 			}
 			continue
+		case codeList, codeMemoList:
+			if m.budget < 0 && !m.refill() || len(m.retries) > m.mostRetries {
+				return 0, Unsure
+			}
+			if in.op == codeList || m.enter(pc, p) {
+				p, ok = m.item(pc, p, 0)
+			}
 		case codeJump:
 			pc = in.first
 			continue
@@ -240,6 +248,8 @@ func (m *Matcher) run(pc, p int) (int, Verdict) {
 				pc, ok = pc-1, true
 			case tryEnds:
 				p, ok = m.choose(pc, p, last)
+			case tryItems:
+				p, ok = m.item(pc, p, last)
 			case recordFailure:
 				m.fail(pc, p, last)
 			case tryShorter:

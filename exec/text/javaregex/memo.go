@@ -27,6 +27,8 @@ func (p *program) remembering() []instruction {
 			pc = in.first - 1
 		case in.op == codeSplit:
 			in.op = codeMemoSplit
+		case in.op == codeList:
+			in.op = codeMemoList
 		case in.isRun() && in.min != in.max:
 			in.op = codeMemoRun
 		}

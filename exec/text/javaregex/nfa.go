@@ -56,7 +56,7 @@ func (a *nfa) add(s nfaState) int32 {
 // compile returns a state that matches n and continues at next.
 func (a *nfa) compile(n *node, next int32) int32 {
 	switch {
-	case n.op == opBackref || n.op == opGrapheme:
+	case n.op == opBackref || n.op == opGrapheme || isLongList(n):
 		n = &node{op: opRepeat, subs: []*node{setNode(anyRune)}, max: -1}
 	case n.op == opLook || n.assert == searchFrom:
 		return next

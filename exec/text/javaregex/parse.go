@@ -5,12 +5,13 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/winnowdb/winnow/exec/text/textsearch"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // The limits of a pattern. Compile returns a *diag.Error with the code Limit for a pattern that exceeds them.
 const (
-	maxPattern = 64 << 10 // bytes
+	maxPattern = 64 << 10 // bytes, without lists
 	maxDepth   = 200      // groups and classes inside each other
 	maxSize    = 500_000  // characters, with every repetition written out
 )
@@ -29,6 +30,7 @@ const (
 	opAtomic
 	opBackref
 	opGrapheme
+	opList // subs has its spelled-out form, if it is short, and max the length of its longest text
 )
 
 type greed uint8
@@ -55,7 +57,8 @@ const (
 // node is a part of a pattern, with its flags already applied to the sets.
 type node struct {
 	op       op
-	set      set // opSet
+	set      set              // opSet
+	list     *textsearch.List // opList
 	subs     []*node
 	min, max int // opRepeat; max -1 = no limit
 	greed    greed
@@ -80,6 +83,11 @@ type parser struct {
 	groups  int
 	names   map[string]int
 	depth   int
+
+	listed       int  // bytes of the pattern that are in lists
+	noListBefore int  // an offset in pattern
+	unquoted     int  // bytes of pattern that unquote has read
+	quoted       bool // they end within \Q…\E
 }
 
 func (p *parser) fail(i int, format string, args ...any) *diag.Error {
@@ -93,11 +101,11 @@ func (p *parser) fail(i int, format string, args ...any) *diag.Error {
 }
 
 // unquote copies the pattern to p.in and replaces \Q…\E by escaped characters. java.util.regex does that first, too.
+// It goes on where it has stopped, as far as the lists that have been found allow the pattern to be long.
 func (p *parser) unquote() {
-	s := p.pattern
-	quoted := false
+	s, i, quoted := p.pattern, p.unquoted, p.quoted
 	put := func(at int, r rune) { p.in, p.at = append(p.in, r), append(p.at, at) }
-	for i := 0; i < len(s); {
+	for i < min(len(s), maxPattern+p.listed) {
 		r, n := utf8.DecodeRuneInString(s[i:])
 		switch {
 		case quoted && strings.HasPrefix(s[i:], `\E`):
@@ -124,6 +132,14 @@ func (p *parser) unquote() {
 		put(i, r)
 		i += n
 	}
+	p.unquoted, p.quoted = i, quoted
+}
+
+// skipTo moves on to an offset of the pattern, after a list.
+func (p *parser) skipTo(offset int) {
+	p.i, _ = slices.BinarySearch(p.at, offset)
+	p.unquoted = max(p.unquoted, offset)
+	p.unquote()
 }
 
 func isDigit(r rune) bool    { return '0' <= r && r <= '9' }
@@ -132,11 +148,15 @@ func isWordByte(r rune) bool { return isDigit(r) || isLetter(r) }
 
 func parse(pattern string, flags flagSet) (*parser, *node, error) {
 	p := &parser{pattern: pattern, flags: flags, names: map[string]int{}}
-	if len(pattern) > maxPattern {
-		return nil, nil, diag.Errorf(diag.Limit, "the regular expression is too long: %d bytes; the limit is %d", len(pattern), maxPattern)
+	const tooLong = "the regular expression is too long: %d bytes; the limit is %d"
+	if len(pattern) > MaxWithLists {
+		return nil, nil, diag.Errorf(diag.Limit, tooLong, len(pattern), MaxWithLists)
 	}
 	p.unquote()
 	n, err := p.alternation()
+	if len(pattern)-p.listed > maxPattern {
+		return nil, nil, diag.Errorf(diag.Limit, tooLong, len(pattern)-p.listed, maxPattern)
+	}
 	if err != nil {
 		return nil, nil, err
 	}
@@ -222,6 +242,11 @@ func (p *parser) alternation() (*node, error) {
 func (p *parser) sequence() (*node, error) {
 	seq := &node{op: opConcat}
 	for {
+		if len(seq.subs) == 0 { // only flags have come before
+			if list := p.list(); list != nil {
+				return list, nil
+			}
+		}
 		c := p.peek()
 		if c < 0 || c == '|' || c == ')' {
 			break
@@ -278,17 +303,22 @@ func (p *parser) atom() (*node, error) {
 		return &node{op: opAssert, assert: finalEnd, unix: p.unixLines()}, nil
 	case '.':
 		p.i++
-		switch {
-		case p.flags.dotall:
-			return setNode(anyRune), nil
-		case p.unixLines():
-			return setNode(newline.negate()), nil
-		}
-		return setNode(terminators.negate()), nil
+		return setNode(p.dot()), nil
 	default:
 		p.i++
 		return setNode(p.char(c)), nil
 	}
+}
+
+// dot returns the set that . matches.
+func (p *parser) dot() set {
+	switch {
+	case p.flags.dotall:
+		return anyRune
+	case p.unixLines():
+		return newline.negate()
+	}
+	return terminators.negate()
 }
 
 // char returns the set that the literal character c matches: only c, or all its case variants in case-insensitive mode.
@@ -388,7 +418,7 @@ func size(n *node) int {
 // nullable reports whether n can match the empty string.
 func nullable(n *node) bool {
 	switch n.op {
-	case opSet, opGrapheme:
+	case opSet, opGrapheme, opList:
 		return false
 	case opCapture, opAtomic:
 		return nullable(n.subs[0])

@@ -31,6 +31,7 @@ type Regexp struct {
 	names    map[string]int
 	root     *node
 	size     int
+	listed   int    // bytes of the pattern that are in lists
 	literal  string // the text itself, if the pattern is nothing but literal characters
 	anchored bool   // matches only at the start of a string
 	looping  bool   // a repetition of something nullable, which ends after an empty round
@@ -47,12 +48,19 @@ type Regexp struct {
 // Compile parses pattern, a regular expression in Java's syntax. The error is a *diag.Error with the code Syntax (including the position in the
 // pattern), Unsupported, or Limit for a pattern that is too large.
 func Compile(pattern string, flags Flags) (*Regexp, error) {
+	if len(pattern) > maxSpelledOut {
+		return compileOnce(source{pattern, flags})
+	}
+	return compile(pattern, flags)
+}
+
+func compile(pattern string, flags Flags) (*Regexp, error) {
 	p, root, err := parse(pattern, flagSet{icase: flags&CaseInsensitive != 0, dotall: flags&DotAll != 0,
 		multi: flags&Multiline != 0, ucase: flags&UnicodeCase != 0})
 	if err != nil {
 		return nil, err
 	}
-	re := &Regexp{pattern: pattern, groups: p.groups, names: p.names, root: root}
+	re := &Regexp{pattern: pattern, groups: p.groups, names: p.names, root: root, listed: p.listed}
 	re.Written, _ = ToTrino(pattern)
 	re.literal, _ = literal(root)
 	re.looping = root.any(mayLoopEmpty)
@@ -93,14 +101,16 @@ func (re *Regexp) Literal() string { return re.literal }
 // String returns the pattern.
 func (re *Regexp) String() string { return re.pattern }
 
-// Engine returns the kind of the pattern: "literal", "linear", or "backtracking" if a DFA alone cannot decide whether
-// it matches.
+// Engine returns the kind of the pattern: "literal", "linear", "list" if it has one, or "backtracking" if a DFA alone
+// cannot decide whether it matches.
 func (re *Regexp) Engine() string {
 	switch {
 	case re.literal != "":
 		return "literal"
-	case re.size > maxNFA || re.root.any(isApproximated):
+	case re.size > maxNFA || re.root.any(func(n *node) bool { return n.op != opList && isApproximated(n) }):
 		return "backtracking"
+	case re.HasList():
+		return "list"
 	}
 	return "linear"
 }

@@ -40,8 +40,8 @@ func bytesIn(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)
 
 // Size estimates the memory of the searcher and its pattern, in bytes.
 func (s *Searcher) Size() int {
-	const fixed, perPart = 8 << 10, 512
-	n := fixed + perPart*s.size
+	const fixed, perPart, perListed = 8 << 10, 512, 16
+	n := fixed + perPart*s.size + perListed*s.listed
 	if s.dfa != nil {
 		n += s.dfa.bytes
 	}

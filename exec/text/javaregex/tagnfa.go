@@ -65,6 +65,8 @@ func needsBacktracking(n *node) bool {
 	switch n.op {
 	case opAtomic, opBackref, opGrapheme:
 		return true
+	case opList:
+		return isLongList(n)
 	case opAssert:
 		return n.assert == searchFrom
 	case opRepeat:

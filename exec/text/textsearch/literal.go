@@ -3,14 +3,25 @@ package textsearch
 import "slices"
 
 // Literals returns the literals of the set.
-func (s *Set) Literals() []Literal { return slices.Concat(s.members[:]...) }
+func (s *Set) Literals() []Literal { return append(slices.Concat(s.members[:]...), s.lists...) }
+
+// Len returns the length of the literal. That of a list is the least number of bytes before a Wildcard or an end.
+func (l Literal) Len() int {
+	if l.List == nil {
+		return len(l.Text)
+	}
+	l.List.surveyed.Do(l.List.survey)
+	return l.List.shortest
+}
 
 // Slice returns the bytes [from, to) of the literal.
-func (l Literal) Slice(from, to int) Literal { return Literal{l.Text[from:to], l.Ignore[from:to]} }
+func (l Literal) Slice(from, to int) Literal {
+	return Literal{Text: l.Text[from:to], Ignore: l.Ignore[from:to]}
+}
 
 // Join returns the literal that matches l followed by next.
 func (l Literal) Join(next Literal) Literal {
-	return Literal{l.Text + next.Text, l.Ignore + next.Ignore}
+	return Literal{Text: l.Text + next.Text, Ignore: l.Ignore + next.Ignore}
 }
 
 // MayBe reports whether byte i of the literal matches one of the given bytes.
@@ -44,7 +55,7 @@ func (l Literal) AnyCase() Literal {
 			ignore[i] |= 0x20
 		}
 	}
-	return Literal{l.Text, string(ignore)}
+	return Literal{Text: l.Text, Ignore: string(ignore)}
 }
 
 // Split returns the non-empty parts of the literal between the bytes for whose indexes separates is true.

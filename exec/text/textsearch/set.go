@@ -28,10 +28,14 @@ type Literal struct {
 	Text string
 	// Ignore is as long as Text. It holds the bits of each byte that may have any value, such as 0x20 for a letter in either case.
 	Ignore string
+	// List is set if the literal stands for any of its texts. Text is then empty.
+	List *List
 }
 
 // Exact returns the literal that matches only text.
-func Exact(text string) Literal { return Literal{text, strings.Repeat("\x00", len(text))} }
+func Exact(text string) Literal {
+	return Literal{Text: text, Ignore: strings.Repeat("\x00", len(text))}
+}
 
 // begins reports whether b begins with the literal.
 func (l *Literal) begins(b []byte) bool {
@@ -55,14 +59,20 @@ type Set struct {
 	offsets [probes]int         // of the probes from the start of a literal, ascending
 	bytes   [probes][256]byte   // buckets by the whole byte
 	members [buckets][]Literal
+	lists   []Literal // they are in no bucket
 }
 
-// NewSet returns a set of 1 to MaxLiterals literals of 1 to MaxLength bytes.
+// NewSet returns a set of 1 to MaxLiterals literals of 1 to MaxLength bytes. A list counts as one.
 func NewSet(literals []Literal) *Set {
-	// Neighbours in this order are similar, so a bucket of neighbours yields fewer false candidates.
-	literals = slices.Clone(literals)
-	slices.SortFunc(literals, func(a, b Literal) int { return strings.Compare(a.Text, b.Text) })
 	s := &Set{}
+	for _, l := range literals {
+		if l.List != nil {
+			s.lists = append(s.lists, l)
+		}
+	}
+	literals = slices.DeleteFunc(slices.Clone(literals), func(l Literal) bool { return l.List != nil })
+	// Neighbours in this order are similar, so a bucket of neighbours yields fewer false candidates.
+	slices.SortFunc(literals, func(a, b Literal) int { return strings.Compare(a.Text, b.Text) })
 	reach := maxReach
 	for _, l := range literals {
 		reach = min(reach, len(l.Text)-1)
@@ -88,6 +98,34 @@ func NewSet(literals []Literal) *Set {
 
 // Index returns the range of the earliest occurrence of any literal in b, at or after from. start is -1 if there is none.
 func (s *Set) Index(b []byte, from int) (start, end int) {
+	if s.lists != nil {
+		return s.indexWithLists(b, from)
+	}
+	return s.indexInBuckets(b, from)
+}
+
+// indexWithLists lets the searches take turns on growing windows. Otherwise each call for the next occurrence of a
+// frequent literal would search the rest of b for a rare one.
+func (s *Set) indexWithLists(b []byte, from int) (start, end int) {
+	start, end = -1, -1
+	for window := 4 * blockSize; from < len(b) && start < 0; window *= 2 {
+		to := min(from+window, len(b))
+		if s.members[0] != nil {
+			if i, j := s.indexInBuckets(b[:min(to+MaxLength, len(b))], from); 0 <= i && i < to {
+				start, end, to = i, j, i
+			}
+		}
+		for _, l := range s.lists {
+			if i, j := l.List.index(b, from, to); i >= 0 {
+				start, end, to = i, j, i
+			}
+		}
+		from = to
+	}
+	return start, end
+}
+
+func (s *Set) indexInBuckets(b []byte, from int) (start, end int) {
 	limit := len(b) - s.offsets[probes-1] // no literal begins here or later
 	for from < limit {
 		var candidates uint32

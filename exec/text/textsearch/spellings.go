@@ -16,7 +16,7 @@ var expansions = []struct{ from, to string }{
 }
 
 // polytonic matches the Greek letters with several accents, of which too many expand to list them.
-var polytonic = Literal{"\xe1\xbc", "\x00\x03"}
+var polytonic = Literal{Text: "\xe1\xbc", Ignore: "\x00\x03"}
 
 // CaseSpellings describes the strings that contain text after any conversions of their case: each has the usual
 // literal, or else one of the rare ones. text must be valid UTF-8.
@@ -50,5 +50,5 @@ func CaseSpellings(text string) (usual Literal, rare []Literal) {
 			add(polytonic)
 		}
 	}
-	return Literal{text, string(ignore)}, rare
+	return Literal{Text: text, Ignore: string(ignore)}, rare
 }

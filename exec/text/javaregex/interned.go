@@ -1,0 +1,38 @@
+package javaregex
+
+import (
+	"runtime"
+	"strings"
+	"sync"
+	"weak"
+)
+
+// interned maps a source to a weak pointer to its Regexp, for the patterns with lists that are in use. Each task binds
+// its expressions anew, and compiling a list can take longer than the rest of the task. Like package unique, the map
+// keeps nothing alive and changes no result.
+var interned sync.Map
+
+type source struct {
+	pattern string
+	flags   Flags
+}
+
+// compileOnce is Compile for long patterns.
+func compileOnce(key source) (*Regexp, error) {
+	var re *Regexp
+	if known, ok := interned.Load(key); ok {
+		re = known.(weak.Pointer[Regexp]).Value()
+	}
+	if re == nil {
+		key.pattern = strings.Clone(key.pattern) // it may be a part of a batch
+		var err error
+		if re, err = compile(key.pattern, key.flags); err != nil || !re.HasList() {
+			return re, err
+		}
+		pointer := weak.Make(re)
+		interned.Store(key, pointer)
+		runtime.AddCleanup(re, func(key source) { interned.CompareAndDelete(key, pointer) }, key)
+	}
+	own := *re // the caller may set Written. The engines refer to re, which keeps it interned.
+	return &own, nil
+}
