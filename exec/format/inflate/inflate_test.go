@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
+
+	"github.com/winnowdb/winnow/exec/kerneltest"
 )
 
 // gzipped returns text as one member.
@@ -429,7 +431,7 @@ func TestAllocs(t *testing.T) {
 	}
 }
 
-func BenchmarkNext(b *testing.B) {
+func BenchmarkAssembly(b *testing.B) {
 	r := rand.New(rand.NewPCG(4, 4))
 	var text bytes.Buffer
 	for i := range 40000 {
@@ -439,9 +441,8 @@ func BenchmarkNext(b *testing.B) {
 	}
 	data := gzipped(b, 6, text.Bytes())
 	z, src := NewReader(nil), bytes.NewReader(nil)
-	b.SetBytes(int64(text.Len()))
-	b.ReportAllocs()
-	for b.Loop() {
+	run := func(fast func(*Reader) stop) {
+		z.fast = fast
 		src.Reset(data)
 		z.Reset(src)
 		for {
@@ -450,6 +451,7 @@ func BenchmarkNext(b *testing.B) {
 			}
 		}
 	}
+	kerneltest.Compare(b, "decode", text.Len(), func() { run(fastest()) }, func() { run((*Reader).decodeTwin) })
 }
 
 // TestReadSizes covers the switch between the Reader's window and the buffer of its caller.

@@ -4,6 +4,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"github.com/winnowdb/winnow/exec/kerneltest"
 )
 
 const nginxPattern = `^(\S+) (\S+) (\S+) \[([^\]]+)\] "([^"]*)" (\d{3}) (\d+|-) "([^"]*)" "([^"]*)"$`
@@ -113,7 +115,7 @@ func TestMatcherAllocates(t *testing.T) {
 	}
 }
 
-func BenchmarkExtractor(b *testing.B) {
+func BenchmarkAssembly(b *testing.B) {
 	re, _ := Compile(nginxPattern, DotAll)
 	x := re.Extractor(true, func(g int) bool { return g == 1 || g == 6 })
 	line := `63.74.111.199 - - [05/Mar/2024:00:00:01 +0000] "GET /news/old-summer-269?utm_source=mail&utm_medium=social&utm_campaign=newsletter HTTP/1.1" 200 16816 "https://shop.example.com/products/3876" "Mozilla/5.0 (compatible; Googlebot/2.1; +http://www.google.com/bot.html)"`
@@ -122,13 +124,13 @@ func BenchmarkExtractor(b *testing.B) {
 	for i := range spans {
 		spans[i] = Span{i * (len(line) + 1), i*(len(line)+1) + len(line)}
 	}
-	b.SetBytes(int64(len(text)))
-	b.ReportAllocs()
-	for b.Loop() {
+	run := func(portable bool) {
+		x.tracer.portable = portable
 		x.Each(text, spans, func(_ int, m []int) {
 			if m == nil {
-				b.Fatal("no match")
+				b.Error("no match")
 			}
 		})
 	}
+	kerneltest.Compare(b, "turns", len(text), func() { run(!hasVectors()) }, func() { run(true) })
 }

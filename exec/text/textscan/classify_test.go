@@ -69,17 +69,3 @@ func checkRuns(t *testing.T, blocks []Block, classes int) {
 		}
 	}
 }
-
-func BenchmarkClassify(b *testing.B) {
-	data := logLines(16 << 10)
-	for _, n := range []int{1, 4, 8} {
-		c := NewClasses([]func(byte) bool{isQuote, isPlain, isDigit, isSpace, isHigh, isAny, isNone, isOdd}[:n]...)
-		blocks := make([]Block, len(data)/BlockSize+2)
-		b.Run(string(rune('0'+n)), func(b *testing.B) {
-			b.SetBytes(int64(len(data)))
-			for b.Loop() {
-				blocks = c.Classify(blocks, data)
-			}
-		})
-	}
-}

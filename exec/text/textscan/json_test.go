@@ -104,7 +104,7 @@ func TestJSONWords(t *testing.T) {
 	}
 }
 
-func BenchmarkJSON(b *testing.B) {
+func BenchmarkAssemblyOfJSON(b *testing.B) {
 	line := `{"created_at":"Tue Mar 05 17:00:00 +0000 2024","id":1763113000000060525,"text":"I love green old","source":"<a href=\"http:\/\/x\">x<\/a>","truncated":false,"in_reply_to":null,"user":{"id":32,"name":"b\u00e9","lang":"th"},"lang":"th"}` + "\n"
 	data := []byte(strings.Repeat(line, 8<<10/len(line)))
 	for _, k := range kernels() {

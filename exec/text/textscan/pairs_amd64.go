@@ -23,17 +23,20 @@ const pairBlock, widePairBlock = 32, 256
 func countPairsWide(b []byte, first, second byte) (n, done int) {
 	blocks := (len(b) - 1) / pairBlock
 	if blocks <= 0 || !cpu.X86.HasAVX2 {
-		return 0, 0
+		return countPairsPortable(b, first, second)
 	}
 	return countPairsAVX2(&b[0], blocks, uint64(first), uint64(second)), blocks * pairBlock
 }
 
 // lineBeginsWide is the vectorized part of LineBeginsWith. It checks only the line breaks before the returned offset done.
 func lineBeginsWide(b []byte, one, other byte) (found bool, done int) {
+	if !cpu.X86.HasAVX2 {
+		return lineBeginsPortable(b, one, other)
+	}
 	if blocks := (len(b) - 1) / widePairBlock; blocks > 0 && cpu.X86.HasAVX512BW {
 		found, done = lineBeginsAVX512(&b[0], blocks, uint64(one), uint64(other)), blocks*widePairBlock
 	}
-	if blocks := (len(b) - 1 - done) / pairBlock; blocks > 0 && cpu.X86.HasAVX2 && !found {
+	if blocks := (len(b) - 1 - done) / pairBlock; blocks > 0 && !found {
 		found, done = lineBeginsAVX2(&b[done], blocks, uint64(one), uint64(other)), done+blocks*pairBlock
 	}
 	return found, done

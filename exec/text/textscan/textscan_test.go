@@ -287,7 +287,7 @@ func logLines(n int) []byte {
 // chunk is what is scanned at once.
 const chunk = 128 << 10
 
-func BenchmarkKernels(b *testing.B) {
+func BenchmarkAssemblyOfFields(b *testing.B) {
 	data := logLines(16 << 20) // more than the branch predictor learns
 	dst := make([]uint32, chunk+block+slack)
 	picks := NewDelimiterMask(12, func(i int) bool { return i == 5 || i == 6 }).w
@@ -311,25 +311,4 @@ func BenchmarkKernels(b *testing.B) {
 			})
 		}
 	}
-}
-
-// BenchmarkDecimals reads numbers as a column of prices has them.
-func BenchmarkDecimals(b *testing.B) {
-	r := rand.New(rand.NewPCG(3, 4))
-	text := []byte(strings.Repeat(" ", 16))
-	var from, to []uint32
-	for range 1 << 14 {
-		from = append(from, uint32(len(text)))
-		text = fmt.Appendf(text, "%d.%02d", r.IntN(1<<(1+r.IntN(17))), r.IntN(100))
-		to = append(to, uint32(len(text)))
-	}
-	dst := make([]decimal128.Num, 0, len(from))
-	b.SetBytes(int64(len(text)))
-	b.ReportAllocs()
-	for b.Loop() {
-		if got := Decimals(dst, text, from, to, 2, 1e15); len(got) != len(from) {
-			b.Fatal(len(got))
-		}
-	}
-	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/float64(len(from)), "ns/value")
 }

@@ -12,8 +12,11 @@ const (
 )
 
 // ASCIIPrefix returns the number of bytes before the first one that is not ASCII.
-func ASCIIPrefix(b []byte) int {
-	rest, word := b[asciiBlocks(b):], binary.LittleEndian.Uint64
+func ASCIIPrefix(b []byte) int { return asciiPrefixGo(b, asciiBlocks(b)) }
+
+// asciiPrefixGo is ASCIIPrefix, given that b[:known] is ASCII.
+func asciiPrefixGo(b []byte, known int) int {
+	rest, word := b[known:], binary.LittleEndian.Uint64
 	for len(rest) >= 32 && (word(rest)|word(rest[8:])|word(rest[16:])|word(rest[24:]))&highBits == 0 {
 		rest = rest[32:]
 	}
