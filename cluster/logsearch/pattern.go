@@ -119,7 +119,7 @@ func (p Pattern) expressions(mayList, exact bool) ([]string, error) {
 		case p.WholeLines:
 			all[i] = "^(?:" + re + ")" + lineEnd
 		case p.WholeWords && (exact || isList):
-			all[i] = "(?<![" + words.Class + "])(?:" + re + ")(?![" + words.Class + "])"
+			all[i] = words.LookBefore + "(?:" + re + ")" + words.LookAfter
 		case p.WholeWords: // a DFA can run this
 			all[i] = words.Before + "(?:" + re + ")" + words.After
 		}

@@ -99,7 +99,7 @@ func mergeSearches(conds []expr.Expr, negated bool) []expr.Expr {
 	places, patterns := map[target]int{}, map[target][]string{}
 	for i, s := range searches {
 		t, pattern := targets[i], s.item
-		if isListed := s.item != "" && items[t] >= javaregex.LeastItems; !isListed {
+		if isListed := s.item != "" && items[t] >= t.least; !isListed {
 			t.frame, pattern = frame{}, s.pattern
 		}
 		if pattern != "" {
@@ -138,17 +138,28 @@ type search struct {
 }
 
 // frame is what stands around a list.
-type frame struct{ before, after string }
+type frame struct {
+	least         int // the number of items from which the list is made
+	before, after string
+}
+
+// leastAnchored is the least number of tests of a start or an end that become a list. File statistics understand only
+// the single tests, so these stay as long as they are cheap.
+const leastAnchored = 256
 
 // setItem sets s.item if pattern is one, apart from its anchors.
 func (s *search) setItem(flags, pattern string) {
-	f := frame{flags + "(?:", ")"}
+	f := frame{least: javaregex.LeastItems, before: flags}
 	pattern, atStart := strings.CutPrefix(pattern, "^")
 	if atStart {
-		f.before = "^" + f.before
+		f.before += "^"
 	}
 	if rest, atEnd := strings.CutSuffix(pattern, `\z`); atEnd && javaregex.IsItem(rest) {
-		pattern, f.after = rest, `)\z`
+		pattern, f.after = rest, `\z`
+	}
+	if atStart || f.after != "" { // word filters understand a list only without a group
+		f.least = leastAnchored
+		f.before, f.after = f.before+"(?:", ")"+f.after
 	}
 	if javaregex.IsItem(pattern) {
 		s.item, s.frame = pattern, f

@@ -40,8 +40,12 @@ func soughtValues(values ...expr.Expr) (all []words.Sought) {
 // soughtByRegexp understands alternatives of literals, alone or as whole words, which is what winnow grep asks for.
 func soughtByRegexp(re string) (all []words.Sought) {
 	re = strings.TrimPrefix(strings.TrimPrefix(re, "(?dm)"), "(?dmiu)")
-	re, beginsWord := strings.CutPrefix(re, words.Before+"(?:")
-	re, endsWord := strings.CutSuffix(re, ")"+words.After)
+	before, after := words.Before, words.After
+	if strings.HasPrefix(re, words.LookBefore) {
+		before, after = words.LookBefore, words.LookAfter
+	}
+	re, beginsWord := strings.CutPrefix(re, before+"(?:")
+	re, endsWord := strings.CutSuffix(re, ")"+after)
 	if beginsWord != endsWord || strings.Count(re, "|") >= mostSought {
 		return nil
 	}

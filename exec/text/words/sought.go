@@ -10,6 +10,9 @@ const (
 	Class  = `\p{L}\p{Nd}_`
 	Before = `(?:^|[^` + Class + `])`
 	After  = `(?:$|[^` + Class + `])`
+	// These consume no character.
+	LookBefore = `(?<![` + Class + `])`
+	LookAfter  = `(?![` + Class + `])`
 )
 
 // Sought is what each string that meets a condition contains.
