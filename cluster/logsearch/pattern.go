@@ -2,6 +2,7 @@ package logsearch
 
 import (
 	"fmt"
+	"net/netip"
 	"regexp"
 	"strings"
 	"unicode/utf8"
@@ -197,6 +198,20 @@ func (p Pattern) NeedsLineBreaks() bool {
 
 // NeedsWords reports whether p selects only records that have certain words.
 func (p Pattern) NeedsWords() bool { return !p.Invert && p.wholeWords() != "" }
+
+// WordFlags returns the flags with which word filters would serve p, if it is a word or an address and lacks them.
+func (p Pattern) WordFlags() string {
+	isWhole := p.WholeWords || p.WholeLines
+	_, notAddress := netip.ParseAddr(p.Text)
+	switch {
+	case p.Invert || p.Text == "":
+	case notAddress == nil && words.HasAddress(p.Text) && (!isWhole || p.Syntax != Fixed):
+		return "-wF"
+	case !isWhole && words.Whole(p.Text, true, true) == "":
+		return "-w"
+	}
+	return ""
+}
 
 // SeeksCR reports whether p mentions a carriage return, which a record does not have at its end.
 func (p Pattern) SeeksCR() bool {

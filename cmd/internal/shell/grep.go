@@ -19,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/files/rotation"
 	"github.com/winnowdb/winnow/cluster/logsearch"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/output/render"
 	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -67,6 +68,7 @@ type grepRun struct {
 	*logTables
 	matcher  *logsearch.Matcher
 	out      *recordWriter
+	began    time.Time
 	most     int              // records that are shown; 0: all
 	records  int64            // selected so far
 	long     int64            // records that were too long to be searched
@@ -98,7 +100,7 @@ func (s *Shell) newGrepRun(g Grep, args []string) (*grepRun, error) {
 	// Only this kind of result shows what a brief sample has missed; see errTimeless.
 	src.hurries = g.printsRecords() && !g.hasContext() && !src.needsFormat && !g.showSQL
 	src.hurries = src.hurries && state.Level.Has(compat.EnrichedPaths) // brief samples have no plain form
-	r := &grepRun{Grep: g, logTables: src}
+	r := &grepRun{Grep: g, logTables: src, began: time.Now()}
 	if s.person != nil && isTerminal(s.opts.Out) {
 		r.most = s.most
 	}
@@ -202,6 +204,7 @@ func (r *grepRun) finish() (err error) {
 				n, t.Name).OnTable(t.Name).Counting(n))
 		}
 	}
+	r.adviseWords()
 	for _, path := range r.missing {
 		if err = notFound(path); !r.noMessages {
 			err = s.fail(err)
@@ -217,6 +220,18 @@ func (r *grepRun) finish() (err error) {
 		return nil
 	}
 	return err
+}
+
+// slowSearch is how long a person must have waited to be told of a faster search.
+const slowSearch = 3 * time.Second
+
+func (r *grepRun) adviseWords() {
+	hasWaited := isTerminal(r.shell.opts.Err) && time.Since(r.began) > slowSearch
+	readsPipe := slices.ContainsFunc(r.arguments, func(a argument) bool { return a.absolute == connectors.Stdin })
+	if flags := r.search.Pattern.WordFlags(); flags != "" && hasWaited && !readsPipe && !r.silent {
+		fmt.Fprintf(r.shell.opts.Err, "hint: with %s, word filters can skip the files that lack it; "+
+			"see winnow help pruning\n", flags)
+	}
 }
 
 func (r *grepRun) run(ctx context.Context) error {
