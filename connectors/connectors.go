@@ -184,6 +184,15 @@ type FolderChecker interface {
 // WritingFolder is the name of the hidden folder that holds the files of writes in progress. The folder is removed when the writes end.
 const WritingFolder = ".winnow-writing"
 
+// IndexFolder is the name of the folder that holds a shared index. It begins with an underscore, as the names of its
+// files do, so that the engines of Hadoop's family skip it within a table.
+const IndexFolder = "_winnow-index"
+
+// InIndex reports whether path is such a folder, or within one.
+func InIndex(path string) bool {
+	return strings.Contains(path, "/"+IndexFolder+"/") || strings.HasSuffix(path, "/"+IndexFolder)
+}
+
 // Page is one page of a sorted listing. Last is set on the final page.
 type Page struct {
 	Objects []Object

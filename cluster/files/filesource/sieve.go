@@ -52,7 +52,8 @@ func (w *walk) sieve(ctx context.Context, files []connectors.Object) ([]connecto
 func (w *walk) named(o connectors.Object) bool {
 	own := w.names.selector
 	excluded := w.selector != nil && w.selector != own && w.selector.Excludes(o.Path)
-	if excluded || !own.Match(o.Path) {
+	isIndex := connectors.InIndex(o.Path) && !connectors.InIndex(w.top) // a server checks only the path that is named
+	if excluded || isIndex || !own.Match(o.Path) {
 		return false
 	}
 	if !w.descends() && strings.LastIndexByte(o.Path, '/') > len(w.top) {

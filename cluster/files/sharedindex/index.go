@@ -67,8 +67,9 @@ func (p *Place) Open(ctx context.Context) *Index {
 	if p == nil {
 		return nil
 	}
+	const own = "/" + connectors.IndexFolder
 	x := &Index{
-		ctx: ctx, folder: strings.TrimSuffix(p.Folder, "/") + "/" + Folder + "/",
+		ctx: ctx, folder: strings.TrimSuffix(strings.TrimSuffix(p.Folder, "/"), own) + own + "/",
 		root: rootOf(p.Root), owner: xxh3.HashString(p.Files),
 		room:   budget.Lower(segmentBytes, p.Memory/memoryPart),
 		writer: writer{batches: map[Kind]*batch{}},
@@ -86,6 +87,8 @@ func (x *Index) of(kind Kind) []*segment {
 		}
 		if x.unlisted != nil {
 			x.failed(x.folder, x.unlisted)
+		} else if len(x.segments) == 0 {
+			x.warnings.Add(warning.Statistics.Newf("%s has no index for this release: ANALYZE writes one", redact.Text(x.folder)))
 		}
 	}
 	return x.segments[kind]

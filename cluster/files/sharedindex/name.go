@@ -10,10 +10,6 @@ import (
 // Format is the version of segments, and of the hashes in the word filters that all releases share.
 const Format = 1
 
-// Folder is the name of the subfolder that has the segments. Like theirs, it begins with an underscore, so that the
-// engines of Hadoop's family skip it within a table.
-const Folder = "_winnow-index"
-
 // name is what the name of a segment says.
 type name struct {
 	kind     Kind

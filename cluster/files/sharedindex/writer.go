@@ -3,7 +3,6 @@ package sharedindex
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -11,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/prune/summary"
+	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
@@ -85,7 +85,7 @@ func (x *Index) Err() error {
 
 func (x *Index) writeError() error {
 	if err := cmp.Or(x.unlisted, x.err); err != nil {
-		return fmt.Errorf("write the index at %s: %w", redact.Text(x.folder), err)
+		return diag.Errorf(diag.KindOf(err), "write the index at %s: %w", redact.Text(x.folder), err)
 	}
 	return nil
 }

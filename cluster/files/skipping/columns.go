@@ -99,6 +99,9 @@ func (c *column) identify(spec *winnowpb.Scan, id scan.Identity) {
 			path = c.parts
 		}
 	}
+	if c.ofTime && datatype.IsTimestamp(c.t) { // so that SQL, grep and the shell share the times of a path
+		id = id.Settled()
+	}
 	records := id.UpTo(scan.LastRead(spec, append(c.inputs, c.source)...))
 	c.sums = map[bounds.Need][sha256.Size]byte{}
 	for _, need := range kinds {

@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/winnowdb/winnow/cluster/files/sharedindex"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/scaletest"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -41,7 +41,7 @@ func (r *rig) check(err error) {
 }
 
 func (r *rig) segments(index string) []string {
-	all, err := filepath.Glob(filepath.Join(index, sharedindex.Folder, "_*"))
+	all, err := filepath.Glob(filepath.Join(index, connectors.IndexFolder, "_*"))
 	r.check(err)
 	return all
 }
@@ -69,7 +69,11 @@ func TestSharedIndexServesOtherMachines(t *testing.T) {
 }
 
 func TestSharedIndexKnowsLateFiles(t *testing.T) {
-	for _, from := range []string{"requests", "'$DIR/requests'"} {
+	const path = "'$DIR/requests'"
+	for _, c := range []struct {
+		analyzed, queried string
+		guesses           bool
+	}{{"requests", "requests", false}, {path, path, false}, {"requests", path, true}, {path, "requests", false}} {
 		r := newRig(t, withoutDiskCache, withIndex(t.TempDir()))
 		r.requests(2)
 		for n := 8; n < 24; n++ {
@@ -77,10 +81,42 @@ func TestSharedIndexKnowsLateFiles(t *testing.T) {
 		}
 		r.write("requests/dt=2024-03-01/hour=13/b.json.gz", gzipped(`{"ts":"2024-03-01 01:10:00","id":"late"}`))
 		r.run(r.cached, "alter table requests set tblproperties ('winnow.time.column'='ts')")
-		r.run(r.cached, "analyze table "+from+" compute statistics")
-		got, sum := r.run(r.cached, "select id from "+from+" where ts = '2024-03-01 01:10:00'")
-		if guessed := sum.Stats.WarningList().WithCode(warning.PrunedByPath); got != "late" || len(guessed) > 0 {
-			t.Errorf("%s: got %q with %v", from, got, sum.Stats)
+		r.run(r.cached, "analyze table "+c.analyzed+" compute statistics")
+		got, sum := r.run(r.cached, "select id from "+c.queried+" where ts = '2024-03-01 01:10:00'")
+		if guessed := sum.Stats.WarningList().WithCode(warning.PrunedByPath); got != "late" || (len(guessed) > 0 && !c.guesses) {
+			t.Errorf("%v: got %q with %v", c, got, sum.Stats)
+		}
+	}
+}
+
+func TestInferredTablesShareTheTimesOfTheirPath(t *testing.T) {
+	r := newRig(t, withoutDiskCache, withIndex(t.TempDir()))
+	for n := range 3 {
+		r.write(fmt.Sprintf("web/%c.log", 'a'+n),
+			fmt.Sprintf(`10.0.0.1 - - [0%d/Mar/2024:10:00:00 +0000] "GET / HTTP/1.1" 200 5 "-" "curl"`+"\n", n+1))
+	}
+	r.run(r.cached, "analyze table '$DIR/web' compute statistics")
+	r.run(r.cached, "create external table web like file '$DIR/web'")
+	r.run(r.cached, "set winnow.dialect=athena")
+	for _, from := range []string{"web", "'$DIR/web'"} {
+		if got := r.skipped("select status from " + from + " where time > timestamp '2024-03-03 00:00:00'"); got != 2 {
+			t.Errorf("%s: skipped %d files, want 2", from, got)
+		}
+	}
+}
+
+func TestIndexIsNoData(t *testing.T) {
+	r := newRig(t)
+	r.requests(2)
+	r.run(r.cached, "alter table requests set tblproperties ('winnow.index'='$DIR/index')")
+	if _, sum := r.run(r.cached, "select ip from requests where id = 'a'"); len(sum.Stats.Warnings) != 1 {
+		t.Errorf("before ANALYZE, the warnings are %q", sum.Stats.Warnings)
+	}
+	r.run(r.cached, analyzeRequests)
+	r.write("index/_other/_a", "a")
+	for pattern, listed := range map[string]bool{"": false, "/_*/_*": false, "/" + connectors.IndexFolder: true} {
+		if got, _ := r.run(r.cached, "select name from files('$DIR/index"+pattern+"')"); (got != "_a") != listed {
+			t.Errorf("%q has the files %q", pattern, got)
 		}
 	}
 }

@@ -47,8 +47,8 @@ func indexKey(f *winnowpb.FileRange, m diskcache.Member) sharedindex.Key {
 	return sharedindex.Key{Member: m, Path: f.Path, Modified: f.ModTimeUnixNanos / int64(time.Second)}
 }
 
-// members returns the names that a summary of f can have. The second is for one with flaws of whole records, such as
-// too many fields, which a further column may mend.
+// members returns the names that a summary of f can have. The second is for one with flaws, which hold only for this
+// very definition: a further column may mend them, and a guessed table is corrected by them.
 func (s *Scan) members(f *winnowpb.FileRange) [2]diskcache.Member {
 	m := scan.Member(f)
 	return [2]diskcache.Member{m, {Name: m.Name, Version: m.Version ^ s.definition}}

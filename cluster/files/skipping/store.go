@@ -80,7 +80,7 @@ func (s *Scan) requested(sum *winnowpb.FileSummary) (*column, bounds.Need) {
 
 // memberFor returns the name under which a summary of f is stored; see members.
 func (s *Scan) memberFor(f *winnowpb.FileRange, sum *winnowpb.FileSummary) diskcache.Member {
-	if slices.ContainsFunc(sum.Flaws, func(w *winnowpb.Warning) bool { return w.Column == "" }) {
+	if len(sum.Flaws) > 0 {
 		return s.members(f)[1]
 	}
 	return s.members(f)[0]

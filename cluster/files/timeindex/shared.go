@@ -21,7 +21,7 @@ import (
 // digest is what ANALYZE has found in all files of a table.
 type digest struct {
 	Definition uint64
-	Late       []timecolumn.File // those beyond the declared slack
+	Late       []timecolumn.File // those beyond the slack
 }
 
 // With returns x with a shared index, which may be nil.

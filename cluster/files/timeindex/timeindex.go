@@ -17,6 +17,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/zeebo/xxh3"
 
@@ -63,7 +64,7 @@ func Of(cache *diskcache.Cache, t *catalog.Table) Index {
 	if t.ByPath || t.Temporary {
 		name = redact.Text(t.Location)
 	}
-	what := fmt.Appendf(nil, "times %q %q %q", t.Location, time.Sources[0][0].Name(), time.Zone)
+	what := fmt.Appendf(nil, "times %q %q %q", strings.TrimSuffix(t.Location, "/"), time.Sources[0][0].Name(), time.Zone)
 	for _, c := range t.Partition {
 		what = fmt.Appendf(what, " %q", c.Name)
 	}

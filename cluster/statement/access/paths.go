@@ -8,7 +8,6 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/projection"
-	"github.com/winnowdb/winnow/cluster/files/sharedindex"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/warehouse/trash"
 	"github.com/winnowdb/winnow/connectors"
@@ -194,7 +193,7 @@ func (c *Checker) checkNamedPath(ctx context.Context, r *privileges.Set, p named
 	if strings.Contains(strings.ToLower(at)+"/", "/"+trash.OutsideFolder+"/") { // no table's privileges cover it
 		return denied(p.at, "the path is in the trash, which only administrators may read")
 	}
-	if strings.Contains(strings.ToLower(at)+"/", "/"+sharedindex.Folder+"/") {
+	if connectors.InIndex(strings.ToLower(at)) {
 		return denied(p.at, "the path is in a shared index, which only administrators may use as files")
 	}
 	partlyHidden := denied(p.at, "the path is refused, because it contains a table that you may not read in full")

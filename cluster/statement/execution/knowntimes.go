@@ -103,17 +103,24 @@ func (w *timeWatch) checkZones(ctx context.Context, q *dispatch.Query) {
 	}
 }
 
-// lateFiles returns the files in which the run has seen rows beyond a declared slack.
-func (w *timeWatch) lateFiles() (late []timecolumn.File) {
-	for _, scan := range w.scans {
+// lateFiles returns the files in which the last run has seen rows that pruning by their paths could miss.
+func (s *Statement) lateFiles(ctx context.Context) (late []timecolumn.File, err error) {
+	for _, scan := range s.watch.scans {
 		column := declaredTime(scan)
-		for _, r := range w.recorders[scan.ID].Records() {
-			if column != nil && column.Excess(r.File) > 0 {
+		if column == nil {
+			guesser := doctor.TimeGuesser{Set: s.stores, Extents: &s.executor.extents}
+			if column, _ = guesser.Guess(ctx, scan.Table, scan.Recursive); column == nil { // then no query guesses
+				continue
+			}
+			column.Slack = min(column.Slack, property.TimeSlack.Get(nil)) // another sample may show no more
+		}
+		for _, r := range s.watch.recorders[scan.ID].Records() {
+			if column.Excess(r.File) > 0 {
 				late = append(late, r.File)
 			}
 		}
 	}
-	return late
+	return late, context.Cause(ctx)
 }
 
 func declaredTime(scan *logical.Scan) *timecolumn.Column {

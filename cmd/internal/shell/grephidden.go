@@ -57,7 +57,7 @@ func (src *logTables) hiddenBelow(ctx context.Context, folder string) (found []s
 		if err != nil {
 			return nil, err
 		}
-		if o.Size > 0 && hiddenPart(folder, o.Path) != "" {
+		if o.Size > 0 && hiddenPart(folder, o.Path) != "" && !connectors.InIndex(o.Path) {
 			found = append(found, o.Path)
 		}
 	}

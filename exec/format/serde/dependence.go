@@ -9,17 +9,27 @@ import (
 
 // This file tells caches which parts of a table's definition its values depend on.
 
-// notOfReaders lists the properties that only say which files are read, or how files are written and cached. So a new
-// property costs a miss and cannot give a wrong hit.
+// notOfReaders lists the properties that only say which files are read, which definitions are valid, or how
+// files are written and cached. So a new property costs a miss and cannot give a wrong hit.
 var notOfReaders = settings.ListOf(property.Recursive, property.Partitions, property.PartitionFilter, property.Template,
 	property.Exclude, property.Layout, property.Cache, property.Index, property.ReadRestored, property.Compression,
-	property.WriteCompression, property.Export)
+	property.WriteCompression, property.Export, property.RegexGroups)
 
 // AffectsReading reports whether a property can change the values that are read, or the warnings about them.
 func AffectsReading(key string) bool {
 	isDeclared := property.Tables.Find(key) != nil || strings.HasPrefix(key, property.ClosedShape(""))
 	onlyPrunes := strings.HasPrefix(key, property.TimePrefix) || strings.HasPrefix(key, "projection.")
 	return isDeclared && !onlyPrunes && notOfReaders.Find(key) == nil
+}
+
+// onlyOfValues lists properties that apply once the records are found.
+var onlyOfValues = settings.ListOf(property.Mostly, property.Notation, property.Shape, property.OtherFormats,
+	property.Mapping, property.JSONStrings, property.JSONRest, property.Payload, property.Regex, property.RegexFurther,
+	property.RegexOthers, property.TimestampFormats, property.ColumnFormats, property.Stated, property.Currency)
+
+// AffectsRecords is like AffectsReading for the text of records, in a format that has ByName.
+func AffectsRecords(key string) bool {
+	return AffectsReading(key) && onlyOfValues.Find(key) == nil && !strings.HasPrefix(key, property.ClosedShape(""))
 }
 
 // IgnoresLaterColumns reports whether the values of each column of a table stay the same if columns are added after

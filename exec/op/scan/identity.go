@@ -13,6 +13,7 @@ import (
 
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/format/serde"
+	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -22,21 +23,39 @@ type Identity struct {
 	spec    *winnowpb.Scan
 	reading []byte // the format and its properties
 	strict  bool
+	guessed bool // such a scan keeps only files that fit
 	// extensible says that a column has the same values whichever columns follow it.
 	extensible bool
 }
 
 // IdentityOf returns the identity of a scan.
 func IdentityOf(spec *winnowpb.Scan) Identity {
-	id := Identity{spec: spec, strict: spec.Strict, reading: appendTexts(nil, spec.Format)}
-	for _, key := range slices.Sorted(maps.Keys(spec.Properties)) {
-		if serde.AffectsReading(key) {
-			id.reading = appendTexts(id.reading, key, spec.Properties[key])
-		}
-	}
+	id := Identity{spec: spec, strict: spec.Strict, guessed: spec.Guessed, reading: readingOf(spec, serde.AffectsReading)}
 	id.extensible = serde.IgnoresLaterColumns(spec.Format, spec.Properties, func(name string) bool {
 		return slices.ContainsFunc(spec.DataColumns, func(f *winnowpb.Field) bool { return strings.EqualFold(f.Name, name) })
 	})
+	return id
+}
+
+func readingOf(spec *winnowpb.Scan, matters func(key string) bool) []byte {
+	b := appendTexts(nil, spec.Format)
+	for _, key := range slices.Sorted(maps.Keys(spec.Properties)) {
+		if matters(key) {
+			b = appendTexts(b, key, spec.Properties[key])
+		}
+	}
+	return b
+}
+
+// Settled returns the identity that a guessed table has once it is stored. It is for values that were read without a
+// flaw, and whose type cannot be corrected otherwise.
+func (id Identity) Settled() Identity {
+	if id.guessed {
+		id.guessed = false
+		id.reading = readingOf(id.spec, func(key string) bool {
+			return serde.AffectsReading(key) && key != property.JSONStrings.Key
+		})
+	}
 	return id
 }
 
@@ -48,7 +67,7 @@ func (id Identity) OfValues() Identity {
 
 // Whole returns a digest of the whole definition.
 func (id Identity) Whole() [sha256.Size]byte {
-	return id.sum(len(id.spec.DataColumns), id.spec.Guessed)
+	return id.sum(len(id.spec.DataColumns))
 }
 
 // UpTo returns a digest of what the values of the data columns up to the given one depend on.
@@ -56,16 +75,19 @@ func (id Identity) UpTo(column int) [sha256.Size]byte {
 	if !id.extensible || id.strict {
 		return id.Whole()
 	}
-	return id.sum(column+1, id.spec.Guessed)
+	return id.sum(column + 1)
 }
 
 // Text returns a digest of what the text of the records depends on.
 func (id Identity) Text() [sha256.Size]byte {
-	columns := len(id.spec.DataColumns)
-	if id.extensible || id.ByName() {
-		columns = 1
+	if !id.ByName() {
+		return id.Settled().UpTo(0)
 	}
-	return id.sum(columns, false)
+	text := Identity{spec: id.spec, reading: readingOf(id.spec, serde.AffectsRecords)}
+	if property.Exact.Get(id.spec.Properties) {
+		return text.sum(0)
+	}
+	return text.sum(1) // its type decides whether a JSON array is one record
 }
 
 // ByName reports whether records name their values, so that the number of columns causes no warning.
@@ -74,10 +96,10 @@ func (id Identity) ByName() bool {
 	return err == nil && f.ByName
 }
 
-// sum returns the digest with the first columns. A guessed scan has its own, because it keeps only files that fit.
-func (id Identity) sum(columns int, guessed bool) [sha256.Size]byte {
+// sum returns the digest with the first columns.
+func (id Identity) sum(columns int) [sha256.Size]byte {
 	b := appendTexts(make([]byte, 0, 4<<10), string(id.reading))
-	b = strconv.AppendBool(strconv.AppendBool(b, id.strict), guessed)
+	b = strconv.AppendBool(strconv.AppendBool(b, id.strict), id.guessed)
 	b = strconv.AppendBool(b, id.extensible)
 	for _, f := range id.spec.DataColumns[:min(columns, len(id.spec.DataColumns))] {
 		b = appendTexts(b, f.Name, f.Type)
