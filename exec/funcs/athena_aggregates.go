@@ -2,7 +2,6 @@ package funcs
 
 import (
 	"math"
-	"sync"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/memory"
@@ -52,8 +51,7 @@ var athenaAggregates = []Aggregate{
 
 // hiveAggregate returns the bind function of the named aggregate in the Hive dialect.
 func hiveAggregate(name string) func(args []Arg) (AggBound, error) {
-	hive := sync.OnceValue(func() *Aggregate { return index(hiveAggregates(), Aggregate.names)[name] })
-	return func(args []Arg) (AggBound, error) { return hive().Bind(args) }
+	return func(args []Arg) (AggBound, error) { return hiveAggs()[name].Bind(args) }
 }
 
 // finiteMoment returns Hive's aggregate of pairs with NULL for NaN and the infinities.

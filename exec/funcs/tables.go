@@ -74,6 +74,7 @@ func tableFamilies() []family[Table] {
 
 var (
 	hives      = sync.OnceValue(func() map[string]*Scalar { return index(hiveFamilies(), Scalar.names) })
+	hiveAggs   = sync.OnceValue(func() map[string]*Aggregate { return index(hiveAggregates(), Aggregate.names) })
 	scalars    = sync.OnceValue(func() map[string]*Scalar { return index(scalarFamilies(), Scalar.names) })
 	aggregates = sync.OnceValue(func() map[string]*Aggregate { return index(aggregateFamilies(), Aggregate.names) })
 	windows    = sync.OnceValue(func() map[string]*Window { return index(windowFamilies(), Window.names) })
