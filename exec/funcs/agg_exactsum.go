@@ -12,6 +12,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/exec/values/simd"
 	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -110,11 +111,7 @@ func (s *exactSum) Update(groups []uint32, args []Vec) error {
 func (s *exactSum) addIntegers(groups []uint32, values []int64) {
 	all := s.groups
 	if len(values) > 0 && len(values) < 1<<31 && (len(all) == 1 || oneGroup(groups)) {
-		// The upper halves cannot overflow, and they show how often the whole sum has overflowed.
-		var wrapped, upper int64
-		for _, v := range values {
-			wrapped, upper = wrapped+v, upper+v>>32
-		}
+		wrapped, upper := simd.Sum(values)
 		total := int192Of(uint64(upper<<32), upper>>32)
 		total.add(int192{uint64(wrapped - upper<<32)})
 		p := &all[groups[0]]

@@ -34,7 +34,10 @@ func (a *aggregate) givesUp(rows int) bool {
 }
 
 // leastStaleGroups is the number of groups from which a table outgrows the processor's cache.
-const leastStaleGroups = 1 << 15
+const leastStaleGroups = 20 << 10
+
+// stalePercent replaces uselessPercent for a stale table, whose share of groups will not fall with more rows.
+const stalePercent = 80
 
 // isStale reports whether a partial aggregation should emit its groups because keys repeat only in nearby rows. A new
 // table then does as well, and stays small. before is the number of groups before the last batch. Each table may grow
@@ -53,6 +56,9 @@ func (a *aggregate) isStale(before int) bool {
 		return false
 	}
 	a.staleGroups = before + before/8
+	if 100*a.table.n > stalePercent*a.tableRows {
+		a.passRows = passFactor * a.tableRows
+	}
 	return true
 }
 

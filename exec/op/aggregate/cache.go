@@ -84,13 +84,19 @@ const nullWord = 1 << 63
 // encodeNumbers packs each integer into a word. The lower seven bytes of the word hold the number, and the top byte is 1. It returns false if a number
 // does not fit.
 func encodeNumbers[T ~int8 | ~int16 | ~int32 | ~int64](words []uint64, values []T) bool {
+	if len(words) > 0 && excess(int64(values[0])) != 0 { // as for most IDs
+		return false
+	}
 	above := int64(0)
 	for i, v := range values[:len(words)] {
-		above |= (int64(v) + 1<<55) >> 56 // not zero if v does not fit
+		above |= excess(int64(v))
 		words[i] = uint64(v)&(1<<56-1) | 1<<56
 	}
 	return above == 0
 }
+
+// excess is zero if v fits into seven bytes.
+func excess(v int64) int64 { return (v + 1<<55) >> 56 }
 
 // encodeTexts packs each string of col into a word. The lower bytes of the word hold the string, and the top byte holds its length plus one. It returns
 // false if a string is too long.

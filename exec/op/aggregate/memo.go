@@ -88,9 +88,9 @@ func findMissed(missed []int32, ids []uint32) (n int) {
 	return n
 }
 
-func (m *sourceMemo) size() int64 { return 4 * int64(cap(m.known)) }
+func (m *sourceMemo) size() int64 { return 4 * int64(len(m.known)) }
 
 func (m *sourceMemo) release() {
 	vec.ReleaseAll(m.sources)
-	m.sources = nil
+	m.sources, m.known = nil, m.known[:0]
 }

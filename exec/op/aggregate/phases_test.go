@@ -171,7 +171,8 @@ func TestPhases(t *testing.T) {
 		{name: "few repeats", columns: []int{0, 2, 1}, tasks: 2, rows: 10_000, calls: 2, key: below(200_000), lone: true},
 		{name: "few repeats of wide states", columns: []int{2, 1}, tasks: 2, rows: 10_000, calls: 5, key: below(200_000), lone: true},
 		{name: "no repeats", columns: []int{2}, tasks: 1, rows: 18_000, calls: 2, key: func(i int) int { return 2 * i }, lone: true},
-		{name: "runs", columns: []int{2}, tasks: 1, rows: 70_000, calls: 1, key: func(i int) int { return i * 6 / 11 * 999 }, lone: true, stale: true},
+		{name: "few runs", columns: []int{2, 0}, tasks: 1, rows: 30_000, calls: 1, key: func(i int) int { return i * 9 / 10 * 999 }, lone: true, stale: true},
+		{name: "runs", columns: []int{2}, tasks: 1, rows: 46_000, calls: 1, key: func(i int) int { return i * 6 / 11 * 999 }, lone: true, stale: true},
 	} {
 		t.Run(s.name, func(t *testing.T) { s.check(t, r) })
 	}

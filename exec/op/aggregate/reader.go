@@ -98,16 +98,17 @@ func (o *groupReader) nextPartitions() {
 	n := min(o.table.n-o.at, partitionRows*o.partitions)
 	of := m.partitionOf[o.at : o.at+n]
 	o.partitionEnds = vec.Zeroed(o.partitionEnds, o.partitions+1)
+	m.order = vec.Sized(m.order, n)
+	ends, order, first := o.partitionEnds, m.order, o.at
 	for _, part := range of {
-		o.partitionEnds[part+1]++
+		ends[part+1]++
 	}
 	for p := range o.partitions {
-		o.partitionEnds[p+1] += o.partitionEnds[p]
+		ends[p+1] += ends[p]
 	}
-	m.order = vec.Sized(m.order, n)
 	for i, p := range of {
-		m.order[o.partitionEnds[p]] = uint32(o.at + i)
-		o.partitionEnds[p]++
+		at := ends[p]
+		order[at], ends[p] = uint32(first+i), at+1
 	}
 	o.partitionEnds = o.partitionEnds[:o.partitions] // each end has moved to the start of the next partition
 	o.partition, o.cutAt = 0, o.at

@@ -56,6 +56,8 @@ const (
 	minSievedRows  = 1 << 13
 	minSievedBatch = 128
 	maxHeldBytes   = 64 << 20
+	// Unless they may drop rows, the sieves of all slots hold at most 1/heldPart of the memory, lest tables spill.
+	heldPart = 8
 	// sieveRowBytes is the size of a sieveMemory for each row.
 	sieveRowBytes = 12
 )
@@ -99,8 +101,11 @@ func (s *sieve) Next(ctx context.Context) (arrow.Record, error) {
 
 // hold reads the input, and examines it if all of it fits into memory.
 func (s *sieve) hold(ctx context.Context) error {
-	rows := 0
-	for s.memory.Bytes() < min(maxHeldBytes, op.SkewFactor*op.BatchBytes(s.Env.Budget)) && !s.memory.ShouldSpill() {
+	rows, most := 0, int64(maxHeldBytes)
+	if limit := s.Env.Budget.Limit(); limit > 0 && s.top == nil {
+		most = min(most, limit/int64(heldPart*s.Env.Slot.Size()))
+	}
+	for s.memory.Bytes() < most && !s.memory.ShouldSpill() {
 		rec, err := s.Input.Next(ctx)
 		if s.ended = errors.Is(err, io.EOF); s.ended {
 			return s.examine(rows)

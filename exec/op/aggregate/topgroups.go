@@ -84,7 +84,12 @@ func findThreshold(buckets []bucket, limit int) int64 {
 func (t *topGroups) contenders(rec arrow.Record, rows []int32) []int32 {
 	states := t.states(rec)
 	sums := states.Int64Values()
-	rows = slices.DeleteFunc(rows, func(i int32) bool { return sums[i] < t.threshold })
+	n, threshold := 0, t.threshold
+	for _, i := range rows {
+		rows[n] = i
+		n += one(sums[i] >= threshold)
+	}
+	rows = rows[:n]
 	if len(rows) > 0 && t.sort.Bounded() { // most groups may tie at the threshold, and only the sort knows if it needs more
 		first := array.NewSlice(states, int64(rows[0]), int64(rows[0]+1))
 		defer first.Release()

@@ -55,9 +55,17 @@ func extend(b []byte, n int) []byte {
 	if len(b)+n <= cap(b) {
 		return b[:len(b)+n]
 	}
-	size := (max(len(b)+n, 2*cap(b)) + 63) &^ 63 // the allocator aligns such sizes
+	size := (max(len(b)+n, grownSize(cap(b))) + 63) &^ 63 // the allocator aligns such sizes
 	grown := vec.UninitializedAllocator{}.Allocate(size)
 	return grown[:copy(grown, b)+n]
+}
+
+// grownSize returns the bytes that replace a full buffer. Small ones skip a size, since each costs new pages.
+func grownSize(bytes int) int {
+	if 8<<10 <= bytes && bytes <= 128<<10 {
+		return 4 * bytes
+	}
+	return 2 * bytes
 }
 
 // storedWidth returns the bytes that a column needs for a value of the given width.

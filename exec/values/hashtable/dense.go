@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/values/simd"
 )
 
 // denseIndex maps a key of integers to its number through an array that has a dimension for each column. It needs no
@@ -180,14 +182,8 @@ func (d *denseIndex) locate(columns []keyColumn, entries []uint32) bool {
 
 // addPositions multiplies each entry by scale and adds the position of its key. It returns the last position of a value.
 func addPositions[T integer](entries []uint32, scale uint32, keys []T, null []int8, a axis) (last uint64) {
-	keys = keys[:len(entries)]
 	if len(null) == 0 {
-		for i, v := range keys {
-			at := min(uint64(int64(v)-a.base), a.size)
-			entries[i] = entries[i]*scale + uint32(at)
-			last = max(last, at)
-		}
-		return last
+		return uint64(simd.AddDigits(entries, scale, keys, a.base, uint32(a.size)))
 	}
 	for i, is := range null[:len(entries)] {
 		isNull := uint64(-int64(is))

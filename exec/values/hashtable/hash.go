@@ -14,6 +14,8 @@ func wordsHash(h, a, b uint64) uint64 {
 }
 
 // hashNumbers mixes each row's value into the row's hash.
+//
+//go:noinline
 func hashNumbers[T integer](hashes []uint64, values []T) {
 	for i, v := range values[:len(hashes)] {
 		hashes[i] = wordsHash(hashes[i], uint64(v), 0)

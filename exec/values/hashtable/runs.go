@@ -1,6 +1,11 @@
 package hashtable
 
-import "github.com/winnowdb/winnow/exec/values/vec"
+import (
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/values/simd"
+	"github.com/winnowdb/winnow/exec/values/vec"
+)
 
 // Logs and sorted tables often have the same key in adjacent rows. Comparing a row with its neighbour costs a fraction
 // of a lookup, so only the first row of each such run is looked up.
@@ -10,20 +15,20 @@ const runSample = 128
 
 // runs holds the buffers for the runs of one batch.
 type runs struct {
-	differs []uint8 // 1 for each row that begins a run
-	heads   []int32 // those rows
+	differs []uint8  // 1 for each row that begins a run
+	heads   []uint32 // those rows
 	numbers []uint32
 }
 
-// hasRuns reports whether a third of the first rows repeat the key before them. It overwrites scratch.
-func (k *Keys) hasRuns(scratch []uint32) bool {
-	return k.rows >= 2*runSample && 3*len(k.findRuns(scratch[:runSample])) <= 2*runSample
+// hasRuns reports whether a third of the first rows repeat the key before them.
+func (k *Keys) hasRuns() bool {
+	return k.rows >= 2*runSample && 3*len(k.findRuns(runSample)) <= 2*runSample
 }
 
-// findRuns sets runOf to the run of each of the first rows, and returns the rows that begin the runs.
-func (k *Keys) findRuns(runOf []uint32) []int32 {
+// findRuns returns the rows that begin runs, among the first n.
+func (k *Keys) findRuns(n int) []int32 {
 	r := &k.runs
-	r.differs, r.heads = vec.Zeroed(r.differs, len(runOf)), vec.Sized(r.heads, len(runOf))
+	r.differs, r.heads = vec.Zeroed(r.differs, n), vec.Sized(r.heads, n)
 	r.differs[0] = 1
 	for c := range k.columns {
 		k.columns[c].markChanges(r.differs)
@@ -33,45 +38,39 @@ func (k *Keys) findRuns(runOf []uint32) []int32 {
 			markStringChanges(r.differs, col.starts, col.ends, col.data)
 		}
 	}
-	return r.heads[:numberRuns(runOf, r.heads, r.differs)]
+	return as[int32](arrow.GetBytes(simd.Within(r.heads, r.differs, 0, 1, 0)))
 }
 
+// spreadRuns gives each row the number of its run.
+//
 //go:noinline
-func numberRuns(runOf []uint32, heads []int32, differs []uint8) (n int) {
-	runOf = runOf[:len(differs)]
-	for i, begins := range differs {
-		heads[n] = int32(i)
-		n += int(begins)
-		runOf[i] = uint32(n - 1)
+func spreadRuns(ids, numbers []uint32, differs []uint8) {
+	run := -1
+	for i, begins := range differs[:len(ids)] {
+		run += int(begins)
+		ids[i] = numbers[run]
 	}
-	return n
 }
 
 // markChanges marks the rows that differ from the row before them, except in the bytes of strings.
 func (c *keyColumn) markChanges(differs []uint8) {
 	switch c.width {
 	case 1:
-		markChanges(differs, c.data)
+		simd.MarkChanges(differs[1:], c.data)
 	case 2:
-		markChanges(differs, as[int16](c.data))
+		simd.MarkChanges(differs[1:], as[int16](c.data))
 	case 4:
-		markChanges(differs, as[int32](c.data))
+		simd.MarkChanges(differs[1:], as[int32](c.data))
 	case 8:
-		markChanges(differs, as[int64](c.data))
+		simd.MarkChanges(differs[1:], as[int64](c.data))
 	case pairBytes:
-		markChanges(differs, as[pair](c.data))
+		values := as[pair](c.data)
+		for i := 1; i < len(differs); i++ {
+			differs[i] |= uint8(one(values[i] != values[i-1]))
+		}
 	}
 	if len(c.null) > 0 {
-		markChanges(differs, c.null)
-	}
-}
-
-//go:noinline
-func markChanges[T comparable](differs []uint8, values []T) {
-	last := values[0]
-	for i, v := range values[:len(differs)] {
-		differs[i] |= uint8(one(v != last))
-		last = v
+		simd.MarkChanges(differs[1:], c.null)
 	}
 }
 
@@ -88,11 +87,11 @@ func markStringChanges(differs []uint8, starts, ends []int32, data []byte) {
 
 // insertRuns implements Insert for keys that have runs.
 func (t *Table) insertRuns(k *Keys, ids []uint32) {
-	heads := k.findRuns(ids)
+	heads := k.findRuns(k.rows)
 	some := k.subset(heads)
 	k.runs.numbers = vec.Sized(k.runs.numbers, len(heads))
 	t.insertHashed(some, k.runs.numbers)
-	gather(ids, k.runs.numbers, ids)
+	spreadRuns(ids, k.runs.numbers, k.runs.differs)
 	k.hashes, k.freshHashed = vec.Sized(k.hashes, k.rows), true
 	for j, run := range t.fresh {
 		t.fresh[j] = heads[run]

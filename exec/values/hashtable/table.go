@@ -134,7 +134,7 @@ func (t *Table) Insert(k *Keys, ids []uint32) []int32 {
 	}
 	switch ids = ids[:k.rows]; {
 	case !t.hashes && t.insertDense(k, ids):
-	case !t.hashes && k.hasRuns(ids):
+	case !t.hashes && k.hasRuns():
 		t.insertRuns(k, ids)
 	default:
 		t.insertHashed(k, ids)
@@ -311,7 +311,7 @@ func (t *Table) reserve(n int) {
 	if n <= room(len(t.slots)) {
 		return
 	}
-	size, old := slotsFor(n), t.slots
+	size, old := max(slotsFor(n), grownSize(8*len(t.slots))/8), t.slots
 	if len(old) == 0 && cap(old) >= size { // memory from before a Reset: there will be about as many keys again
 		t.slots = zeroed(old, cap(old))
 	} else {

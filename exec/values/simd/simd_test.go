@@ -177,6 +177,13 @@ func BenchmarkKernels(b *testing.B) {
 	run("marked/portable", func() { marked(out, all, codes, marks) })
 	run("extremes/vector", func() { short[0], short[1] = Extremes(short) })
 	run("extremes/portable", func() { short[0], short[1] = extremes(short, 0, 0) })
+	longs, marks := random[int64](3, n+1), make([]uint8, n)
+	run("sum/vector", func() { longs[0], longs[1] = Sum(longs) })
+	run("sum/portable", func() { longs[0], longs[1] = sum(longs) })
+	run("changes/vector", func() { MarkChanges(marks, longs) })
+	run("changes/portable", func() { markChanges(marks, longs) })
+	run("digits/vector", func() { AddDigits(rows, 9, ints, 5, 7) })
+	run("digits/portable", func() { addDigits(rows, 9, ints, 5, 7) })
 	run("add/vector", func() { Add(out, ints, ints) })
 	run("add/portable", func() { add(out, ints, ints) })
 }
