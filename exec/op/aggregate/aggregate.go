@@ -88,7 +88,7 @@ func New(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, error) {
 	spec.pushOutline(n.GetAggregate(), in)
 	a := open(env, schema, spec, in, 0)
 	if isFinal := spec.partialInput && !spec.partialOutput; isFinal && len(spec.keys) > 0 && !env.Plain {
-		a.sieve = newSieve(env, in, spec.keys)
+		a.sieve = newSieve(a)
 		a.Input = a.sieve
 	}
 	return a, nil
@@ -259,6 +259,9 @@ func (a *aggregate) read(ctx context.Context) error {
 		}
 		isLone := a.sieve != nil && a.sieve.lone // such rows come first, so the table is empty
 		a.table.passes = a.table.passes || isLone
+		if a.sieve != nil {
+			a.table.knownHashes = a.sieve.lastHashes
+		}
 		rows, groups := int(rec.NumRows()), a.table.n
 		if err = a.table.assignGroups(rec); !a.partialInput && a.keyBatch.Shrink(int64(rows), err) {
 			a.at -= int64(rows)

@@ -34,6 +34,10 @@ func (g *groupTable) assignGroups(rec arrow.Record) error {
 	case len(g.dictionaries) > 0:
 		g.assign(g.encode(keys))
 		g.partitionEncoded(keys, before)
+	case g.knownHashes != nil:
+		g.keys.AddHashed(keys.cols, g.knownHashes, g.ids)
+		g.keyBytes, g.knownHashes = keys.size(), nil
+		g.grow(g.keys.Len())
 	case mayRepeat(keys.cols[0], keys.commonRows(), g.env.BatchRows):
 		g.memo.number(keys, g.ids, func(unknown keyRows, ids []uint32) {
 			g.keyBytes = unknown.size()

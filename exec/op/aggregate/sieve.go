@@ -22,14 +22,16 @@ type sieve struct {
 	op.Unary
 	*sieveMemory // nil: the rows pass unchanged
 	keys         []expr.Expr
+	groupBytes   int64      // see aggSpec
 	top          *topGroups // nil: all groups are wanted
 
-	held     []heldBatch
-	memory   op.Reservation
-	nextLone int  // the next of held whose lone rows are returned
-	lone     bool // no other row has the key of a row of the last batch
-	read     bool
-	ended    bool // the input is at its end
+	held       []heldBatch
+	memory     op.Reservation
+	nextLone   int      // the next of held whose lone rows are returned
+	lone       bool     // no other row has the key of a row of the last batch
+	lastHashes []uint32 // of the rows of the last batch, if they are known and needed
+	read       bool
+	ended      bool // the input is at its end
 }
 
 type heldBatch struct {
@@ -45,6 +47,7 @@ type sieveMemory struct {
 	hashes  []uint32
 	rows    []int32
 	some    []int32
+	refs    []vec.Ref
 	repeats repeatFilter
 	buckets []bucket
 }
@@ -62,8 +65,12 @@ const (
 	sieveRowBytes = 12
 )
 
-func newSieve(env *op.Env, in op.Operator, keys []expr.Expr) *sieve {
-	return &sieve{Unary: op.Unary{Env: env, Input: in, OutSchema: in.Schema()}, keys: keys, memory: op.NewReservation(env.Budget)}
+// newSieve returns a sieve over the input of a.
+func newSieve(a *aggregate) *sieve {
+	return &sieve{
+		Unary: op.Unary{Env: a.Env, Input: a.Input, OutSchema: a.Input.Schema()},
+		keys:  a.keys, groupBytes: a.groupBytes, memory: op.NewReservation(a.Env.Budget),
+	}
 }
 
 func (s *sieve) Next(ctx context.Context) (arrow.Record, error) {
@@ -73,13 +80,12 @@ func (s *sieve) Next(ctx context.Context) (arrow.Record, error) {
 			return nil, err
 		}
 	}
-	for s.lone && s.nextLone < len(s.held) {
-		s.nextLone++
-		if rec := s.loneRows(&s.held[s.nextLone-1]); rec != nil {
+	if s.lone {
+		if rec := s.loneRows(); rec != nil {
 			return rec, nil
 		}
 	}
-	s.lone = false
+	s.lone, s.lastHashes = false, nil
 	for len(s.held) > 0 {
 		b := s.held[0]
 		s.held[0], s.held = heldBatch{}, s.held[1:]
@@ -87,8 +93,11 @@ func (s *sieve) Next(ctx context.Context) (arrow.Record, error) {
 		if b.rows == nil {
 			return b.rec, nil
 		}
-		rec := s.selected(b.rec, b.rows)
-		if b.rec.Release(); rec != nil {
+		if rec := op.KeepRows(s.Env, b.rec, b.rows); rec != nil {
+			for k, i := range b.rows {
+				b.hashes[k] = b.hashes[i]
+			}
+			s.lastHashes = b.hashes[:len(b.rows)]
 			return rec, nil
 		}
 	}
@@ -199,20 +208,32 @@ func (s *sieve) hashBatch(b *heldBatch) error {
 	return nil
 }
 
-// loneRows returns the lone rows of b that are wanted, or nil.
-func (s *sieve) loneRows(b *heldBatch) arrow.Record {
-	lone := b.lone
-	if s.top != nil {
-		lone = s.top.contenders(b.rec, lone)
+// loneRows returns the next lone rows that are wanted, or nil. It joins those of several batches, because each result
+// becomes a batch of the output, and small ones slow down all operators above.
+func (s *sieve) loneRows() arrow.Record {
+	var from []arrow.Record
+	refs, bytes, most := s.refs[:0], int64(0), s.Env.BatchRows
+	if s.top != nil { // each batch tightens the bound of the sort
+		most = min(most, unboundedBatch)
 	}
-	return s.selected(b.rec, lone)
-}
-
-func (s *sieve) selected(rec arrow.Record, rows []int32) arrow.Record {
-	if len(rows) == 0 {
+	for ; s.nextLone < len(s.held); s.nextLone++ {
+		b := &s.held[s.nextLone]
+		if s.top != nil {
+			b.lone = s.top.contenders(b.rec, b.lone)
+		}
+		bytes += vec.Size(b.rec) + s.groupBytes*int64(len(b.lone))
+		if isFull := len(refs)+len(b.lone) > most || bytes > op.BatchBytes(s.Env.Budget); isFull && len(refs) > 0 {
+			break
+		}
+		for _, row := range b.lone {
+			refs = append(refs, vec.Ref{Batch: int32(len(from)), Row: row})
+		}
+		from = append(from, b.rec)
+	}
+	if s.refs = refs; len(refs) == 0 {
 		return nil
 	}
-	return vec.Select(s.Env.Mem, rec, rows)
+	return vec.InterleaveRecords(s.Env.Mem, s.OutSchema, from, refs)
 }
 
 func (s *sieve) release() {

@@ -26,8 +26,9 @@ type groupTable struct {
 	distinct   []*distinctArgs // per call; nil without DISTINCT
 
 	dictionaries []*dictionary
-	mostlyNew    bool  // many rows of the last batch began a group
-	inherited    int64 // bytes that the states have from an earlier table
+	knownHashes  []uint32 // of the keys of the next batch, from a sieve; nil: none
+	mostlyNew    bool     // many rows of the last batch began a group
+	inherited    int64    // bytes that the states have from an earlier table
 }
 
 func newGroupTable(env *op.Env, spec *aggSpec) *groupTable {

@@ -206,6 +206,7 @@ func stringBytes(d arrow.ArrayData) []byte {
 
 // emptyNulls copies the ends of strings, and cuts off the bytes that NULLs hide.
 func emptyNulls(to, starts, ends []int32, null []int8) {
+	to, starts, ends = to[:len(null)], starts[:len(null)], ends[:len(null)]
 	for i, is := range null {
 		to[i] = ends[i] - (ends[i]-starts[i])*int32(is)
 	}

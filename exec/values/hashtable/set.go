@@ -38,6 +38,21 @@ func (s *Set) Add(cols []arrow.Array, ids []uint32) []int32 { return s.AddSelect
 // AddSelected is Add for the rows that Keys.SetSelected describes. Only columns of strings may be selected.
 func (s *Set) AddSelected(cols []arrow.Array, rows [][]int32, ids []uint32) []int32 {
 	s.keys.SetSelected(cols, rows, len(ids))
+	return s.insert(cols, ids)
+}
+
+// AddHashed is Add for rows of which the upper halves of the hashes are known. Hashes then has only these.
+func (s *Set) AddHashed(cols []arrow.Array, upper, ids []uint32) []int32 {
+	k := &s.keys
+	k.Set(cols, len(ids))
+	k.hashes, k.hashed = vec.Sized(k.hashes, len(ids)), true
+	for i, half := range upper {
+		k.hashes[i] = uint64(half) << 32
+	}
+	return s.insert(cols, ids)
+}
+
+func (s *Set) insert(cols []arrow.Array, ids []uint32) []int32 {
 	fresh := s.table.Insert(&s.keys, ids)
 	if len(fresh) == 0 {
 		return fresh
