@@ -62,8 +62,8 @@ func AreObjects(c textfile.Chunk) bool {
 	if len(text) == 0 {
 		return true
 	}
-	breaks := textscan.Count(text[:len(text)-1], '\n')
-	hasLoneCR := textscan.Count(text, '\r') > textscan.CountPairs(text, '\r', '\n')
+	breaks, hasCR := textscan.Lines(text[:len(text)-1], '\n')
+	hasLoneCR := hasCR && textscan.Count(text, '\r') > textscan.CountPairs(text, '\r', '\n')
 	if text[0] != '{' || hasLoneCR || textscan.CountPairs(text, '\n', '{') < breaks {
 		return false
 	}

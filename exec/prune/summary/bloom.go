@@ -40,8 +40,16 @@ func (f Bloom) block(h uint64) *[BlockBytes]byte {
 
 // masks returns the bits that hash h sets in each of the four words of its block.
 func masks(h uint64) (a, b, c, d uint64) {
-	return 1<<(h&31) | 1<<32<<(h>>5&31), 1<<(h>>10&31) | 1<<32<<(h>>15&31), 1<<(h>>20&31) | 1<<32<<(h>>25&31), 1<<(h>>30&31) | 1<<32<<(h>>35&31)
+	return twoBits[h&1023], twoBits[h>>10&1023], twoBits[h>>20&1023], twoBits[h>>30&1023]
 }
+
+// twoBits has a bit in each half of a word for ten bits of a hash. A load is faster than two shifts.
+var twoBits = func() (all [1024]uint64) {
+	for h := range all {
+		all[h] = 1<<(h&31) | 1<<32<<(h>>5)
+	}
+	return all
+}()
 
 func (f Bloom) add(h uint64) {
 	p, le := f.block(h), binary.LittleEndian

@@ -3,6 +3,7 @@ package words
 import (
 	"encoding/binary"
 	"math/bits"
+	"slices"
 	"sync"
 	"unicode/utf8"
 
@@ -49,14 +50,16 @@ func hashWord(word []byte) uint64 {
 
 // The classes of bytes. Those beyond ASCII count as parts of words until their characters are decoded.
 const (
-	wordClass = iota
+	gapClass = iota
+	foreignClass
 	digitClass
 	dotClass
 )
 
 var classes = sync.OnceValue(func() *textscan.Classes {
 	return textscan.NewClasses(
-		func(c byte) bool { return c >= utf8.RuneSelf || asciiInWord(c) },
+		func(c byte) bool { return c < utf8.RuneSelf && !asciiInWord(c) },
+		func(c byte) bool { return c >= utf8.RuneSelf },
 		isDigit,
 		func(c byte) bool { return c == '.' },
 	)
@@ -67,50 +70,77 @@ func isDigit(c byte) bool { return c-'0' < 10 }
 // Hasher hashes the words of texts, and reuses its buffers. It is not safe for concurrent use.
 type Hasher struct {
 	blocks    []textscan.Block // of the last text
-	padded    []byte           // that text, with room to load a chunk from its last byte
+	padded    []byte           // that text, with NUL bytes up to the end of a block and a chunk
 	unescaped []byte
 }
 
-// AppendWords appends the hash of each word of text to dst, in their order and with repetitions.
+// paddedBlock is a block of text, with room to load a chunk from its last byte.
+type paddedBlock [textscan.BlockSize + 8]byte
+
+// AppendWords appends the hash of each word of text to dst, in any order and with repetitions.
 func (w *Hasher) AppendWords(dst []uint64, text []byte) []uint64 {
-	w.blocks = classes().Classify(w.blocks, text)
-	w.padded = binary.LittleEndian.AppendUint64(append(w.padded[:0], text...), 0)
-	padded := w.padded
-	var open uint64 // 1 if a word goes on from the last block
-	var openedAt int
-	for i := range w.blocks { // the last is empty
-		in, base := w.blocks[i][wordClass], i*textscan.BlockSize
-		starts, ends := in&^(in<<1|open), (in<<1|open)&^in
-		for ; ends != 0; ends &= ends - 1 {
-			start, end := openedAt, base+bits.TrailingZeros64(ends)
-			if open == 0 {
-				start = base + bits.TrailingZeros64(starts)
-				starts &= starts - 1
-			}
-			open = 0
-			h, all, at := uint64(seed), uint64(0), start
-			for ; end-at > 8; at += 8 {
-				chunk := binary.LittleEndian.Uint64(padded[at:at+8]) | caseBits
-				h, all = mix(h, chunk), all|chunk
-			}
-			chunk := (binary.LittleEndian.Uint64(padded[at:at+8]) | caseBits) & (^uint64(0) >> ((8 * (at - end)) & 63))
-			if (all|chunk)&highBits != 0 {
-				dst = appendDecoded(dst, padded[start:end])
-				continue
-			}
-			dst = append(dst, finish(mix(h, chunk)))
+	const size = textscan.BlockSize
+	blocks := len(text)/size + 1
+	w.padded = append(append(w.padded[:0], text...), new(paddedBlock)[:]...)
+	w.blocks = classes().Classify(w.blocks, w.padded[:blocks*size])
+	afterGap := uint64(1)
+	for i := range blocks {
+		gaps := w.blocks[i][gapClass]
+		starts := (gaps<<1 | afterGap) &^ gaps
+		afterGap = gaps >> 63
+		if w.blocks[i][foreignClass] == 0 {
+			short := starts & within8(gaps)
+			dst = appendShort(dst, (*paddedBlock)(w.padded[i*size:]), short, gaps)
+			starts &^= short
 		}
-		if starts != 0 {
-			open, openedAt = 1, base+bits.TrailingZeros64(starts)
+		for ; starts != 0; starts &= starts - 1 {
+			start := i*size + bits.TrailingZeros64(starts)
+			dst = appendRun(dst, w.padded[start:textscan.Find(w.blocks, gapClass, start, len(text))])
 		}
 	}
 	return dst
 }
 
-// appendDecoded is AppendWords for any characters.
-func appendDecoded(dst []uint64, text []byte) []uint64 {
-	for start, end := next(text, 0); start < end; start, end = next(text, end) {
-		dst = append(dst, hashWord(text[start:end]))
+// within8 returns the positions that are 1 to 8 before one of those in mask.
+func within8(mask uint64) uint64 {
+	mask |= mask >> 1
+	mask |= mask >> 2
+	return (mask | mask>>4) >> 1
+}
+
+// appendShort hashes ASCII words that fit in a chunk and end in their block. Most do, and need no branch.
+func appendShort(dst []uint64, block *paddedBlock, starts, gaps uint64) []uint64 {
+	const last = 1 << 63 // tells the compiler that a mask is not zero
+	n := bits.OnesCount64(starts)
+	dst = slices.Grow(dst, n)
+	hashes := dst[len(dst):][:n]
+	for i := range hashes {
+		at := bits.TrailingZeros64(starts|last) & 63
+		starts &= starts - 1
+		length := bits.TrailingZeros64(gaps>>at | last)
+		hashes[i] = finish(mix(seed, chunkAt(block[at:])&firstBytes[length&7]))
+	}
+	return dst[:len(dst)+n]
+}
+
+// firstBytes has the mask for the last chunk of a word, by the length of the word modulo 8.
+var firstBytes = [8]uint64{1<<64 - 1, 1<<8 - 1, 1<<16 - 1, 1<<24 - 1, 1<<32 - 1, 1<<40 - 1, 1<<48 - 1, 1<<56 - 1}
+
+// chunkAt may read beyond the length of b, within its capacity.
+func chunkAt(b []byte) uint64 { return binary.LittleEndian.Uint64(b[:8]) | caseBits }
+
+// appendRun hashes the padded bytes between two gaps. They are one word, unless some are not ASCII.
+func appendRun(dst []uint64, run []byte) []uint64 {
+	h, all, rest := uint64(seed), uint64(0), run
+	for ; len(rest) > 8; rest = rest[8:] {
+		h, all = mix(h, chunkAt(rest)), all|chunkAt(rest)
+	}
+	chunk := chunkAt(rest) & firstBytes[len(rest)&7]
+	if (all|chunk)&highBits == 0 {
+		return append(dst, finish(mix(h, chunk)))
+	}
+	for start, end := next(run, 0); start < end; start, end = next(run, end) {
+		dst = append(dst, hashWord(run[start:end]))
 	}
 	return dst
 }

@@ -100,11 +100,8 @@ func (s *numberStep) over(dots, digits uint64) (ends uint64) {
 // lastAddress returns the four numbers with which text ends.
 func lastAddress(text []byte) []byte {
 	start := len(text)
-	for dots := 0; dots < 3; {
+	for dots := 0; dots < 3; dots += int(^text[start] >> 4 & 1) { // unlike a digit, a dot lacks this bit
 		start--
-		if text[start] == '.' {
-			dots++
-		}
 	}
 	for start > 0 && isDigit(text[start-1]) {
 		start--

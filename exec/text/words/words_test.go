@@ -65,8 +65,9 @@ func TestRandomTexts(t *testing.T) {
 		if got := Of(text); !slices.Equal(got, all) {
 			t.Fatalf("Of(%q) = %q, want %q", text, got, all)
 		}
-		if got := hasher.AppendWords(nil, []byte(text)); !slices.Equal(got, hashes) {
-			t.Fatalf("hasher.AppendWords(%q) = %x, want %x", text, got, hashes)
+		slices.Sort(hashes)
+		if got := slices.Sorted(slices.Values(hasher.AppendWords(nil, []byte(text)))); !slices.Equal(got, hashes) {
+			t.Fatalf("AppendWords(%q) = %x, want %x", text, got, hashes)
 		}
 		query := randomText(r, 3)
 		if len(all) > 0 {
