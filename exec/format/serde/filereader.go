@@ -11,6 +11,7 @@ import (
 	"unicode"
 
 	"github.com/winnowdb/winnow/exec/format/csvform"
+	"github.com/winnowdb/winnow/exec/format/envelope"
 	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -60,7 +61,13 @@ func (t *Table) knownReader(path string, head []byte) *reader {
 	if len(head) == 0 || t.own.fits(head) {
 		return t.own
 	}
+	inJSON := envelope.OfJSON(head)
 	for _, r := range t.choice.inferred {
+		// One record does not tell these envelopes from other JSON, and no earlier file may decide that.
+		isOfJSON := inJSON != nil || r.Envelope == envelope.Docker || r.Envelope.HasBatches()
+		if isOfJSON && r.Envelope != inJSON {
+			continue
+		}
 		if mayServe := !r.inferred.Layout || r.series == seriesOf(path); mayServe && r.fits(head) {
 			return r
 		}
