@@ -148,7 +148,7 @@ func (x *Index) Find(kind Kind, key Key) (_ Summary, ok bool) {
 	return Summary{}, false
 }
 
-// All returns the data of all summaries of a kind.
+// All returns the data of all summaries of a kind that tables with the same folder have added.
 func (x *Index) All(kind Kind) (all [][]byte) {
 	if x == nil {
 		return nil
@@ -156,6 +156,9 @@ func (x *Index) All(kind Kind) (all [][]byte) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	for _, s := range x.of(kind) {
+		if s.root != x.root {
+			continue
+		}
 		if d := s.open(); d != nil {
 			for _, e := range d.entries {
 				all = append(all, e.data)

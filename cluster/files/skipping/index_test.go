@@ -73,7 +73,10 @@ func TestSharedIndexKnowsLateFiles(t *testing.T) {
 	for _, c := range []struct {
 		analyzed, queried string
 		guesses           bool
-	}{{"requests", "requests", false}, {path, path, false}, {"requests", path, true}, {path, "requests", false}} {
+	}{
+		{"requests", "requests", false}, {path, path, false}, {"requests", path, true}, {path, "requests", false},
+		{"requests partition (dt='2024-03-01', hour='13')", "requests", false}, {path, "'$DIR/requests/*/*/*'", true},
+	} {
 		r := newRig(t, withoutDiskCache, withIndex(t.TempDir()))
 		r.requests(2)
 		for n := 8; n < 24; n++ {
@@ -82,6 +85,9 @@ func TestSharedIndexKnowsLateFiles(t *testing.T) {
 		r.write("requests/dt=2024-03-01/hour=13/b.json.gz", gzipped(`{"ts":"2024-03-01 01:10:00","id":"late"}`))
 		r.run(r.cached, "alter table requests set tblproperties ('winnow.time.column'='ts')")
 		r.run(r.cached, "analyze table "+c.analyzed+" compute statistics")
+		r.run(r.cached, "create external table lenient like requests location "+path)
+		r.run(r.cached, "alter table lenient set tblproperties ('winnow.time.column'='ts', 'winnow.time.slack'='2d')")
+		r.run(r.cached, "analyze table lenient compute statistics") // the file is not late for this table
 		got, sum := r.run(r.cached, "select id from "+c.queried+" where ts = '2024-03-01 01:10:00'")
 		if guessed := sum.Stats.WarningList().WithCode(warning.PrunedByPath); got != "late" || (len(guessed) > 0 && !c.guesses) {
 			t.Errorf("%v: got %q with %v", c, got, sum.Stats)

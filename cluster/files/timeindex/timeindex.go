@@ -51,6 +51,8 @@ type Index struct {
 	cache      *diskcache.Cache // nil: the index is empty
 	key        diskcache.Key
 	definition uint64
+	meaning    string             // what the records depend on, apart from the files
+	partitions int                // the number of partition columns
 	shared     *sharedindex.Index // see With
 }
 
@@ -64,15 +66,17 @@ func Of(cache *diskcache.Cache, t *catalog.Table) Index {
 	if t.ByPath || t.Temporary {
 		name = redact.Text(t.Location)
 	}
-	what := fmt.Appendf(nil, "times %q %q %q", strings.TrimSuffix(t.Location, "/"), time.Sources[0][0].Name(), time.Zone)
+	meaning := fmt.Sprintf("%q %q", time.Sources[0][0].Name(), time.Zone)
 	for _, c := range t.Partition {
-		what = fmt.Appendf(what, " %q", c.Name)
+		meaning += fmt.Sprintf(" %q", c.Name)
 	}
+	what := fmt.Appendf(nil, "times %q %s", strings.TrimSuffix(t.Location, "/"), meaning)
 	props := t.Properties()
 	maps.DeleteFunc(props, func(key, _ string) bool { return !serde.AffectsReading(key) && key != property.EventTime.Key })
 	return Index{
 		cache: cache, key: diskcache.Key{Table: name, Kind: diskcache.Statistics, Sum: sha256.Sum256(what)},
 		definition: xxh3.Hash(fmt.Append(nil, t.FullName(), t.Guessed, t.Format.Reader(), props, t.Columns)),
+		meaning:    meaning, partitions: len(t.Partition),
 	}
 }
 
@@ -108,10 +112,7 @@ func (x Index) Find(wanted timecolumn.Wanted) (files []timecolumn.File, err erro
 			files = append(files, r.File)
 		}
 	}
-	for _, d := range x.digests() {
-		files = append(files, d.Late...)
-	}
-	return files, err
+	return append(files, x.sharedLateFiles()...), err
 }
 
 // Add stores records, in place of earlier ones of the same ranges and days. It returns those of new ranges.

@@ -103,24 +103,25 @@ func (w *timeWatch) checkZones(ctx context.Context, q *dispatch.Query) {
 	}
 }
 
-// lateFiles returns the files in which the last run has seen rows that pruning by their paths could miss.
-func (s *Statement) lateFiles(ctx context.Context) (late []timecolumn.File, err error) {
+// shareTimes adds the files to the shared index in which the last run has seen rows that pruning by paths could miss.
+func (s *Statement) shareTimes(ctx context.Context, index timeindex.Index, allFiles bool) error {
 	for _, scan := range s.watch.scans {
 		column := declaredTime(scan)
 		if column == nil {
 			guesser := doctor.TimeGuesser{Set: s.stores, Extents: &s.executor.extents}
-			if column, _ = guesser.Guess(ctx, scan.Table, scan.Recursive); column == nil { // then no query guesses
-				continue
+			if column, _ = guesser.Guess(ctx, scan.Table, scan.Recursive); column != nil { // else no query guesses
+				column.Slack = min(column.Slack, property.TimeSlack.Get(nil)) // another sample may show no more
 			}
-			column.Slack = min(column.Slack, property.TimeSlack.Get(nil)) // another sample may show no more
 		}
-		for _, r := range s.watch.recorders[scan.ID].Records() {
-			if column.Excess(r.File) > 0 {
-				late = append(late, r.File)
-			}
+		if err := context.Cause(ctx); err != nil {
+			return err
+		}
+		isLate := func(f timecolumn.File) bool { return column != nil && column.Excess(f) > 0 }
+		if err := index.Share(s.watch.recorders[scan.ID].Records(), isLate, allFiles); err != nil {
+			return err
 		}
 	}
-	return late, context.Cause(ctx)
+	return nil
 }
 
 func declaredTime(scan *logical.Scan) *timecolumn.Column {

@@ -72,12 +72,8 @@ func (s *Statement) analyze(
 		s.Warn(warning.Statistics.Newf("the statistics of %s of %s were not stored: a file is damaged, "+
 			"the cache is too small or cannot be written", countOfFiles(lacking), t.FullName()))
 	}
-	if allFiles && a.Index != nil {
-		late, err := s.lateFiles(ctx)
-		if err == nil {
-			err = s.timeIndex(t).With(a.Index).Share(late)
-		}
-		if err != nil {
+	if a.Index != nil {
+		if err := s.shareTimes(ctx, s.timeIndex(t).With(a.Index), allFiles); err != nil {
 			return "", err
 		}
 	}
