@@ -78,3 +78,17 @@ func TestBorrowedBound(t *testing.T) {
 		p.do(fmt.Sprintf("alter table packed drop partition (p=%d)", first))
 	}
 }
+
+// TestErrorsDoNotDependOnOtherTasks: a row fails the query although an earlier task has beaten it.
+func TestErrorsDoNotDependOnOtherTasks(t *testing.T) {
+	p := sortedTables(t, 1)
+	p.do("set winnow.split.bytes=6000; set winnow.dialect=athena")
+	for _, sql := range []string{
+		"select id, 1 / (id - 900) from packed order by id limit 1",
+		"select id from packed order by id, 1 / (id - 900) limit 1",
+	} {
+		if rows, _, err := enginetest.Rows(p.conn, sql); !strings.Contains(fmt.Sprint(err), "by zero") {
+			t.Errorf("%s: %q, %v", sql, rows, err)
+		}
+	}
+}

@@ -440,7 +440,7 @@ func (p *columnarScan) openRange(ctx context.Context, r *columnarRange) error {
 	r.deleted, r.rows, r.stats = deleted, rows, stats
 	p.open = r
 	if p.top.filter != nil {
-		p.top.filter.Borrow(rows.IsLossless() && !p.bad.strict && !slices.ContainsFunc(p.written, mayComplain))
+		p.top.filter.Borrow(rows.IsLossless() && !p.bad.strict && !slices.ContainsFunc(p.written, expr.MayComplain))
 	}
 	p.summaries.begin(rng, everySummary)
 	for _, g := range p.open.groups {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/exec/op"
@@ -45,7 +46,7 @@ func (s *scan) PushTopKey(column int, f op.TopKeyFilter, every bool) {
 	allReachSort := every && len(s.spec.Filters) == 0
 	checksAllRows := s.mayGainKeys() || s.mayWidenBesides(data)
 	paysOff := len(s.columns.need.Columns) >= shortlistColumns && f.Limit() <= shortlistLimit
-	needsAllRows := s.spec.Limit > 0 || s.bad.isError() || slices.ContainsFunc(s.filters, mayComplain)
+	needsAllRows := s.spec.Limit > 0 || s.bad.isError() || slices.ContainsFunc(s.filters, expr.MayComplain)
 	if !plainKey || needsAllRows || s.env.Plain {
 		return
 	}

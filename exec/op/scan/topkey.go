@@ -3,7 +3,6 @@ package scan
 import (
 	"slices"
 
-	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 )
@@ -18,12 +17,6 @@ type topKey struct {
 	// For the column cache.
 	bound      *op.Bound
 	conditions []colbuf.Condition // that of bound, and then the scan's own; nil: bound cannot be tested
-}
-
-// mayComplain reports whether a row can make a condition fail or warn. That must depend neither on the caches nor on the
-// progress of other tasks.
-func mayComplain(condition expr.Expr) bool {
-	return expr.CanFail(condition) || expr.ChecksCasts(condition)
 }
 
 // cachedConditions returns the conditions for the next rows from the column cache.
