@@ -311,6 +311,9 @@ func TestManifestsAreCached(t *testing.T) {
 	inNewProcess("", "14", 3)
 	inNewProcess(", 'winnow.cache' = 'false'", "14", 3)
 	inNewProcess("", "14", 0)
+	if _, err := l.conn.Browser().Doctor(t.Context(), "t"); err != nil || requests.Swap(0) < 3 {
+		t.Errorf("doctor has not read the stored manifests: %v", err)
+	}
 	l.returns("set winnow.cache=false", "")
 	if l.returns("select sum(id) from t", "14"); requests.Load() != 3 {
 		t.Errorf("%d requests without caches", requests.Load())

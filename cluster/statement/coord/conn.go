@@ -105,6 +105,7 @@ func (n *Conn) Progress() tracker.Progress {
 // Browser returns an doctor.Browser, which examines the files of tables with the user's privileges.
 func (n *Conn) Browser() doctor.Browser {
 	c, s := n.coord, n.newStatement(nil, nil)
+	s.ChecksFiles = true
 	return doctor.Browser{
 		Set: c.cfg.Set, Source: n.source, User: n.Session.User(), Policy: c.cfg.Rights, Now: c.cfg.Machine.Now, Cache: &c.sizes, Splits: s.SplitsIn, Env: s.Env,
 		Disk: c.cfg.Cache,

@@ -119,6 +119,7 @@ type Statement struct {
 	Request
 	attempt
 	fileFacts
+	ChecksFiles bool // it looks for damage, so cached copies of metadata do not serve
 
 	executor *Executor
 	folders  *pinned.Folders    // nil unless it may replace files that it reads; each attempt builds on the last

@@ -33,7 +33,11 @@ func (s *Statement) pin(ctx context.Context, check FileCheck, r *privileges.Set,
 	if hidden {
 		warn = warning.Discard // they name its files
 	}
-	pinned, err := s.versions.Pin(ctx, t, s.cache(), check(ctx, r, t), warn)
+	cache := s.cache()
+	if s.ChecksFiles {
+		cache = nil
+	}
+	pinned, err := s.versions.Pin(ctx, t, cache, check(ctx, r, t), warn)
 	if err == nil || errors.Is(err, catalog.ErrStale) || ctx.Err() != nil {
 		return pinned, err
 	}
