@@ -16,7 +16,7 @@ import (
 // seeded with the segment's name and the section's offset. The directory is compressed, and consists of varints:
 //
 //	the number of stripes, and for each the number of its blocks
-//	for each entry: name, version, time of modification, blocks of its filter, length of its data, and that data
+//	for each entry: name, version, start and length of its span, blocks of its filter, length of its data, that data
 //
 // A stripe has the blocks of the entries in their order. A block on the edge of two stripes is in both.
 const (
@@ -32,11 +32,11 @@ var errDamaged = errors.New("it is damaged")
 
 // entry is the summary of one range of a file.
 type entry struct {
-	member   diskcache.Member
-	modified int64
-	data     []byte
-	blocks   int
-	filter   summary.Bloom // nil in a directory that was read
+	member diskcache.Member
+	Span
+	data   []byte
+	blocks int
+	filter summary.Bloom // nil in a directory that was read
 }
 
 // entryBytes is about what an entry takes besides its data and filter.
@@ -100,7 +100,7 @@ func (d *directory) encode() []byte {
 		b = binary.AppendUvarint(b, uint64((end-d.start(k))/summary.BlockBytes))
 	}
 	for _, e := range d.entries {
-		for _, n := range []uint64{e.member.Name, e.member.Version, uint64(e.modified), uint64(e.blocks)} {
+		for _, n := range []uint64{e.member.Name, e.member.Version, uint64(e.From), uint64(e.To - e.From), uint64(e.blocks)} {
 			b = binary.AppendUvarint(b, n)
 		}
 		b = append(binary.AppendUvarint(b, uint64(len(e.data))), e.data...)
@@ -131,7 +131,9 @@ func decodeDirectory(encoded []byte, stripeBytes int64) (*directory, error) {
 		d.ends[k] = d.start(k) + int64(upTo(number(), blocks))*summary.BlockBytes + checksumBytes
 	}
 	for valid && len(b) > 0 && len(d.entries) < segmentEntries {
-		e := entry{member: diskcache.Member{Name: number(), Version: number()}, modified: int64(number())}
+		e := entry{member: diskcache.Member{Name: number(), Version: number()}}
+		e.From = int64(number())
+		e.To = e.From + int64(number())
 		e.blocks = upTo(number(), blocks)
 		blocks -= e.blocks
 		length := number()

@@ -36,16 +36,20 @@ type Kind [16]byte
 
 // Key names one version of a range of a file.
 type Key struct {
-	Member   diskcache.Member
-	Path     string
-	Modified int64 // in seconds
+	Member diskcache.Member
+	Path   string
+	Span   // by which it is found: the file's last change, or the times of its rows
 }
+
+// Span is a range of seconds since 1970, with both ends.
+type Span struct{ From, To int64 }
 
 // Index is the index of a table during one scan or ANALYZE. It is safe for concurrent use, and a nil *Index is empty.
 type Index struct {
 	ctx         context.Context // Filter has no parameter for it
 	store       connectors.Store
 	folder      string
+	rootPath    string
 	root, owner uint64
 	room        int64        // for the stripes in memory, and for the entries that are not yet written
 	held        atomic.Int64 // bytes of those stripes
@@ -70,7 +74,7 @@ func (p *Place) Open(ctx context.Context) *Index {
 	const own = "/" + connectors.IndexFolder
 	x := &Index{
 		ctx: ctx, folder: strings.TrimSuffix(strings.TrimSuffix(p.Folder, "/"), own) + own + "/",
-		root: rootOf(p.Root), owner: xxh3.HashString(p.Files),
+		rootPath: p.Root, root: rootOf(p.Root), owner: xxh3.HashString(p.Files),
 		room:   budget.Lower(segmentBytes, p.Memory/memoryPart),
 		writer: writer{batches: map[Kind]*batch{}},
 	}
@@ -136,7 +140,7 @@ func (x *Index) Find(kind Kind, key Key) (_ Summary, ok bool) {
 		return Summary{data, summary.Bloom(nil)}, true
 	}
 	for _, s := range x.of(kind) {
-		if key.Modified < s.from || key.Modified > s.to || (s.root != x.root && !s.isAbove(key.Path)) {
+		if key.From < s.from || key.To > s.to || (s.root != x.root && !s.isAbove(key.Path)) {
 			continue
 		}
 		d := s.open()
@@ -148,24 +152,42 @@ func (x *Index) Find(kind Kind, key Key) (_ Summary, ok bool) {
 	return Summary{}, false
 }
 
-// All returns the data of all summaries of a kind that tables with the same folder have added.
-func (x *Index) All(kind Kind) (all [][]byte) {
+// During returns the data of the summaries of a kind whose spans are wanted, if they were added for the table's folder
+// or one above it. wanted must also accept each span that includes a wanted one.
+func (x *Index) During(kind Kind, wanted func([]Span) ([]bool, error)) (found [][]byte, err error) {
 	if x == nil {
-		return nil
+		return nil, nil
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	for _, s := range x.of(kind) {
-		if s.root != x.root {
-			continue
-		}
+	above := slices.DeleteFunc(slices.Clone(x.of(kind)), func(s *segment) bool { return !s.isAbove(x.rootPath) })
+	segments, err := during(above, func(s *segment) Span { return Span{s.from, s.to} }, wanted)
+	for _, s := range segments {
 		if d := s.open(); d != nil {
-			for _, e := range d.entries {
-				all = append(all, e.data)
+			entries, err := during(d.entries, func(e entry) Span { return e.Span }, wanted)
+			if err != nil {
+				return nil, err
+			}
+			for _, e := range entries {
+				found = append(found, e.data)
 			}
 		}
 	}
-	return all
+	return found, err
+}
+
+func during[T any](all []T, spanOf func(T) Span, wanted func([]Span) ([]bool, error)) (kept []T, err error) {
+	spans := make([]Span, len(all))
+	for i, v := range all {
+		spans[i] = spanOf(v)
+	}
+	verdicts, err := wanted(spans)
+	for i, isWanted := range verdicts {
+		if isWanted {
+			kept = append(kept, all[i])
+		}
+	}
+	return kept, err
 }
 
 // filter is the Bloom filter of an entry.

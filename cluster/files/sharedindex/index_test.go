@@ -48,7 +48,8 @@ func newSite(t *testing.T) site {
 }
 
 func keyOf(file int) Key {
-	return Key{diskcache.Member{Name: uint64(file), Version: 1}, fmt.Sprint("/logs/", file), int64(file)}
+	at := int64(file)
+	return Key{diskcache.Member{Name: uint64(file), Version: 1}, fmt.Sprint("/logs/", file), Span{at, at}}
 }
 
 // filterOf returns a filter of up to 64 KiB, which lets a tenth of all hashes pass.
@@ -191,10 +192,10 @@ func TestFormat(t *testing.T) {
 	var text summary.Text
 	text.Add([]byte(`{"Grüße":"a\nlonger_than_sixteen_bytes 10.1.2.3"}`))
 	text.MarkIrregular()
-	d := newDirectory([]entry{{keyOf(1).Member, 1, []byte("a"), 1, text.Finish()}})
+	d := newDirectory([]entry{{keyOf(1).Member, Span{1, 2}, []byte("a"), 1, text.Finish()}})
 	plain, _ := s2.Decode(nil, d.encode())
 	var b bytes.Buffer
-	if err := d.write(&b, name{}, plain); err != nil || Format != 1 || xxh3.Hash(b.Bytes()) != 0xc2f158b209ed6998 {
+	if err := d.write(&b, name{}, plain); err != nil || Format != 1 || xxh3.Hash(b.Bytes()) != 0x969391e81314bc21 {
 		t.Errorf("format %d has the hash %#x; %v", Format, xxh3.Hash(b.Bytes()), err)
 	}
 }

@@ -15,7 +15,7 @@ type name struct {
 	kind     Kind
 	root     uint64 // a hash of the folder of the table that has written it
 	owner    uint64 // a hash of Place.Files of that table
-	from, to int64  // the range of Key.Modified
+	from, to int64  // the union of Key.Span
 	head     int64  // the length of its directory
 	unique   uint64
 }

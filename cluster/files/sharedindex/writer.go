@@ -53,7 +53,7 @@ func (x *Index) Add(kind Kind, key Key, data []byte, filter summary.Bloom) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.of(kind) // a later listing would show the segments of this Index, as if no file needed them
-	x.add(x.batchOf(kind), entry{key.Member, key.Modified, data, len(filter) / summary.BlockBytes, filter})
+	x.add(x.batchOf(kind), entry{key.Member, key.Span, data, len(filter) / summary.BlockBytes, filter})
 }
 
 func (x *Index) add(b *batch, e entry) {
@@ -100,11 +100,12 @@ func (x *Index) flush(b *batch) {
 }
 
 func (x *Index) write(kind Kind, entries []entry) error {
-	slices.SortFunc(entries, func(a, b entry) int { return cmp.Compare(a.modified, b.modified) })
+	slices.SortFunc(entries, func(a, b entry) int { return cmp.Compare(a.From, b.From) })
+	last := slices.MaxFunc(entries, func(a, b entry) int { return cmp.Compare(a.To, b.To) })
 	d := newDirectory(entries)
 	head := d.encode()
 	n := name{
-		kind: kind, root: x.root, owner: x.owner, from: entries[0].modified, to: entries[len(entries)-1].modified,
+		kind: kind, root: x.root, owner: x.owner, from: entries[0].From, to: last.To,
 		head: int64(len(head)) + checksumBytes, unique: rand.Uint64(),
 	}
 	w, err := x.store.Create(x.ctx, x.folder+n.String())

@@ -76,6 +76,7 @@ func TestSharedIndexKnowsLateFiles(t *testing.T) {
 	}{
 		{"requests", "requests", false}, {path, path, false}, {"requests", path, true}, {path, "requests", false},
 		{"requests partition (dt='2024-03-01', hour='13')", "requests", false}, {path, "'$DIR/requests/*/*/*'", true},
+		{"lenient", "requests", false},
 	} {
 		r := newRig(t, withoutDiskCache, withIndex(t.TempDir()))
 		r.requests(2)
@@ -84,14 +85,25 @@ func TestSharedIndexKnowsLateFiles(t *testing.T) {
 		}
 		r.write("requests/dt=2024-03-01/hour=13/b.json.gz", gzipped(`{"ts":"2024-03-01 01:10:00","id":"late"}`))
 		r.run(r.cached, "alter table requests set tblproperties ('winnow.time.column'='ts')")
-		r.run(r.cached, "analyze table "+c.analyzed+" compute statistics")
 		r.run(r.cached, "create external table lenient like requests location "+path)
 		r.run(r.cached, "alter table lenient set tblproperties ('winnow.time.column'='ts', 'winnow.time.slack'='2d')")
-		r.run(r.cached, "analyze table lenient compute statistics") // the file is not late for this table
+		r.run(r.cached, "analyze table "+c.analyzed+" compute statistics")
 		got, sum := r.run(r.cached, "select id from "+c.queried+" where ts = '2024-03-01 01:10:00'")
 		if guessed := sum.Stats.WarningList().WithCode(warning.PrunedByPath); got != "late" || (len(guessed) > 0 && !c.guesses) {
 			t.Errorf("%v: got %q with %v", c, got, sum.Stats)
 		}
+	}
+}
+
+func TestSubfoldersKnowLateFiles(t *testing.T) {
+	r := newRig(t, withoutDiskCache, withIndex(t.TempDir()))
+	r.write("logs/app=a/dt=2024-03-01/a.json", `{"ts":"2024-03-01 10:00:00","id":"early"}`)
+	r.run(r.cached, `create external table a (ts timestamp, id string) partitioned by (dt string) stored as jsonfile
+		location '$DIR/logs/app=a' tblproperties ('winnow.time.column'='ts')`)
+	r.write("logs/app=a/dt=2024-03-09/a.json", `{"ts":"2024-03-01 11:00:00","id":"late"}`)
+	r.run(r.cached, "analyze table '$DIR/logs' compute statistics")
+	if got, _ := r.run(r.cached, "select id from a where ts = '2024-03-01 11:00:00'"); got != "late" {
+		t.Errorf("got %q", got)
 	}
 }
 

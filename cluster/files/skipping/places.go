@@ -44,7 +44,8 @@ func (c *column) kind(need bounds.Need) sharedindex.Kind {
 }
 
 func indexKey(f *winnowpb.FileRange, m diskcache.Member) sharedindex.Key {
-	return sharedindex.Key{Member: m, Path: f.Path, Modified: f.ModTimeUnixNanos / int64(time.Second)}
+	modified := f.ModTimeUnixNanos / int64(time.Second)
+	return sharedindex.Key{Member: m, Path: f.Path, Span: sharedindex.Span{From: modified, To: modified}}
 }
 
 // members returns the names that a summary of f can have. The second is for one with flaws, which hold only for this

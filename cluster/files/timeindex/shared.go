@@ -14,20 +14,19 @@ import (
 	"github.com/winnowdb/winnow/proto/buildinfo"
 )
 
-// This file passes on what a query must know before it lists files to the processes that use a shared index. A late
-// file has an entry of its own, which stays as long as the file has those times, whichever table has found it late.
+// This file keeps the records in a shared index too. All are kept, since only the reader knows which files are late.
 
 // sharedFile is the stored form of a timecolumn.File.
 type sharedFile struct {
 	Path     string
-	Values   []catalog.Value
+	Values   map[string]catalog.Value // by name, since a subfolder has fewer partition columns
 	From, To int64
-	Timeless bool
+	Timeless bool `json:",omitempty"`
 }
 
 // With returns x with a shared index, which may be nil.
 func (x Index) With(shared *sharedindex.Index) Index {
-	if hasTime := x.meaning != ""; hasTime {
+	if hasTime := x.source != ""; hasTime {
 		x.shared = shared
 	}
 	return x
@@ -38,22 +37,29 @@ func kindOf(parts ...any) sharedindex.Kind {
 	return sharedindex.Kind(sum[:])
 }
 
-func (x Index) lateKind() sharedindex.Kind     { return kindOf("late", x.meaning) }
+func (x Index) filesKind() sharedindex.Kind    { return kindOf("files", x.source) }
 func (x Index) completeKind() sharedindex.Kind { return kindOf("complete", x.key.Sum, x.definition) }
 
-// Share adds the late ones among the records to the shared index. allFiles says that no file of the table is missing.
-func (x Index) Share(records []Record, isLate func(timecolumn.File) bool, allFiles bool) error {
+// Share adds records to the shared index. allFiles says that no file of the table is missing.
+func (x Index) Share(records []Record, allFiles bool) error {
 	if x.shared == nil {
 		return nil
 	}
-	kind := x.lateKind()
+	kind := x.filesKind()
 	for _, r := range records {
-		data, err := json.Marshal(sharedFile{r.Path, r.Values, r.Rows.From.Unix(), r.Rows.To.Unix(), r.Timeless})
+		f := sharedFile{r.Path, map[string]catalog.Value{}, r.Rows.From.Unix(), r.Rows.To.Unix(), r.Timeless}
+		for i, c := range x.partition {
+			f.Values[c.Name] = r.Values[i]
+		}
+		data, err := json.Marshal(f)
 		if err != nil {
 			return err
 		}
 		key := sharedindex.Key{Member: diskcache.Member{Name: xxh3.Hash(data)}}
-		if _, ok := x.shared.Find(kind, key); !ok && isLate(r.File) {
+		if r.Rows.Known() {
+			key.Span = sharedindex.Span{From: f.From, To: f.To}
+		}
+		if _, ok := x.shared.Find(kind, key); !ok {
 			x.shared.Add(kind, key, data, nil)
 		}
 	}
@@ -63,15 +69,37 @@ func (x Index) Share(records []Record, isLate func(timecolumn.File) bool, allFil
 	return nil
 }
 
-func (x Index) sharedLateFiles() (late []timecolumn.File) {
-	for _, data := range x.shared.All(x.lateKind()) {
-		var f sharedFile
-		if json.Unmarshal(data, &f) == nil && len(f.Values) == x.partitions { // else it counts as missing, like any damage
-			extent := timecolumn.Extent{Rows: timecolumn.Seconds(f.From, f.To-1), Timeless: f.Timeless}
-			late = append(late, timecolumn.File{Path: f.Path, Values: f.Values, Extent: extent})
+// findShared is Find for the shared index.
+func (x Index) findShared(wanted timecolumn.Wanted) (files []timecolumn.File, err error) {
+	found, err := x.shared.During(x.filesKind(), func(spans []sharedindex.Span) ([]bool, error) {
+		extents := make([]timecolumn.Extent, len(spans))
+		for i, s := range spans {
+			extents[i] = timecolumn.Extent{Rows: timecolumn.Seconds(s.From, s.To), Timeless: true} // any may be
+		}
+		return wanted(extents)
+	})
+	for _, data := range found {
+		if f, ok := x.decode(data); ok {
+			files = append(files, f)
 		}
 	}
-	return late
+	return files, err
+}
+
+// decode returns false for an entry that is damaged, or from a table with other partition columns.
+func (x Index) decode(data []byte) (file timecolumn.File, ok bool) {
+	var f sharedFile
+	if json.Unmarshal(data, &f) != nil {
+		return file, false
+	}
+	file.Path, file.Rows, file.Timeless = f.Path, timecolumn.Seconds(f.From, f.To-1), f.Timeless
+	file.Values = make([]catalog.Value, len(x.partition))
+	for i, c := range x.partition {
+		if file.Values[i], ok = f.Values[c.Name]; !ok {
+			return file, false
+		}
+	}
+	return file, true
 }
 
 // IsShared reports whether the shared index has the times of the table's files, for this definition.

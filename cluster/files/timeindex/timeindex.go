@@ -51,8 +51,8 @@ type Index struct {
 	cache      *diskcache.Cache // nil: the index is empty
 	key        diskcache.Key
 	definition uint64
-	meaning    string             // what the records depend on, apart from the files
-	partitions int                // the number of partition columns
+	source     string // of the times
+	partition  []catalog.Column
 	shared     *sharedindex.Index // see With
 }
 
@@ -66,17 +66,17 @@ func Of(cache *diskcache.Cache, t *catalog.Table) Index {
 	if t.ByPath || t.Temporary {
 		name = redact.Text(t.Location)
 	}
-	meaning := fmt.Sprintf("%q %q", time.Sources[0][0].Name(), time.Zone)
+	source := fmt.Sprintf("%q %q", time.Sources[0][0].Name(), time.Zone)
+	what := fmt.Appendf(nil, "times %q %s", strings.TrimSuffix(t.Location, "/"), source)
 	for _, c := range t.Partition {
-		meaning += fmt.Sprintf(" %q", c.Name)
+		what = fmt.Appendf(what, " %q", c.Name)
 	}
-	what := fmt.Appendf(nil, "times %q %s", strings.TrimSuffix(t.Location, "/"), meaning)
 	props := t.Properties()
 	maps.DeleteFunc(props, func(key, _ string) bool { return !serde.AffectsReading(key) && key != property.EventTime.Key })
 	return Index{
 		cache: cache, key: diskcache.Key{Table: name, Kind: diskcache.Statistics, Sum: sha256.Sum256(what)},
 		definition: xxh3.Hash(fmt.Append(nil, t.FullName(), t.Guessed, t.Format.Reader(), props, t.Columns)),
-		meaning:    meaning, partitions: len(t.Partition),
+		source:     source, partition: t.Partition,
 	}
 }
 
@@ -97,6 +97,9 @@ func YearIn(path string) int {
 
 // Find returns the files that have a wanted extent, among others.
 func (x Index) Find(wanted timecolumn.Wanted) (files []timecolumn.File, err error) {
+	if files, err = x.findShared(wanted); err != nil {
+		return nil, err
+	}
 	entry := x.cache.Entry(x.key)
 	defer entry.Close()
 	var days []timecolumn.Extent
@@ -112,7 +115,7 @@ func (x Index) Find(wanted timecolumn.Wanted) (files []timecolumn.File, err erro
 			files = append(files, r.File)
 		}
 	}
-	return append(files, x.sharedLateFiles()...), err
+	return files, err
 }
 
 // Add stores records, in place of earlier ones of the same ranges and days. It returns those of new ranges.

@@ -103,27 +103,6 @@ func (w *timeWatch) checkZones(ctx context.Context, q *dispatch.Query) {
 	}
 }
 
-// shareTimes adds the files to the shared index in which the last run has seen rows that pruning by paths could miss.
-func (s *Statement) shareTimes(ctx context.Context, index timeindex.Index, allFiles bool) error {
-	for _, scan := range s.watch.scans {
-		column := declaredTime(scan)
-		if column == nil {
-			guesser := doctor.TimeGuesser{Set: s.stores, Extents: &s.executor.extents}
-			if column, _ = guesser.Guess(ctx, scan.Table, scan.Recursive); column != nil { // else no query guesses
-				column.Slack = min(column.Slack, property.TimeSlack.Get(nil)) // another sample may show no more
-			}
-		}
-		if err := context.Cause(ctx); err != nil {
-			return err
-		}
-		isLate := func(f timecolumn.File) bool { return column != nil && column.Excess(f) > 0 }
-		if err := index.Share(s.watch.recorders[scan.ID].Records(), isLate, allFiles); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 func declaredTime(scan *logical.Scan) *timecolumn.Column {
 	if scan.Pruned == nil || scan.Pruned.Filter.Time == nil || scan.Pruned.Filter.Time.Guess != nil {
 		return nil

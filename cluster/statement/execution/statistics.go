@@ -72,8 +72,8 @@ func (s *Statement) analyze(
 		s.Warn(warning.Statistics.Newf("the statistics of %s of %s were not stored: a file is damaged, "+
 			"the cache is too small or cannot be written", countOfFiles(lacking), t.FullName()))
 	}
-	if a.Index != nil {
-		if err := s.shareTimes(ctx, s.timeIndex(t).With(a.Index), allFiles); err != nil {
+	for _, seen := range s.watch.recorders {
+		if err := s.timeIndex(t).With(a.Index).Share(seen.Records(), allFiles); err != nil {
 			return "", err
 		}
 	}
