@@ -82,9 +82,10 @@ func TestBorrowedBound(t *testing.T) {
 // TestErrorsDoNotDependOnOtherTasks: a row fails the query although an earlier task has beaten it.
 func TestErrorsDoNotDependOnOtherTasks(t *testing.T) {
 	p := sortedTables(t, 1)
-	p.do("set winnow.split.bytes=6000; set winnow.dialect=athena")
+	p.do("set winnow.split.bytes=6000; select * from json; select * from json; set winnow.dialect=athena")
 	for _, sql := range []string{
 		"select id, 1 / (id - 900) from packed order by id limit 1",
+		"select id, 1 / (id - 1799) from json order by id limit 1", // from the column cache
 		"select id from packed order by id, 1 / (id - 900) limit 1",
 	} {
 		if rows, _, err := enginetest.Rows(p.conn, sql); !strings.Contains(fmt.Sprint(err), "by zero") {

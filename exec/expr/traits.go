@@ -35,8 +35,7 @@ func CanFail(e Expr) bool {
 	return slices.ContainsFunc(Children(e), CanFail)
 }
 
-// MayComplain reports whether a row can make e fail or warn. That must depend neither on the caches nor on the progress
-// of other tasks.
+// MayComplain reports whether a row can make e fail or warn.
 func MayComplain(e Expr) bool { return CanFail(e) || ChecksCasts(e) }
 
 func (c *Call) failsItself() bool {

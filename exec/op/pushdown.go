@@ -1,6 +1,8 @@
 package op
 
 import (
+	"slices"
+
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/expr"
@@ -78,7 +80,7 @@ type TopKeyTarget interface {
 // PushTopKey passes f, which filters the values of e, to o. Nothing happens if e is not a column or o is not a TopKeyTarget.
 func PushTopKey(o Operator, e expr.Expr, f TopKeyFilter, every bool) {
 	if call, ok := e.(*expr.Call); ok && call.Name == "coalesce" && datatype.IsTimestamp(call.T) { // such as $time
-		e, f = call.Args[0], nullsReplaced{f}
+		e, f = call.Args[0], nullsReplaced{unshared{f}}
 	}
 	if column, ok := e.(*expr.Column); ok {
 		if t, ok := As[TopKeyTarget](o); ok {
@@ -87,12 +89,25 @@ func PushTopKey(o Operator, e expr.Expr, f TopKeyFilter, every bool) {
 	}
 }
 
+// Before returns f for the input of an operator that computes es. If a row can make them fail or warn, the rows that
+// reach them must depend neither on the caches nor on the progress of other tasks.
+func Before(f TopKeyFilter, es ...expr.Expr) TopKeyFilter {
+	if slices.ContainsFunc(es, expr.MayComplain) {
+		return unshared{f}
+	}
+	return f
+}
+
+// unshared is a filter that neither shows its bound to the column cache nor borrows one.
+type unshared struct{ TopKeyFilter }
+
+func (unshared) Bound() *Bound { return nil }
+func (unshared) Borrow(bool)   {}
+
 // nullsReplaced is the filter for keys whose NULLs get other values before they reach the sort.
 type nullsReplaced struct{ TopKeyFilter }
 
 func (nullsReplaced) Bounded() bool { return false }
-func (nullsReplaced) Bound() *Bound { return nil }
-func (nullsReplaced) Borrow(bool)   {}
 
 func (f nullsReplaced) Contenders(keys arrow.Array) []int32 {
 	if keys.NullN() == 0 {

@@ -1,10 +1,7 @@
 package dispatch
 
 import (
-	"slices"
-
 	"github.com/winnowdb/winnow/cluster/cache/resultcache"
-	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -15,19 +12,9 @@ func sharesBound(s *winnowpb.Stage) bool {
 	if s.Root.GetSort().GetLimit() == 0 {
 		return false
 	}
-	var computed []*winnowpb.Expr // above the scan, so only for the rows that the bound leaves
-	for _, key := range s.Root.GetSort().Keys {
-		computed = append(computed, key.Expr)
-	}
 	n := s.Root.Inputs[0]
-	for ; n.GetProject() != nil || n.GetFilter() != nil; n = n.Inputs[0] {
-		computed = append(computed, n.GetProject().GetExprs()...)
-		if filter := n.GetFilter(); filter != nil {
-			computed = append(computed, filter.Predicate)
-		}
-	}
-	if exprs, err := expr.AllFromProto(computed); err != nil || slices.ContainsFunc(exprs, expr.MayComplain) {
-		return false // the tasks report err
+	for n.GetProject() != nil || n.GetFilter() != nil {
+		n = n.Inputs[0]
 	}
 	return n.GetScan() != nil && n.GetScan().Limit == 0 && resultcache.Repeatable(s.Root)
 }

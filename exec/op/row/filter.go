@@ -32,7 +32,7 @@ func (f *filter) PushFilter(key expr.Expr, d *op.DynamicFilter) error {
 
 // PushTopKey implements op.TopKeyTarget.
 func (f *filter) PushTopKey(column int, t op.TopKeyFilter, _ bool) {
-	op.PushTopKey(f.Input, &expr.Column{Index: column}, t, false)
+	op.PushTopKey(f.Input, &expr.Column{Index: column}, op.Before(t, f.cond), false)
 }
 
 func (f *filter) Next(ctx context.Context) (arrow.Record, error) {

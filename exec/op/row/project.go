@@ -61,7 +61,7 @@ func (p *project) PushFilter(key expr.Expr, f *op.DynamicFilter) error {
 
 // PushTopKey implements op.TopKeyTarget.
 func (p *project) PushTopKey(column int, f op.TopKeyFilter, every bool) {
-	op.PushTopKey(p.Input, p.exprs[column], f, every)
+	op.PushTopKey(p.Input, p.exprs[column], op.Before(f, p.exprs...), every)
 }
 
 // PushOutline implements op.OutlineTarget.

@@ -36,7 +36,7 @@ func New(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, error) {
 func Open(env *op.Env, in op.Operator, o Keys, first vec.First) *operator {
 	s := &operator{Unary: op.Unary{Env: env, Input: in, OutSchema: in.Schema()}, rows: newSorter(env, in.Schema(), o, first)}
 	if s.rows.limit() > 0 && len(o.Exprs) > 0 {
-		op.PushTopKey(in, o.Exprs[0], s.rows, true)
+		op.PushTopKey(in, o.Exprs[0], op.Before(s.rows, o.Exprs...), true)
 	}
 	return s
 }
