@@ -9,6 +9,8 @@ import (
 	"os"
 	"slices"
 
+	"github.com/zeebo/xxh3"
+
 	"github.com/winnowdb/winnow/connectors/stores/pagecache"
 )
 
@@ -47,7 +49,7 @@ func nameSeed(name string) uint32 { return crc32.Checksum([]byte(name), castagno
 func blockSum(seed uint32, m Member, offset int64, data []byte) uint32 {
 	const odd = 0x9e3779b97f4a7c15
 	h := ((m.Name*odd+m.Version)*odd + uint64(offset)) * odd
-	return crc32.Update(seed^uint32(h>>32), crc32.IEEETable, data) // Go computes this one with the widest vectors
+	return seed ^ uint32(h>>32) ^ uint32(xxh3.Hash(data)) // a CRC is as fast only with AVX-512
 }
 
 // Entry is a cache entry that is open for reading. It holds a list of byte blocks for each of its members (see Member). It is not safe for concurrent
