@@ -115,6 +115,7 @@ func Rules() []Rule {
 		{Name: "joinsearch", Doc: "find the matches of ranges, ORs, NOT IN and patterns without testing all pairs", Apply: searchCandidates, Off: testAllPairs},
 		{Name: "firstrow", Doc: "read one row of the partitions that decide min, max or distinct of partition columns", Apply: readFirstRows},
 		{Name: "together", Doc: "read a partition in one task if rows are grouped by partition columns", Apply: colocatePartitions},
+		{Name: "groupkeys", Doc: "compute constant keys, and those that follow from others, after grouping", Apply: deriveGroupKeys},
 		{Name: "rollup", Doc: "compute each grouping set from the groups of a set with more keys", Apply: mergeGroupingSets},
 		{Name: "patterns", Doc: "search a value once for several patterns, or for several groups of one", Apply: mergePatterns},
 		{Name: "arguments", Doc: "evaluate string functions before the rows of a DISTINCT aggregate are sent to other tasks", Apply: projectArguments},
