@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"runtime"
+	"slices"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -22,6 +24,9 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	args := commandLine(os.Args)
+	if len(args) > 0 && slices.Contains([]string{"sql", "grep", "hive"}, args[0]) {
+		runtime.MemProfileRate = 0 // these serve no heap profile, and its samples slow a short query
+	}
 	code := run(ctx, args)
 	if code != 0 && mayMeanFiles(os.Args) && args[0] == "hive" {
 		fmt.Fprintln(os.Stderr, "note: hive is a command; to query the files at ./hive, write winnow ./hive")

@@ -80,6 +80,7 @@ func (q *Query) holder() *winnowpb.Holder {
 // runHere runs an attempt in this process. Its output is not encoded unless another node fetches it.
 func (q *Query) runHere(ctx context.Context, a *attempt) {
 	defer a.cancel()
+	growStack(0)
 	inputs := &exchange.Inputs{Stages: a.inputs, Store: q.store, StoreName: q.storeName}
 	if r := q.cfg.Remote; r != nil {
 		inputs.Service, inputs.Coordinator, inputs.Node = r.exchange, q.holder(), a.taker.Name
@@ -93,6 +94,15 @@ func (q *Query) runHere(ctx context.Context, a *attempt) {
 	}
 	borrowed := local.Top != nil && local.Top.Borrowed
 	q.ended(a, result{out: out, stats: a.counters.Snapshot(), err: err, elsewhere: op.IsSpillError(err), borrowed: borrowed})
+}
+
+// growStack gives a new goroutine the stack that a task needs. The runtime would double it several times, and each
+// time adjust all frames, of which there are few only now.
+//
+//go:noinline
+func growStack(i int) byte {
+	var frame [12 << 10]byte
+	return frame[i]
 }
 
 // result is the outcome of an attempt.
