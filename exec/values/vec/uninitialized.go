@@ -17,7 +17,9 @@ func (UninitializedAllocator) Allocate(n int) []byte {
 	var b strings.Builder
 	b.Grow(n)
 	b.WriteByte(0)
-	return unsafe.Slice(unsafe.StringData(b.String()), n)
+	buffer := unsafe.Slice(unsafe.StringData(b.String()), n)
+	populate(buffer)
+	return buffer
 }
 
 // Reallocate implements memory.Allocator.
