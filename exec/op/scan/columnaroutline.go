@@ -49,7 +49,7 @@ func (p *columnarScan) PushOutline(o op.Outline) {
 
 // outline returns the stand-in for a row group, or nil if it must be read.
 func (p *columnarScan) outline(r *columnarRange, group int) *standIn {
-	if p.seen == nil {
+	if p.seen == nil || p.summariesNeedRows(r, group) {
 		return nil
 	}
 	allPass := len(p.filters) == 0 && (len(p.written) == 0 || r.verdicts[group] == bounds.All)

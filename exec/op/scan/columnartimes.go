@@ -6,6 +6,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
+	"github.com/winnowdb/winnow/exec/format/columnar"
 	"github.com/winnowdb/winnow/exec/funcs"
 )
 
@@ -17,7 +18,7 @@ func (p *columnarScan) summarizeGroup(group int, isRead bool) {
 	r := p.open
 	r.byRows = r.byRows[:0]
 	p.summaries.keep(func(one *summarizer) bool {
-		if p.addGroupBounds(one, group) {
+		if b := p.inputBounds(r, one, group); one.builder.AddBounds(b.Min, b.Max, b.Rows, b.Nulls) {
 			return true
 		}
 		r.byRows = append(r.byRows, one)
@@ -25,13 +26,21 @@ func (p *columnarScan) summarizeGroup(group int, isRead bool) {
 	})
 }
 
-func (p *columnarScan) addGroupBounds(one *summarizer, group int) bool {
+// summariesNeedRows reports whether the summaries of a range would be lost if one of its row groups were not read.
+func (p *columnarScan) summariesNeedRows(r *columnarRange, group int) bool {
+	return r.rng.Summarize && slices.ContainsFunc(p.summaries.all, func(one *summarizer) bool {
+		b := p.inputBounds(r, one, group)
+		return !one.builder.TakesBounds(b.Min, b.Max, b.Rows, b.Nulls)
+	})
+}
+
+// inputBounds returns what the footer says about the values of a summary, which is nothing unless they are a column.
+func (p *columnarScan) inputBounds(r *columnarRange, one *summarizer, group int) columnar.Bounds {
 	input := one.inputs[0]
 	if _, whole := p.columns.wholeColumn(input.Column); !whole || len(input.Path) > 0 || one.computed != nil {
-		return false
+		return columnar.Bounds{}
 	}
-	b := p.open.file.Bounds(group, p.want[p.columns.from[input.Column].decoded], funcs.CastStored)
-	return one.builder.AddBounds(b.Min, b.Max, b.Rows, b.Nulls)
+	return r.file.Bounds(group, p.want[p.columns.from[input.Column].decoded], funcs.CastStored)
 }
 
 // summarizeBatch adds all rows of the reader's batch to the summaries that need them.

@@ -55,18 +55,25 @@ func copyTexts(a *array.String) *colbuf.Column {
 	return c
 }
 
-// AddBounds adds rows of which only two bounds and the number of NULLs are known. It adds nothing and returns false
-// if those say less than the values would: bounds do not show whether strings are times, and leave out NaN.
-func (b *Builder) AddBounds(least, largest arrow.Array, rows, nulls int64) bool {
-	e, isRange := b.of.(*extremes)
+// TakesBounds reports whether two bounds and the number of NULLs say as much as the values of some rows would. Bounds
+// do not show whether strings are times, and leave out NaN.
+func (b *Builder) TakesBounds(least, largest arrow.Array, rows, nulls int64) bool {
+	_, isRange := b.of.(*extremes)
 	known := least != nil && largest != nil && nulls >= 0 && nulls < rows
 	if !isRange || !known || datatype.IsFloating(least.DataType()) {
 		return false
 	}
-	low, ok := numberAt(least, 0)
-	if !ok {
+	_, isNumber := numberAt(least, 0)
+	return isNumber
+}
+
+// AddBounds adds rows by their bounds, if TakesBounds holds, and reports whether it does.
+func (b *Builder) AddBounds(least, largest arrow.Array, rows, nulls int64) bool {
+	if !b.TakesBounds(least, largest, rows, nulls) {
 		return false
 	}
+	e := b.of.(*extremes)
+	low, _ := numberAt(least, 0)
 	high, _ := numberAt(largest, 0)
 	values := e.values + rows - nulls
 	e.include(low)
