@@ -25,7 +25,7 @@ func TestCasedClues(t *testing.T) {
 			return at < 0 && clue.Foreign != AnyForeign
 		})
 		if skipped == c.candidate {
-			t.Errorf("%+v: the clues are %q", c, clues)
+			t.Errorf("%+v: the clues are %v", c, clues)
 		}
 	}
 }

@@ -41,7 +41,7 @@ func TestSet(t *testing.T) {
 		}
 		start, end := s.Index(b, from)
 		if start != want || start >= 0 && !slices.ContainsFunc(literals, func(l Literal) bool { return len(l.Text) == end-start && l.begins(b[start:]) }) {
-			t.Fatalf("%q in %q from %d: %d to %d, want %d", literals, b, from, start, end, want)
+			t.Fatalf("%v in %q from %d: %d to %d, want %d", literals, b, from, start, end, want)
 		}
 		if want < 0 {
 			continue
@@ -49,7 +49,7 @@ func TestSet(t *testing.T) {
 		found++
 		if len(b)-want >= blockSize+maxReach {
 			if skipped, candidates := s.scanGo(b[want:], 1); skipped != 0 || candidates&1 == 0 {
-				t.Fatalf("the portable kernel misses %q in %q at %d", literals, b, want)
+				t.Fatalf("the portable kernel misses %v in %q at %d", literals, b, want)
 			}
 		}
 	}
