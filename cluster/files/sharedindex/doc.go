@@ -21,5 +21,7 @@
 // checksum or has another Format counts as unknown, and the file is read. Two writers at once store some facts twice,
 // and a later one removes the repetitions. A reader whose segment is merged away meanwhile reads those files.
 //
+// The entries of package timeindex are the exception. They are found before the listing, and can only add files to it.
+//
 // TestSharedIndexHistories in package skipping compares random histories with a session that has no statistics.
 package sharedindex

@@ -249,7 +249,7 @@ func (x *Index) failed(what string, err error) {
 	switch what = redact.Text(what); {
 	case isGone(err) || x.ctx.Err() != nil || len(x.warnings) > 0:
 	case errors.Is(err, errDamaged):
-		x.warnings.Add(warning.Statistics.Newf("%s is damaged, so more files are read: delete it and run ANALYZE", what))
+		x.warnings.Add(warning.Statistics.Newf("%s is damaged, so it is not used: delete it and run ANALYZE", what))
 	default:
 		x.warnings.Add(warning.Statistics.Newf("the index is not used, because %s cannot be read: %v", what, err))
 	}

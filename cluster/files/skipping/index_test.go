@@ -1,6 +1,7 @@
 package skipping_test
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -104,6 +105,36 @@ func TestSubfoldersKnowLateFiles(t *testing.T) {
 	r.run(r.cached, "analyze table '$DIR/logs' compute statistics")
 	if got, _ := r.run(r.cached, "select id from a where ts = '2024-03-01 11:00:00'"); got != "late" {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestLateFilesAreNotLostInSilence(t *testing.T) {
+	index := t.TempDir()
+	r := newRig(t, withoutDiskCache, withIndex(index))
+	r.requests(2)
+	r.run(r.cached, "alter table requests set tblproperties ('winnow.time.column'='ts')")
+	r.write("requests/dt=2024-03-09/hour=13/b.json", `{"ts":"2024-03-01 01:10:00","id":"late"}`)
+	const query = "select id from requests where ts = '2024-03-01 01:10:00'"
+	if _, sum := r.run(r.cached, query); len(sum.Stats.WarningList().WithCode(warning.Statistics)) != 1 {
+		t.Errorf("without an index, the warnings are %q", sum.Stats.Warnings)
+	}
+	r.run(r.cached, "analyze table requests compute statistics")
+	segments, err := filepath.Glob(filepath.Join(index, connectors.IndexFolder, "_*"))
+	if err != nil || len(segments) == 0 {
+		t.Fatalf("%d segments: %v", len(segments), err)
+	}
+	for _, name := range segments {
+		intact, err := os.ReadFile(name)
+		if err := errors.Join(err, os.Truncate(name, 3)); err != nil {
+			t.Fatal(err)
+		}
+		got, sum := r.run(r.cached, query)
+		if warned := len(sum.Stats.WarningList().WithCode(warning.Statistics)) > 0; got != "late" && !warned {
+			t.Errorf("with %s cut, got %q and no warning", name, got)
+		}
+		if err := os.WriteFile(name, intact, 0o600); err != nil {
+			t.Fatal(err)
+		}
 	}
 }
 

@@ -29,7 +29,12 @@ func (s *Statement) timeIndex(t *catalog.Table) timeindex.Index {
 
 // Known implements optimize.Files.
 func (l lazyFiles) Known(ctx context.Context, scan *logical.Scan, wanted timecolumn.Wanted) ([]timecolumn.File, error) {
-	return l.s.timeIndex(scan.Table).With(l.s.indexOf(scan.Table).Open(ctx)).Find(wanted)
+	shared := l.s.indexOf(scan.Table).Open(ctx)
+	files, err := l.s.timeIndex(scan.Table).With(shared).Find(wanted)
+	for _, w := range shared.Warnings() { // the scan reads other segments, so it would not notice
+		l.s.Warn(w)
+	}
+	return files, err
 }
 
 // timeWatch is what one run learns about the times in its files.
