@@ -9,12 +9,14 @@ from harness import DIR, ENV, UNCACHED, Tally, begin, end, must, shell
 
 class Conditional(mocks.S3):
     def answer(self, h, body):
-        if h.command == "PUT" and ".xlsx" in h.path:
-            time.sleep(1)  # the upload
+        if h.command != "PUT" or ".xlsx" not in h.path:
+            return super().answer(h, body)
+        time.sleep(1)  # the upload
+        with self.lock:  # S3 compares and stores in one step
             old = self.objects["b"].get(h.path.partition("?")[0][3:])
             if h.headers.get("If-Match") not in (None, old is not None and f'"{hashlib.md5(old).hexdigest()}"'):
                 return mocks.refuse(h, 412, "PreconditionFailed")
-        super().answer(h, body)
+            return super().answer(h, body)
 
 
 s3, tally = Conditional(), Tally()
