@@ -240,6 +240,7 @@ type Rename struct{ From, To string }
 // Remover deletes objects and folders. Only `winnow vacuum` and the cleanup of a failed write's own files use a Remover.
 type Remover interface {
 	// Remove deletes the object, or the folder and everything below it. It is not an error if nothing exists there.
+	// A path that ends with a slash is a folder, and needs no permission for the object of the same name.
 	Remove(ctx context.Context, path string) error
 }
 

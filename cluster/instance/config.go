@@ -34,6 +34,9 @@ type Config struct {
 	Dialect string
 	// Compatibility is the value of the setting winnow.compatibility in new sessions, such as "0.1".
 	Compatibility string
+	// Settings are the default settings, as with --set. Sessions start with them, and they apply to the requests to S3
+	// outside a session. TimeZone, Dialect, Compatibility and Engine take precedence.
+	Settings map[string]string
 	// AllowTransform lists the commands that SELECT TRANSFORM may run. "*" allows any.
 	AllowTransform []string
 	// Cache configures the caches. By default results are cached in memory, and nothing is cached on the disk.

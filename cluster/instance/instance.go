@@ -10,7 +10,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 	_ "time/tzdata" // a static binary knows all time zones
 
@@ -29,6 +28,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/statement/admission"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/cluster/statement/execution"
+	"github.com/winnowdb/winnow/cluster/statement/sessions"
 	"github.com/winnowdb/winnow/cluster/statement/tracker"
 	"github.com/winnowdb/winnow/cluster/warehouse/backup"
 	"github.com/winnowdb/winnow/connectors"
@@ -54,11 +54,11 @@ import (
 
 // connectorSet returns all stores and storage handlers of winnow. The disk cache holds copies of S3 files. Both the cache and the guard may be nil. The
 // argument roots lists the root folders for local.Store.
-func connectorSet(m *sys.Machine, copies *diskcache.Cache, guard *egress.Guard, roots []string, login *kerberos.Login) *connectors.Set {
+func (c Config) connectorSet(m *sys.Machine, copies *diskcache.Cache, guard *egress.Guard, roots []string, login *kerberos.Login) *connectors.Set {
 	files := local.New(m)
 	files.Roots = roots
 	files.Rotations = rotation.Rules{}
-	objects := s3.New(s3.Config{Cache: copies}, m)
+	objects := s3.New(s3.Config{Cache: copies, Defaults: settings.OfS3(c.Settings)}, m)
 	sheets := gsheets.New(gsheets.Config{}, m)
 	set := &connectors.Set{Stores: map[string]connectors.Store{
 		"": files, "file": files,
@@ -118,6 +118,10 @@ type Cluster struct {
 
 // Open returns an engine. version is shown to clients.
 func Open(c Config, version string, cl Cluster) (*Engine, error) {
+	if err := sessions.CheckDefaults(c.Settings); err != nil {
+		return nil, err
+	}
+	c = Normalized(c)
 	m, err := c.Host()
 	if err != nil {
 		return nil, err
@@ -171,7 +175,7 @@ func Open(c Config, version string, cl Cluster) (*Engine, error) {
 	if cl.Paths != nil {
 		roots = append([]string{warehouse}, cl.Paths...)
 	}
-	e := &Engine{Warehouse: warehouse, Catalog: source, Machine: m, Set: connectorSet(m, copies, cl.Locations, roots, login)}
+	e := &Engine{Warehouse: warehouse, Catalog: source, Machine: m, Set: c.connectorSet(m, copies, cl.Locations, roots, login)}
 	e.Base = c.base(m, e.Set, cache, budget.NewProcess(budget.LevelsOf(total), cl.Heap))
 	engines, err := c.openRemotes(m, version)
 	if err != nil {
@@ -182,8 +186,8 @@ func Open(c Config, version string, cl Cluster) (*Engine, error) {
 	}
 	here := dispatch.InProcess{Base: e.Base}
 	cfg := coord.Config{
-		Source: tables, Catalog: attached, Warehouse: warehouse, Version: version, Zone: zone, Dialect: c.Dialect, Engine: c.Engine,
-		Level: compat.Level(strings.TrimSpace(c.Compatibility)),
+		Source: tables, Catalog: attached, Warehouse: warehouse, Version: version, Zone: zone,
+		Defaults: c.sessionDefaults(),
 		Cluster: execution.Cluster{
 			Set: e.Set, Machine: m, MemoryBytes: bytes, Engines: engines, Cache: cache,
 			AllowTransform: len(c.AllowTransform) > 0, Runner: here, Members: member.Fixed{{Name: "here", Slots: c.TaskSlots()}},

@@ -25,7 +25,8 @@ func backupCommand() *cobra.Command {
 			"keep writing during the backup. The data of external tables is not copied; the command lists those tables.",
 		Example: "  winnow backup /backups/2024-03-01 --warehouse /data/warehouse\n" +
 			"  winnow backup s3://backups/winnow/2024-03-01",
-		Args: onePlace("expected one new folder or S3 location, as in winnow backup /backups/2024-03-01"),
+		Args:    onePlace("expected one new folder or S3 location, as in winnow backup /backups/2024-03-01"),
+		PreRunE: configureEngine(&f),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			e, err := f.Open(version, instance.Cluster{})
 			if err != nil {
@@ -69,6 +70,7 @@ func restoreCommand() *cobra.Command {
 			}
 			return onePlace("expected the location of one backup, as in winnow restore /backups/2024-03-01 --warehouse /data/restored")(cmd, args)
 		},
+		PreRunE: configureEngine(&f),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			e, err := f.Open(version, instance.Cluster{})
 			if err != nil {

@@ -47,6 +47,6 @@ func doctorCommand() *cobra.Command {
 			return err
 		},
 	}
-	f.Register(cmd.Flags())
+	registerEngine(cmd, &f)
 	return cmd
 }

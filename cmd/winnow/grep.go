@@ -23,6 +23,7 @@ func grepCommand() *cobra.Command {
 		Example: "  winnow grep -w 7f3a9c1e /var/log/nginx /var/log/app\n" +
 			"  winnow grep -i -C 3 'timed out' app --since 2h\n" +
 			"  winnow grep -cE 'POST /(cart|checkout)' access --where 'status >= 500'",
+		PreRunE: f.configure,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(g.Sources(args)) == 0 && len(args)+cmd.Flags().NFlag() > 0 && hasData(os.Stdin) {
 				args = append(args, "-")

@@ -45,7 +45,7 @@ func hiveCommand() *cobra.Command {
 	f.sql.registerSession(f.own)
 	f.sql.engine.MetastoreOnly = true // jobs write db.table, and not hive.db.table
 	f.own.Lookup("metastore-only").DefValue = "true"
-	f.own.String("config", "", "Hive's configuration folder, or a YAML file whose keys are the names of winnow's flags")
+	f.own.Lookup("config").Usage = "Hive's configuration folder, or a YAML file whose keys are the names of winnow's flags"
 	fs := cmd.Flags()
 	fs.AddFlagSet(f.own)
 	fs.StringArrayVarP(&f.execute, "execute", "e", nil, "run these statements and exit")

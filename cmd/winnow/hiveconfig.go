@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -20,7 +21,8 @@ func (f *hiveFlags) configure() (shell.Hive, error) {
 	job := shell.Hive{Silent: f.silent, Echo: f.verbose, Settings: map[string]string{}}
 	job.Vars = pairs(slices.Concat(f.defines, f.vars))
 	folder, named := f.hiveFolder()
-	if err := configfile.Load(f.own).Err(); err != nil {
+	config := configfile.Load(f.own)
+	if err := config.Err(); err != nil {
 		return job, err
 	}
 	job.OnServer = f.sql.server != ""
@@ -50,10 +52,12 @@ func (f *hiveFlags) configure() (shell.Hive, error) {
 			job.Settings[strings.ToLower(key)] = value
 		}
 	}
-	for key, value := range pairs(slices.Concat(f.sql.settings, f.settings)) {
-		job.Settings[strings.ToLower(key)] = value
+	maps.Copy(job.Settings, config.Merged(settingsOf))
+	maps.Copy(job.Settings, settingsOf(f.settings))
+	f.sql.engine.Pairs = nil
+	if !job.OnServer { // the shell gives the settings to the session, but the stores also work outside it
+		f.sql.engine.Settings = withShellSettings(nil, configfile.Pairs(settings.OfS3(job.Settings)))
 	}
-	f.sql.settings = nil
 	f.chooseZone(job.Settings)
 	return job, f.chooseMetastore(&job, site, siteFile, named)
 }
@@ -147,6 +151,15 @@ func hostZone(link string) string {
 	target, _ := os.Readlink(link) // "" if it is no link
 	_, name, _ := strings.Cut(target, "zoneinfo/")
 	return strings.TrimPrefix(name, "posix/")
+}
+
+// settingsOf is like pairs, but with the keys in lower case.
+func settingsOf(list []string) map[string]string {
+	out := map[string]string{}
+	for key, value := range pairs(list) {
+		out[strings.ToLower(key)] = value
+	}
+	return out
 }
 
 // pairs returns the values of flags of the form k=v. As in Hive, k alone means k=true.

@@ -245,7 +245,8 @@ func splitFlags(flags []*pflag.Flag, groups []flagGroup) (own []*pflag.Flag, sha
 		if !lacksOne {
 			shared = append(shared, "the "+g.link())
 		} else if len(names) > 0 {
-			shared = append(shared, strings.Join(names, " and ")+" of the "+g.link())
+			list := strings.Replace(strings.Join(names, " and "), " and", ",", len(names)-2)
+			shared = append(shared, list+" of the "+g.link())
 		}
 		own = slices.DeleteFunc(own, func(f *pflag.Flag) bool { return hasRow(g.flags, f) })
 	}

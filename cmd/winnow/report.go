@@ -86,7 +86,7 @@ func reportShowCommand(use, short string, args int, query string) *cobra.Command
 			})
 		},
 	}
-	f.Register(cmd.Flags())
+	registerEngine(cmd, &f)
 	return cmd
 }
 
@@ -137,7 +137,7 @@ func reportRunCommand() *cobra.Command {
 			})
 		},
 	}
-	f.Register(cmd.Flags())
+	registerEngine(cmd, &f)
 	cmd.Flags().StringArrayVar(&vars, "hivevar", nil, "define a variable as k=v, for use as ${k} in statements; may be repeated")
 	cmd.Flags().StringVar(&at, "for", "", "the time to use for ${run.time} and ${run.date}, such as 2011-12-06 or '2011-12-06 06:30' (default: now)")
 	return cmd
@@ -203,7 +203,7 @@ func reportApplyCommand() *cobra.Command {
 			return tellFileErrors(err)
 		},
 	}
-	f.Register(cmd.Flags())
+	registerEngine(cmd, &f)
 	cmd.Flags().BoolVar(&dry, "dry-run", false, "show what would change without changing anything")
 	return cmd
 }
@@ -239,7 +239,7 @@ func reportDueCommand() *cobra.Command {
 			return runDue(cmd.Context(), e)
 		},
 	}
-	f.Register(cmd.Flags())
+	registerEngine(cmd, &f)
 	return cmd
 }
 
@@ -267,7 +267,7 @@ func reportBackfillCommand() *cobra.Command {
 			return backfill(cmd.Context(), &f, args[0], from, to, again)
 		},
 	}
-	f.Register(cmd.Flags())
+	registerEngine(cmd, &f)
 	cmd.Flags().StringVar(&from, "from", "", "first day or time of the range")
 	cmd.Flags().StringVar(&to, "to", "", "last day or time of the range")
 	cmd.Flags().BoolVar(&again, "again", false, "also repeat runs that already succeeded; their rows are added again")

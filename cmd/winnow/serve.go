@@ -76,7 +76,6 @@ func serveCommandOf(f *serveFlags) *cobra.Command {
 	fs.StringVar(&c.Advertise.RPC, "advertise-rpc", "", "HOST:PORT that others use to reach --rpc, if a proxy or container changes it")
 	f.registerSecurity(fs)
 	fs.StringVar(&c.CatalogCopy, "catalog-copy", "", "folder or S3 location in which the warehouse keeps a current copy of its catalog and rules from now on, for winnow restore --take-over; off ends this")
-	fs.String("config", "", "YAML configuration file whose keys are the names of these flags")
 	fs.BoolVar(&f.printConfig, "print-config", false, "print each configuration value and its source, then exit")
 	fs.StringVar(&c.ReadyFile, "ready-file", "", "file to which the listen addresses are written as JSON once the node is ready")
 	fs.IntVar(&c.MaxRunning, "max-running", 64, "maximum number of statements that read or write rows concurrently")
@@ -128,6 +127,7 @@ func (f *serveFlags) check(s *configfile.Settings) error {
 			s.Default(flag, "listen")
 		}
 	}
+	f.engine.SetDefaults(s.Defaults(os.Stderr))
 	f.cfg.Engine = f.engine.WithDefaults()
 	f.cfg.Engine.Slots = f.engine.Slots // as given, so that a negative number is refused
 	if ldap := &f.cfg.Security.LDAP; len(ldap.Servers) > 0 && ldap.Account != "" {

@@ -18,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/engine"
 	"github.com/winnowdb/winnow/cluster/inference/sample"
 	"github.com/winnowdb/winnow/cluster/server/auth"
+	"github.com/winnowdb/winnow/cmd/internal/configfile"
 	"github.com/winnowdb/winnow/cmd/internal/engineflags"
 	"github.com/winnowdb/winnow/cmd/internal/shell"
 	"github.com/winnowdb/winnow/connectors"
@@ -48,7 +49,6 @@ type sqlFlags struct {
 	null      string
 	guard     bool
 	vars      []string
-	settings  []string
 	quiet     bool
 	verbose   bool
 	keepGoing bool
@@ -72,7 +72,8 @@ func sqlCommand() *cobra.Command {
 		Example: "  winnow sql\n" +
 			"  winnow sql -e 'select day, count(*) from logs group by day' --format csv\n" +
 			"  winnow sql --server 127.0.0.1:32010 -f report.sql",
-		Args: noArgs,
+		Args:    noArgs,
+		PreRunE: f.configure,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			f.warnIgnored(cmd.Flags())
 			return f.withShell(cmd.Context(), f.run)
@@ -132,7 +133,6 @@ func (f *sqlFlags) registerSession(fs *pflag.FlagSet) {
 	fs.StringVar(&f.ca, "tls-ca", "", "PEM file with the CA certificates for verifying a server at grpc+tls://HOST:PORT (default: the system's)")
 	fs.StringVar(&f.cert, "tls-cert", "", "PEM file with a client certificate to authenticate with, instead of --user")
 	fs.StringVar(&f.key, "tls-key", "", "PEM file with the private key of --tls-cert")
-	fs.StringArrayVar(&f.settings, "set", nil, "set a session setting, as k=v; may be repeated")
 	fs.DurationVar(&f.timeout, "timeout", 0, "cancel a statement that runs longer than this")
 	fs.StringVar(&f.progress, "progress", "auto", "when to show the progress line: auto, always or never")
 	fs.StringVar(&f.color, "color", "auto", "when to use colour: auto, always or never")
@@ -339,7 +339,12 @@ func (f *sqlFlags) prepare(ctx context.Context, cl client.Client, sh *shell.Shel
 	if f.server != "" && f.engine.TimeZone != "" {
 		first = append(first, "set time zone "+ast.StandardText(f.engine.TimeZone))
 	}
-	for _, kv := range f.settings {
+	if f.server != "" {
+		for _, pair := range configfile.Pairs(f.engine.Settings) {
+			first = append(first, "set "+strings.ReplaceAll(pair, ";", `\;`))
+		}
+	}
+	for _, kv := range f.engine.Pairs {
 		first = append(first, "set "+kv)
 	}
 	if f.database != "" {

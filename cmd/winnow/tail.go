@@ -17,6 +17,7 @@ func tailCommand() *cobra.Command {
 		Short: "print the last records of logs, and follow new ones",
 		Example: "  winnow tail -f /var/log/nginx/access.log --where 'status >= 500'\n" +
 			"  winnow tail -n 50 app",
+		PreRunE: f.configure,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 && hasData(os.Stdin) {
 				args = []string{"-"}

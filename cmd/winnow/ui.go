@@ -50,9 +50,8 @@ func uiCommand() *cobra.Command {
 			return errors.Join(ui.Run(cmd.Context()), ui.Close())
 		},
 	}
-	fs := cmd.Flags()
-	f.Register(fs)
-	fs.StringVar(&at, "http", server.DefaultUI, "loopback address of the web UI; if the default port is in use, another one is chosen")
+	registerEngine(cmd, &f)
+	cmd.Flags().StringVar(&at, "http", server.DefaultUI, "loopback address of the web UI; if the default port is in use, another one is chosen")
 	return cmd
 }
 

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -17,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/catalog/store"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/server"
+	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
 	"github.com/winnowdb/winnow/cluster/warehouse/trash"
 	"github.com/winnowdb/winnow/cmd/internal/engineflags"
 	"github.com/winnowdb/winnow/proto/compat"
@@ -42,7 +44,7 @@ func vacuumCommand() *cobra.Command {
 			return vacuum(cmd, e, &f, yes, older)
 		},
 	}
-	f.Register(cmd.Flags())
+	registerEngine(cmd, &f)
 	cmd.Flags().BoolVar(&yes, "yes", false, "delete without asking for confirmation")
 	cmd.Flags().Var((*durationFlag)(&older), "older-than",
 		"delete only what was dropped at least this long ago, such as 12h or 7d")
@@ -53,9 +55,10 @@ func vacuum(cmd *cobra.Command, e *instance.Engine, f *engineflags.Flags, yes bo
 	warehouse, fails := f.WithDefaults().Warehouse, f.Level().Has(compat.VacuumFails)
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	e.Coord.Trash().Warn = func(w warning.Warning) { fmt.Fprintln(cmd.ErrOrStderr(), "warning:", redact.Text(w.Text)) }
-	all, err := e.Coord.Trash().List(ctx)
-	if err != nil {
-		return err
+	all, failed := e.Coord.Trash().List(ctx)
+	failed = tellAll(cmd.ErrOrStderr(), failed)
+	if failed != nil && len(all) == 0 {
+		return failed
 	}
 	var old []trash.Entry
 	var bytes int64
@@ -90,10 +93,11 @@ func vacuum(cmd *cobra.Command, e *instance.Engine, f *engineflags.Flags, yes bo
 	}
 	if len(old) == 0 {
 		fmt.Fprintln(out, empty)
-		return nil
+		return failed
 	}
 	if !yes {
 		question := fmt.Sprintf("permanently delete these %d entries, %d bytes? [y/N] ", len(old), bytes)
+		var err error
 		if yes, err = confirm(out, os.Stdin, question); err != nil && fails {
 			fmt.Fprintln(out)
 			return err
@@ -101,15 +105,37 @@ func vacuum(cmd *cobra.Command, e *instance.Engine, f *engineflags.Flags, yes bo
 	}
 	if !yes {
 		fmt.Fprintln(out, "nothing was deleted")
-		return nil
+		return failed
 	}
-	for _, t := range old {
-		if err := e.Coord.Trash().Vacuum(ctx, t); err != nil {
+	return cmp.Or(deleteAll(cmd, e.Coord.Trash(), old), failed)
+}
+
+// deleteAll deletes as many of the entries as it can.
+func deleteAll(cmd *cobra.Command, from *trash.Trash, entries []trash.Entry) (failed error) {
+	var deleted, bytes int64
+	for _, t := range entries {
+		switch err := from.Vacuum(cmd.Context(), t); {
+		case err == nil:
+			deleted++
+			bytes += t.Bytes
+		case cmd.Context().Err() != nil, errors.Is(err, ownership.ErrTakenOver):
 			return err
+		default:
+			failed = tellAll(cmd.ErrOrStderr(), t.Failure(err))
 		}
 	}
-	fmt.Fprintf(out, "deleted %d, %d bytes\n", len(old), bytes)
-	return nil
+	fmt.Fprintf(cmd.OutOrStdout(), "deleted %d, %d bytes\n", deleted, bytes)
+	return failed
+}
+
+// tellAll prints every error that is joined in err, which may be nil, and returns err as shown.
+func tellAll(w io.Writer, err error) error {
+	if err != nil {
+		for line := range strings.SplitSeq(err.Error(), "\n") {
+			fmt.Fprintln(w, "winnow:", redact.Text(line))
+		}
+	}
+	return told(err)
 }
 
 // isWarehouse reports whether folder has a catalog, or belongs to a server that has not needed one yet.

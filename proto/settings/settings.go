@@ -193,16 +193,22 @@ func Own(key string) bool { return strings.HasPrefix(strings.ToLower(key), "winn
 
 // Find returns the declaration of the session setting key, or nil if the key has no effect.
 func Find(key string) *Declaration {
+	d, _ := findWithBucket(key)
+	return d
+}
+
+// findWithBucket is like Find, and also returns the bucket that the key names, or "".
+func findWithBucket(key string) (*Declaration, string) {
 	if rest, ok := strings.CutPrefix(strings.ToLower(key), bucketPrefix); ok {
 		for _, d := range All { // a bucket name may contain dots
 			for _, k := range d.Keys() {
 				if option, ok := strings.CutPrefix(k, s3Prefix); ok && strings.HasSuffix(rest, "."+option) {
-					return d
+					return d, strings.TrimSuffix(rest, "."+option)
 				}
 			}
 		}
 	}
-	return All.Find(key)
+	return All.Find(key), ""
 }
 
 // Check returns an error for an unknown setting of winnow, and for an invalid value.

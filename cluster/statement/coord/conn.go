@@ -26,8 +26,8 @@ type Conn struct {
 func (c *Coordinator) Connect(user string) *Conn {
 	n := &Conn{coord: c, source: catalog.NewLayered(c.cfg.VisibleCatalog(c.source, user))}
 	n.Session = sessions.New(sessions.Config{
-		User: user, Catalog: c.cfg.Catalog, Zone: c.cfg.Zone, Dialect: c.cfg.Dialect, Engine: c.cfg.Engine, Now: c.cfg.Machine.Now, Admin: n.Admin,
-		Memory: c.sessions, Level: c.cfg.Level,
+		User: user, Catalog: c.cfg.Catalog, Zone: c.cfg.Zone, Defaults: c.cfg.Defaults, Now: c.cfg.Machine.Now,
+		Admin: n.Admin, Memory: c.sessions,
 	})
 	n.origin.Session = n.Session
 	c.mu.Lock()

@@ -21,7 +21,6 @@ import (
 	"github.com/winnowdb/winnow/cluster/statement/sessions"
 	"github.com/winnowdb/winnow/cluster/statement/tracker"
 	"github.com/winnowdb/winnow/cluster/warehouse/trash"
-	"github.com/winnowdb/winnow/proto/compat"
 )
 
 // Config holds the components and limits of a coordinator.
@@ -35,10 +34,8 @@ type Config struct {
 	Warehouse string            // folder of managed tables, or a URL
 	Schedules scheduleddl.Store // nil: there are no scheduled queries
 	Version   string
-	Zone      *time.Location // of new connections; nil: UTC
-	Dialect   string         // of new connections; "" is hive
-	Level     compat.Level   // of new connections; "" is the default
-	Engine    string         // where queries of new connections run; "" is local
+	Zone      *time.Location    // of new connections; nil: UTC
+	Defaults  map[string]string // the settings of new connections; keys in lower case
 	// CheckReceiver returns an error if messages about a scheduled query cannot be sent to a receiver. If it is nil, all receivers are accepted.
 	CheckReceiver func(to string) error
 	// CopyBehind returns why the copy of the catalog lacks changes, or a nil error. It may be nil.

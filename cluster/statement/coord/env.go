@@ -24,7 +24,7 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 		return nil, err
 	}
 	env.Params, env.Parse = s.params, s.conn.Session.StoredParser(s.Session.Database)
-	env.ServerZone, env.ServerLevel = s.conn.coord.cfg.Zone, s.conn.coord.cfg.Level
+	env.ServerZone, env.ServerLevel = s.conn.coord.cfg.Zone, compat.Of(s.conn.coord.cfg.Defaults)
 	env.Undecided = s.conn.Session.Undecided()
 	s.checker().Restrict(ctx, env)
 	s.PinVersions(ctx, env, s.checker().FilesOf)

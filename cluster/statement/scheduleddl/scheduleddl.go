@@ -259,7 +259,7 @@ func (r Runner) alter(state schedule.State, q *schedule.Query, st *ast.AlterSche
 	return state.PutQuery(q)
 }
 
-// StateOf returns the session state in which q runs. It has the database, time zone, dialect and settings of q, regardless of the defaults of this
+// StateOf returns the session state in which q runs. It has the database, time zone, dialect and settings of q, over the defaults of this
 // process. The given overrides take precedence over the settings of q.
 func StateOf(q *schedule.Query, overrides map[string]string) sessions.State {
 	all := map[string]string{settings.Dialect.Key: settings.Dialect.Default}

@@ -42,7 +42,7 @@ func (s *Session) apply(key, value string) warning.Warning {
 	case d == settings.CredentialsProvider.Declaration && strings.Contains(value, "Credential"):
 		s.assign(key, "default") // Hive's scripts name such classes, and must also run in strict mode
 		return warning.NoEffect.Newf("the class in %s has no effect: credentials come from the standard AWS sources", key)
-	case settings.Strict.Get(s.settings): // the statement will fail, so it must change nothing
+	case settings.Strict.Get(s.effective()): // the statement will fail, so it must change nothing
 	case d.Type == "boolean": // it overrides a table property, which an unset one would not
 		s.assign(key, cmp.Or(d.Default, "false"))
 	case d == settings.RulesOff.Declaration:

@@ -33,7 +33,7 @@ func (s *Session) Parse(sql string) (string, ast.Statement, error) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if settings.DropMissing.Get(s.settings) {
+	if settings.DropMissing.Get(s.effective()) {
 		implyIfExists(list[0])
 	}
 	return text, list[0], nil
@@ -119,10 +119,14 @@ func (s *Session) Substitute(sql string) (string, error) {
 
 // settingInScope returns the value of a setting as a variable. The caller holds s.mu.
 func (s *Session) settingInScope(key string) (string, bool) {
+	if s.scope == AllVariables {
+		value, ok := s.effective()[key]
+		return value, ok
+	}
 	value, ok := s.settings[key]
 	option, isOption := s.options[key]
 	fromServer := isOption && value == option
-	return value, ok && (s.scope == AllVariables || !fromServer)
+	return value, ok && !fromServer
 }
 
 // mayReadProcess returns an error unless the user is an administrator, because variables of the server's process can be secrets.

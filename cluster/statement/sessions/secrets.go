@@ -13,7 +13,7 @@ func (s *Session) Secrets(sql string) redact.Known {
 	k := redact.KnownOf(sql)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return k.WithSettings(s.settings).WithSettings(s.vars)
+	return k.WithSettings(s.effective()).WithSettings(s.vars)
 }
 
 // RedactUnparsed returns an unparsable statement and its error in a form that is safe to record. If the session holds a secret, a statement without

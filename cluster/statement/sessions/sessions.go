@@ -16,7 +16,6 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/proto/budget"
-	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -24,14 +23,12 @@ import (
 
 // Config holds the settings that a session gets from its server.
 type Config struct {
-	User    string
-	Catalog string         // name of the attached catalog, as in hive.db.table; "": none
-	Zone    *time.Location // default time zone
-	Dialect string         // default dialect; "" is hive
-	Engine  string         // default engine for queries; "" is local
-	Level   compat.Level   // default compatibility level, or ""
-	Now     func() time.Time
-	Memory  Shared // the zero value has no limit
+	User     string
+	Catalog  string            // name of the attached catalog, as in hive.db.table; "": none
+	Zone     *time.Location    // default time zone
+	Defaults map[string]string // the settings of the process; keys in lower case
+	Now      func() time.Time
+	Memory   Shared // the zero value has no limit
 	// Admin reports whether the user is an administrator.
 	Admin func(context.Context) (bool, error)
 }
@@ -68,14 +65,10 @@ func New(cfg Config) *Session {
 		settings: map[string]string{}, vars: map[string]string{}, options: map[string]string{},
 		prepared: map[string]prepared{}, added: map[string][]string{},
 	}
-	if cfg.Dialect != "" {
-		s.Option(settings.Dialect.Key, cfg.Dialect)
-	}
-	if cfg.Level != "" {
-		s.Option(settings.Compatibility.Key, string(cfg.Level))
-	}
-	if cfg.Engine != "" {
-		s.Option(settings.Engine.Key, cfg.Engine)
+	for _, d := range recorded {
+		if value, given := d.Text(cfg.Defaults); given {
+			s.Option(d.Key, value)
+		}
 	}
 	return s
 }
@@ -87,7 +80,7 @@ func (s *Session) User() string { return s.cfg.User }
 func (s *Session) Dialect() dialect.Dialect {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	d := dialect.Of(s.settings)
+	d := dialect.Of(s.effective())
 	d.Catalog, d.Database = s.cfg.Catalog, s.database
 	return d
 }
@@ -113,7 +106,7 @@ func (s *Session) ForStatement() *funcs.Session {
 	defer s.mu.Unlock()
 	return &funcs.Session{
 		Now: s.cfg.Now().In(s.zone), Zone: s.zone, User: s.cfg.User, Database: s.database,
-		Settings: maps.Clone(s.settings),
+		Settings: maps.Clone(s.effective()),
 	}
 }
 

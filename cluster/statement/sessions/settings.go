@@ -160,7 +160,7 @@ func (s *Session) setProperty(name, text string) (warning.Warning, *diag.Error) 
 func (s *Session) Settings() map[string]string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	all := settings.WithDefaults(s.settings)
+	all := settings.WithDefaults(s.effective())
 	if zone := s.zone.String(); zone != s.cfg.Zone.String() {
 		all[settings.TimeZone.Key] = zone
 	}

@@ -3,6 +3,7 @@ package trash
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -33,78 +34,105 @@ type Entry struct {
 	buried []catalog.Folder // its files, if they are still in the folder of a table
 }
 
-// List returns the entries that Vacuum can delete, oldest first.
+// List returns the entries that Vacuum can delete, oldest first. A folder that cannot be used must not keep the rest
+// of the trash, so it can return both entries and an error.
 func (t *Trash) List(ctx context.Context) ([]Entry, error) {
 	if snap, err := t.Source.Load(ctx); err != nil {
 		return nil, err
 	} else if snap.Files != nil && snap.Files.Older { // the trash may have the only copy of rows that it expects in tables
 		return nil, catalog.OlderError("nothing was deleted, because the catalog is older than the files of the warehouse")
 	}
-	if err := t.tidyAll(ctx); err != nil {
-		return nil, err
-	}
+	errs := []error{t.tidyAll(ctx)}
 	all, err := t.Source.Discarded(ctx)
 	if err != nil {
 		return nil, err
 	}
-	var roots []string
-	for _, d := range all {
-		roots = append(roots, discardedRoots(d)...)
-	}
-	slices.Sort(roots)
-	if err := t.Fence(ctx, roots...); err != nil {
+	unreadable, err := t.unreadableRoots(ctx, all)
+	if err != nil {
 		return nil, err
 	}
-	var out []Entry
+	var listed []Entry
 	known := map[string]bool{}
 	for _, d := range all {
-		if len(d.Trash) == 0 && !d.Stays {
-			continue // a statement may still read it
-		}
-		e := Entry{Name: d.Name, When: d.When, paths: d.Trash, known: d}
+		known[path.Base(EntryPath(d))] = true // a move may have stopped halfway
 		for _, p := range d.Trash {
 			known[t.entryOf(p)] = true
 		}
-		for _, p := range e.paths {
-			if err := t.measure(ctx, &e, p); err != nil {
-				return nil, err
-			}
+		if mayBeRead := len(d.Trash) == 0 && !d.Stays; !mayBeRead {
+			listed = append(listed, Entry{Name: d.Name, When: d.When, paths: d.Trash, known: d})
 		}
-		if d.Stays && d.Table == nil {
-			if err := t.stayed(ctx, &e, d); err != nil {
-				return nil, err
-			}
-		}
-		if d.Stays && d.Table != nil {
-			if err := t.stayedTable(ctx, &e, d); err != nil {
-				return nil, err
-			}
-		}
-		out = append(out, e)
 	}
 	more, err := t.unknown(ctx, known)
-	if err != nil {
-		return nil, err
-	}
+	errs = append(errs, err)
 	outside, err := t.unlisted(ctx)
-	if err != nil {
-		return nil, err
-	}
+	errs = append(errs, err)
 	var free []Entry
-	for _, e := range slices.Concat(out, more, outside) { // a table that UNDROP has restored is read from the trash until no statement runs
-		used, err := t.used(ctx, e.folders())
-		if err != nil {
-			return nil, err
-		}
-		if e.Kept, err = t.formatOf(ctx, e); err != nil {
-			return nil, err
-		}
-		if !used {
+	for _, e := range slices.Concat(listed, more, outside) {
+		switch used, err := t.examine(ctx, &e, unreadable); {
+		case ctx.Err() != nil:
+			return nil, context.Cause(ctx)
+		case err != nil:
+			errs = append(errs, e.Failure(err))
+		case !used: // a table that UNDROP has restored is read from the trash until no statement runs
 			free = append(free, e)
 		}
 	}
 	slices.SortStableFunc(free, func(a, b Entry) int { return a.When.Compare(b.When) })
-	return free, nil
+	return free, errors.Join(errs...)
+}
+
+// Failure returns err as the reason why e stays in the trash.
+func (e Entry) Failure(err error) error { return fmt.Errorf("%s is not deleted: %w", e.Name, err) }
+
+// unreadableRoots returns the error of each folder whose owner cannot be read, and nil for the others. It fails if one
+// has been taken over, since the heir may then need any part of the trash.
+func (t *Trash) unreadableRoots(ctx context.Context, all []*catalog.Discarded) (map[string]error, error) {
+	errs := map[string]error{}
+	for _, d := range all {
+		for _, root := range discardedRoots(d) {
+			if _, seen := errs[root]; !seen {
+				errs[root] = t.Fence(ctx, root)
+			}
+			if errors.Is(errs[root], ownership.ErrTakenOver) {
+				return nil, errs[root]
+			}
+		}
+	}
+	return errs, nil
+}
+
+// examine completes e, and reports whether a table reads its files.
+func (t *Trash) examine(ctx context.Context, e *Entry, unreadable map[string]error) (used bool, err error) {
+	for _, root := range discardedRoots(e.known) {
+		if err := unreadable[root]; err != nil {
+			return false, err
+		}
+	}
+	if e.known != nil {
+		if err := t.addFiles(ctx, e, e.known); err != nil {
+			return false, err
+		}
+	}
+	if e.Kept, err = t.formatOf(ctx, *e); err != nil {
+		return false, err
+	}
+	return t.used(ctx, e.folders())
+}
+
+// addFiles adds the files of d to e, wherever they are.
+func (t *Trash) addFiles(ctx context.Context, e *Entry, d *catalog.Discarded) error {
+	for _, p := range d.Trash {
+		if err := t.measure(ctx, e, p); err != nil {
+			return err
+		}
+	}
+	switch {
+	case !d.Stays:
+		return nil
+	case d.Table == nil:
+		return t.stayed(ctx, e, d)
+	}
+	return t.stayedTable(ctx, e, d)
 }
 
 // used reports whether any of the folders contains files that a table reads, or contains the warehouse.
@@ -220,7 +248,7 @@ func (t *Trash) stayedTable(ctx context.Context, e *Entry, d *catalog.Discarded)
 	}
 	e.paths = append(e.paths, folder+"/"+ownership.Folder, folder+"/"+visibility.RunsFolder)
 	if whole {
-		e.paths = []string{folder}
+		e.paths = []string{folder + "/"} // an object with the folder's name is not the table's
 	}
 	return nil
 }
@@ -282,6 +310,7 @@ func (t *Trash) Vacuum(ctx context.Context, e Entry) error {
 		if err := t.Set.Remove(ctx, p); err != nil {
 			return err
 		}
+		p = strings.TrimSuffix(p, "/")
 		above := connectors.Parent(p)
 		if err := t.removeEmptyBin(ctx, above); err != nil {
 			return err

@@ -23,6 +23,8 @@ import (
 // (WINNOW_ followed by the flag's name), the configuration file, and the defaults.
 type Settings struct {
 	flags    *pflag.FlagSet
+	known    *pflag.FlagSet    // the flags that the file may name
+	layers   []layer           // of setFlag; the last one takes precedence
 	origin   map[string]string // by flag; none for a default
 	lines    map[string]int    // of the configuration file, by key
 	problems []problem
@@ -55,26 +57,40 @@ func (s *Settings) Err() error {
 var notInFile = []string{"config", "print-config", "help"}
 
 func newSettings(fs *pflag.FlagSet) *Settings {
-	return &Settings{flags: fs, origin: map[string]string{}, lines: map[string]int{}}
+	return &Settings{flags: fs, known: fs, origin: map[string]string{}, lines: map[string]int{}}
 }
 
 // Load sets the flags that are missing on the command line, from the environment and from the file that the flag "config" names.
 func Load(fs *pflag.FlagSet) *Settings {
+	config := fs.Lookup("config")
+	file := config.Value.String()
+	if !config.Changed {
+		file = os.Getenv("WINNOW_CONFIG")
+	}
+	return LoadPart(fs, fs, file, fs.Lookup(setFlag).Value.(pflag.SliceValue).GetSlice())
+}
+
+// LoadPart is like Load for a file of other commands, whose flags are known. It skips those that fs lacks. file may be
+// "". pairs are the default settings from the command line.
+func LoadPart(fs, known *pflag.FlagSet, file string, pairs []string) *Settings {
 	s := newSettings(fs)
+	s.known = known
+	s.addLayer("--"+setFlag, 0, pairs)
+	s.addLayer("WINNOW_SET", 0, splitPairs(os.Getenv("WINNOW_SET")))
 	fs.VisitAll(func(f *pflag.Flag) {
 		name := "WINNOW_" + strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_"))
 		value := os.Getenv(name)
 		switch {
 		case f.Changed:
 			s.origin[f.Name] = "--" + f.Name
-		case value != "" && f.Name != "help":
+		case value != "" && f.Name != "help" && f.Name != setFlag:
 			s.origin[f.Name] = name
 			if err := set(f, value); err != nil {
 				s.addProblem(0, "%s: %s", name, err)
 			}
 		}
 	})
-	if file := fs.Lookup("config").Value.String(); file != "" {
+	if file != "" {
 		s.read(file)
 	}
 	return s
@@ -121,24 +137,34 @@ func (s *Settings) read(file string) {
 // apply sets the flag named by key from one entry of the YAML file, unless the flag already has a value.
 func (s *Settings) apply(file string, key, value *yaml.Node) {
 	at := fmt.Sprintf("%s:%d", file, key.Line)
-	f := s.flags.Lookup(key.Value)
 	switch first := s.lines[key.Value]; {
 	case first != 0:
 		s.addProblem(key.Line, "%s: %s is given twice, first in line %d", at, key.Value, first)
 		return
-	case f == nil || slices.Contains(notInFile, key.Value):
+	case s.known.Lookup(key.Value) == nil || slices.Contains(notInFile, key.Value):
 		s.addProblem(key.Line, "%s: no setting %q: %s", at, key.Value, s.nearest(key.Value))
 		return
 	}
 	s.lines[key.Value] = key.Line
-	values, err := scalars(value)
-	if err == nil && values != nil && s.origin[f.Name] == "" {
-		s.origin[f.Name] = at
-		err = set(f, values...)
-	}
-	if err != nil {
+	if err := s.take(at, key, value); err != nil {
 		s.addProblem(key.Line, "%s: %s: %s", at, key.Value, err)
 	}
+}
+
+// take uses the value of a known key of the file.
+func (s *Settings) take(origin string, key, value *yaml.Node) error {
+	if key.Value == setFlag {
+		pairs, err := pairsOf(value)
+		s.addLayer(origin, key.Line, pairs)
+		return err
+	}
+	values, err := scalars(value)
+	f := s.flags.Lookup(key.Value)
+	if lacksValue := f != nil && s.origin[f.Name] == ""; !lacksValue || values == nil {
+		return err
+	}
+	s.origin[f.Name] = origin
+	return set(f, values...)
 }
 
 // yamlError returns the error, with its position, for a file that is not valid YAML.
@@ -157,7 +183,7 @@ func yamlError(file string, err error) error {
 // nearest returns a hint for an unknown setting name. The hint suggests similar names, or lists all settings if none is similar.
 func (s *Settings) nearest(name string) string {
 	var names []string
-	s.flags.VisitAll(func(f *pflag.Flag) {
+	s.known.VisitAll(func(f *pflag.Flag) {
 		if !slices.Contains(notInFile, f.Name) {
 			names = append(names, f.Name)
 		}
@@ -234,6 +260,15 @@ func (s *Settings) Refuse(flag string, err error) {
 	case from != "--"+flag:
 		from += ": " + flag
 	}
+	line := 0
+	if strings.HasSuffix(from, ": "+flag) {
+		line = s.lines[flag]
+	}
+	s.addProblem(line, "%s: %s", from, describe(flag, err))
+}
+
+// describe returns the text of an error about a flag.
+func describe(flag string, err error) string {
 	text := err.Error()
 	var d *diag.Error
 	if errors.As(err, &d) { // its kind adds nothing here
@@ -242,11 +277,7 @@ func (s *Settings) Refuse(flag string, err error) {
 			text += ": " + d.Hint
 		}
 	}
-	line := 0
-	if strings.HasSuffix(from, ": "+flag) {
-		line = s.lines[flag]
-	}
-	s.addProblem(line, "%s: %s", from, text)
+	return text
 }
 
 // Print writes the settings as a configuration file, each with its source.
@@ -263,6 +294,10 @@ func (s *Settings) Print(w io.Writer) error {
 		if list, ok := f.Value.(pflag.SliceValue); ok {
 			value = list.GetSlice()
 		}
+		origin := s.origin[f.Name]
+		if f.Name == setFlag {
+			value, origin = Pairs(s.Merged(Valid)), s.originOfPairs()
+		}
 		node := yaml.Node{}
 		if err := node.Encode(value); err != nil {
 			failed = err
@@ -277,11 +312,7 @@ func (s *Settings) Print(w io.Writer) error {
 			failed = err
 			return
 		}
-		origin := s.origin[f.Name]
-		if origin == "" {
-			origin = "default"
-		}
-		l := line{f.Name + ": " + strings.TrimSpace(string(text)), origin}
+		l := line{f.Name + ": " + strings.TrimSpace(string(text)), cmp.Or(origin, "default")}
 		width = max(width, min(len(l.text), 60))
 		lines = append(lines, l)
 	})

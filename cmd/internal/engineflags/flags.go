@@ -22,6 +22,9 @@ import (
 // Flags are the flags of every command that runs queries. Most of them set a field of Config directly. Resolve adds the rest.
 type Flags struct {
 	instance.Config
+	ConfigFile string   // of --config
+	Pairs      []string // of --set, from the command line only
+
 	set                *pflag.FlagSet // that the flags are registered in
 	cacheOn            string         // true or false; "": true
 	trino, spark, hive remoteFlags
@@ -49,6 +52,12 @@ func (f *Flags) Register(fs *pflag.FlagSet) {
 	fs.StringSliceVar(&f.AllowTransform, "allow-transform", nil, "commands that SELECT TRANSFORM may run; * allows any command")
 	fs.Lookup("allow-transform").NoOptDefVal = "*"
 	fs.IntVar(&f.Slots, "slots", slots.Cores(), "number of tasks that this process runs concurrently")
+}
+
+// SetDefaults sets the default settings, once the other flags have their values.
+func (f *Flags) SetDefaults(values map[string]string) {
+	f.Settings = values
+	f.Config = instance.Normalized(f.Config)
 }
 
 // Level returns the compatibility level of a command that has no session. Open refuses an unknown one.

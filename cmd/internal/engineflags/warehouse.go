@@ -11,11 +11,13 @@ import (
 
 const defaultWarehouse = "warehouse"
 
-// RegisterWarehouse adds only --warehouse to fs, for commands that run no queries.
+// RegisterWarehouse adds only --warehouse, --set and --config to fs, for commands that run no queries.
 func (f *Flags) RegisterWarehouse(fs *pflag.FlagSet) {
 	f.set = fs
 	fs.StringVar(&f.Warehouse, "warehouse", Env("WINNOW_WAREHOUSE", defaultWarehouse),
 		"folder that holds the catalog and managed tables; by default it is also looked for in parent folders and in the user's data folder")
+	fs.StringArrayVar(&f.Pairs, "set", nil, "default setting of this process, as key=value; may be repeated")
+	fs.StringVar(&f.ConfigFile, "config", "", "YAML configuration file whose keys are the names of flags")
 }
 
 // findWarehouse returns the warehouse folder. If the user has specified a folder, it returns that one. Otherwise it looks for the nearest folder called

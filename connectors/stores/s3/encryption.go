@@ -35,7 +35,7 @@ type encryption struct {
 
 // encryptionOf returns the bucket's encryption options from the session settings in ctx.
 func (b *bucket) encryptionOf(ctx context.Context) (encryption, error) {
-	values := settings.FromContext(ctx)
+	values := b.settings(ctx)
 	algorithm, ownAlgorithm, badAlgorithm := settings.ReadOfBucket(settings.Encryption, b.name, values)
 	key, ownKey, badKey := settings.ReadOfBucket(settings.EncryptionKey, b.name, values)
 	pairs, ownPairs, badPairs := settings.ReadOfBucket(settings.EncryptionContext, b.name, values)
@@ -43,7 +43,7 @@ func (b *bucket) encryptionOf(ctx context.Context) (encryption, error) {
 		return encryption{}, err
 	}
 	switch {
-	case algorithm == settings.EncryptKMS, algorithm == settings.EncryptKMSTwice:
+	case settings.IsKMS(algorithm):
 		return encryption{methods[algorithm], strings.TrimSpace(key), pairs}, nil
 	case key == "" && pairs == nil, ownAlgorithm && !ownKey && !ownPairs: // a key for all buckets does not apply to a bucket whose own algorithm uses none
 		return encryption{method: methods[algorithm]}, nil
@@ -77,7 +77,7 @@ func (b *bucket) encryptLike(ctx context.Context, out *s3.HeadObjectOutput) (con
 		return ctx, err
 	}
 	values := map[string]string{}
-	maps.Copy(values, settings.FromContext(ctx))
+	maps.Copy(values, b.settings(ctx))
 	for algorithm, method := range methods {
 		if method == out.ServerSideEncryption {
 			values[settings.OfBucket(settings.Encryption, b.name).Key] = algorithm

@@ -23,7 +23,7 @@ func (b *bucket) explain(err error, path string) error {
 // listing shows the object as archived. Listings do not show the archive tiers of S3 Intelligent-Tiering.
 func (b *bucket) explainArchived(ctx context.Context, state *types.InvalidObjectState, path string) error {
 	err := diag.Errorf(diag.Denied, "%s is archived: %w", path, awsclient.Reason(state))
-	set := settings.OfBucket(settings.Archived, b.name).Get(settings.FromContext(ctx))
+	set := settings.OfBucket(settings.Archived, b.name).Get(b.settings(ctx))
 	if state.StorageClass == types.StorageClassIntelligentTiering || set != settings.ReadAll {
 		return err.WithHint("restore it, or exclude it with a filter on its partition or on $path: listings do not show the archive tiers of Intelligent-Tiering")
 	}

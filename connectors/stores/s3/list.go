@@ -166,7 +166,7 @@ func (p *pager) next(ctx context.Context) ([]connectors.Object, bool, error) {
 	if p.after != "" {
 		in.StartAfter = &p.after
 	}
-	p.archive, _ = settings.OfBucket(settings.Archived, p.b.name).Lookup(settings.FromContext(ctx))
+	p.archive, _ = settings.OfBucket(settings.Archived, p.b.name).Lookup(p.b.settings(ctx))
 	// Not all servers support this attribute, so it is requested only where it can matter.
 	restores := p.archive == settings.ReadRestored || p.archive == "" && p.b.archives.Load()
 	if restores {

@@ -1,6 +1,7 @@
 package s3
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -29,13 +30,18 @@ func (s *Store) Remove(ctx context.Context, path string) error {
 		return diag.Errorf(diag.Denied, "cannot remove %q: it is a whole bucket", path)
 	}
 	var keys []string
+	var denied error // one protected object must not keep the others
 	flush := func(least int) error {
 		if len(keys) < least {
 			return nil
 		}
-		err := b.remove(ctx, keys)
+		err := b.explain(b.remove(ctx, keys), path)
 		keys = keys[:0]
-		return b.explain(err, path)
+		if diag.KindOf(err) == diag.Denied {
+			denied = cmp.Or(denied, err)
+			return nil
+		}
+		return err
 	}
 	if !strings.HasSuffix(key, "/") {
 		keys = append(keys, key) // deleting a key that does not exist is not an error
@@ -50,7 +56,8 @@ func (s *Store) Remove(ctx context.Context, path string) error {
 			return err
 		}
 	}
-	return flush(1)
+	err = flush(1)
+	return cmp.Or(err, denied)
 }
 
 // remove deletes the objects with the given keys. It retries the keys for which the server reports a temporary failure.

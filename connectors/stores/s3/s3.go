@@ -34,6 +34,8 @@ type Config struct {
 	Stall    time.Duration // the idle timeout of a response; 0 is 20 s
 
 	Cache *diskcache.Cache // caches what is read; may be nil
+
+	Defaults map[string]string // the settings that apply unless the session of a request overrides them
 }
 
 const (

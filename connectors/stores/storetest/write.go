@@ -170,10 +170,10 @@ func remove(f *fixture) {
 	if !ok {
 		f.Skip("not a Remover")
 	}
-	for _, n := range []string{"a", "b/c", "b/d/e", "bc", "b0"} {
+	for _, n := range []string{"a", "b/c", "b/d/e", "bc", "b0", "f/g"} {
 		f.write(n, n)
 	}
-	for _, n := range []string{"a", "b", "none", "none/"} {
+	for _, n := range []string{"a", "b", "f/", "none", "none/"} {
 		if err := s.Remove(f.ctx, f.root+n); err != nil {
 			f.Errorf("remove %q: %v", n, err)
 		}

@@ -1,0 +1,80 @@
+package main
+
+import (
+	"cmp"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/winnowdb/winnow/cluster/statement/sessions"
+	"github.com/winnowdb/winnow/cmd/internal/configfile"
+	"github.com/winnowdb/winnow/cmd/internal/engineflags"
+	"github.com/winnowdb/winnow/proto/settings"
+)
+
+// The configuration file belongs to serve and hive, which read all of it. This file lets the other commands share it.
+
+// registerEngine adds the flags of the engine to cmd, and completes them before it runs.
+func registerEngine(cmd *cobra.Command, f *engineflags.Flags) {
+	f.Register(cmd.Flags())
+	cmd.PreRunE = configureEngine(f)
+}
+
+func configureEngine(f *engineflags.Flags) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, _ []string) error {
+		defaults, err := loadDefaults(cmd, f.ConfigFile, f.Pairs)
+		f.SetDefaults(defaults)
+		return err
+	}
+}
+
+// loadDefaults returns the default settings, with pairs from the command line. A named file also sets the flags of the
+// engine. That of WINNOW_CONFIG does not, since scripts that set it for winnow hive would get another warehouse.
+func loadDefaults(cmd *cobra.Command, named string, pairs []string) (map[string]string, error) {
+	shared := pflag.NewFlagSet("", pflag.ContinueOnError)
+	if named != "" {
+		engine := pflag.NewFlagSet("", pflag.ContinueOnError)
+		new(engineflags.Flags).Register(engine)
+		cmd.Flags().VisitAll(func(f *pflag.Flag) {
+			if engine.Lookup(f.Name) != nil {
+				shared.AddFlag(f)
+			}
+		})
+	}
+	file, known := cmp.Or(named, os.Getenv("WINNOW_CONFIG")), pflag.NewFlagSet("", pflag.ContinueOnError)
+	if file != "" {
+		known.AddFlagSet(serveCommand().Flags())
+		known.AddFlagSet(hiveCommand().Flags())
+	}
+	s := configfile.LoadPart(shared, known, file, pairs)
+	defaults := s.Defaults(cmd.ErrOrStderr())
+	if err := s.Err(); err != nil {
+		return nil, &usageError{err}
+	}
+	return defaults, nil
+}
+
+// configure is configureEngine for a command with a shell. That also runs each --set as SET, which accepts more, such
+// as variables, and reports what is wrong.
+func (f *sqlFlags) configure(cmd *cobra.Command, _ []string) error {
+	defaults, err := loadDefaults(cmd, f.engine.ConfigFile, nil)
+	if f.server == "" {
+		defaults = withShellSettings(defaults, f.engine.Pairs)
+	}
+	f.engine.SetDefaults(defaults)
+	return err
+}
+
+// withShellSettings adds to the defaults the pairs that a shell runs as SET. They are left to the session if only it
+// can evaluate them, or if they are incomplete: a script may set the rest.
+func withShellSettings(defaults map[string]string, pairs []string) map[string]string {
+	needsSession := func(pair string) bool { return strings.Contains(pair, "${") || strings.Contains(pair, ";") }
+	all := settings.Over(defaults, configfile.Valid(pairs))
+	if slices.ContainsFunc(pairs, needsSession) || sessions.CheckDefaults(all) != nil {
+		return defaults
+	}
+	return all
+}
