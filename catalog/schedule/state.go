@@ -26,6 +26,7 @@ type Query struct {
 	Props     map[string]string // PROPERTIES, by lower-case name
 	Disabled  bool
 	Created   time.Time
+	Assigned  time.Time `json:",omitzero"` // when User was last changed
 	Entered   time.Time // executions exist for all runs up to this time
 	Previous  time.Time // Clock of the newest Execution that was not skipped
 	Sent      string    `json:",omitempty"` // digest of the rows that were sent last, for the property only.if.changed

@@ -108,10 +108,11 @@ type Cluster struct {
 	History         *history.Log
 	Ended           func(*history.Statement) // called after each statement
 
-	Rights func() *privileges.Policy // nil: there is no authentication
-	Paths  []string                  // that statements may name; nil: any
-	Audit  tracker.Audit             // nil: none
-	Quota  admission.Quota
+	Rights  func() *privileges.Policy            // nil: there is no authentication
+	Removed func(user string, at time.Time) bool // see scheduler.Runner
+	Paths   []string                             // that statements may name; nil: any
+	Audit   tracker.Audit                        // nil: none
+	Quota   admission.Quota
 
 	Receivers, Locations *egress.Guard // rules for the hosts of webhooks and of locations; nil: any host
 }
@@ -223,7 +224,7 @@ func Open(c Config, version string, cl Cluster) (*Engine, error) {
 	e.Coord = coord.New(cfg)
 	e.Reports = &scheduler.Runner{
 		Schedules: source, Coord: e.Coord, Senders: senders, Now: m.Now, Log: NewLog(os.Stderr),
-		Folder: filepath.ToSlash(filepath.Join(warehouse, ".reports")),
+		Folder: filepath.ToSlash(filepath.Join(warehouse, ".reports")), Removed: cl.Removed,
 	}
 	return e, nil
 }

@@ -137,3 +137,26 @@ func TestReplacedUser(t *testing.T) {
 	runScript(t, root, "grant role r to user bob")
 	wantRows(t, bob, "show tables", "b\n")
 }
+
+func TestRemovedUserHasNoRuns(t *testing.T) {
+	policy := &privileges.Policy{Admins: []string{"root", "bob"}}
+	var removed time.Time
+	e := enginetest.Open(t, enginetest.Config(t.TempDir()), instance.Cluster{
+		Rights:  func() *privileges.Policy { return policy },
+		Removed: func(user string, at time.Time) bool { return user == "bob" && removed.After(at) },
+	})
+	root := e.Coord.Connect("root")
+	defer instance.Close(root)
+	runScript(t, root, `create table t (n int);
+		create scheduled query q cron '0 0 1 1 *' executed as 'bob' disabled as insert into t select 1;
+		alter scheduled query q execute`)
+	removed = time.Now()
+	e.Reports.Log = slog.New(slog.DiscardHandler)
+	if _, failed, err := e.Reports.RunDue(t.Context()); failed != 1 || err != nil {
+		t.Fatalf("%d runs failed, want 1: %v", failed, err)
+	}
+	wantRows(t, root, "select count(*) from information_schema.scheduled_executions where error_message like 'AUTH%'", "1\n")
+	runScript(t, root, "alter scheduled query q executed as 'bob'; alter scheduled query q execute") // the new one
+	runDue(t, e, 1)
+	wantRows(t, root, "select * from t", "1\n")
+}

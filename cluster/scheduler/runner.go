@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/schedule"
+	"github.com/winnowdb/winnow/cluster/statement/access"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/cluster/warehouse/commands"
 	"github.com/winnowdb/winnow/connectors"
@@ -42,6 +44,8 @@ type Runner struct {
 	Now       func() time.Time
 	Log       *slog.Logger
 	Folder    string // stores results until they are written to their spreadsheets
+	// Removed reports whether the user who had a name at a time has been removed. It is nil without authentication.
+	Removed func(user string, at time.Time) bool
 }
 
 // pollInterval is how often a Runner checks for runs that other processes have planned or abandoned.
@@ -270,6 +274,10 @@ func retryable(err error) bool {
 // are committed together, and committed is true.
 func (r *Runner) statement(ctx context.Context, shown *report) (committed bool, err error) {
 	q, e := shown.q, shown.e
+	if err := r.checkUser(q); err != nil {
+		return false, err
+	}
+	ctx = access.WithLogin(ctx, func() error { return r.checkUser(q) })
 	text, err := parse.Expand(q.Statement, e.Variables())
 	if err != nil {
 		return false, err
@@ -328,6 +336,15 @@ func (r *Runner) statement(ctx context.Context, shown *report) (committed bool, 
 		return false, err
 	}
 	return false, shown.illustrate(ctx)
+}
+
+// checkUser returns an error if the user of q has been removed.
+func (r *Runner) checkUser(q *schedule.Query) error {
+	if r.Removed == nil || !r.Removed(q.User, cmp.Or(q.Assigned, q.Created)) {
+		return nil
+	}
+	return diag.Errorf(diag.Auth, "the user %q was removed: choose another with ALTER SCHEDULED QUERY %s EXECUTED AS 'user'",
+		q.User, q.Name)
 }
 
 // removeSaved removes the files with the rows of e.

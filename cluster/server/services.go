@@ -40,7 +40,7 @@ func (n *Node) openEngine() (err error) {
 		if n.policy, err = openPolicy(sec.RulesFile, n.users, n.log); err != nil {
 			return err
 		}
-		cl.Rights = n.policy.current
+		cl.Rights, cl.Removed = n.policy.current, n.users.Removed
 	}
 	if sec.AuditLog != "" {
 		if n.audit, err = openAudit(sec.AuditLog); err != nil {

@@ -54,6 +54,7 @@ type Users struct {
 	names    []string              // in the order of the file
 	hashes   map[string]string     // by name
 	replaced map[string]time.Time  // see Replaced
+	gone     map[string]bool       // the removed users who are not in the file; true: it has no record of that
 	cached   map[[32]byte]bool     // cached valid passwords, by a keyed hash, because most clients send theirs with each call
 	reported map[[32]byte]bool     // other credentials that were reported to OnAttempt, by the same hash
 	binds    map[string]*ldapLogin // by Login.Bind
@@ -66,7 +67,7 @@ const failureDelay = time.Second
 // Open reads the file of users at path. A server whose file is missing, damaged or empty does not start.
 func Open(path string) (*Users, error) {
 	u := &Users{path: path, FailureDelay: failureDelay, hashing: make(chan struct{}, runtime.NumCPU()), reported: map[[32]byte]bool{}}
-	u.binds = map[string]*ldapLogin{}
+	u.binds, u.gone = map[string]*ldapLogin{}, map[string]bool{}
 	rand.Read(u.key[:]) // never fails
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -95,9 +96,22 @@ func (u *Users) read() error {
 	if len(names) == 0 {
 		return diag.Errorf(diag.Config, "--users-file %s contains no user", u.path).WithHint("add one with winnow user add NAME --users-file %s", u.path)
 	}
+	u.noteGone(hashes, removed)
 	maps.DeleteFunc(removed, func(name string, _ time.Time) bool { return hashes[name] == "" })
 	u.stamp, u.names, u.hashes, u.replaced, u.cached = stamp, names, hashes, removed, map[[32]byte]bool{}
 	return nil
+}
+
+// noteGone updates u.gone for new contents of the file. A line can also be deleted with an editor.
+func (u *Users) noteGone(hashes map[string]string, removed map[string]time.Time) {
+	maps.DeleteFunc(u.gone, func(_ string, unrecorded bool) bool { return !unrecorded })
+	for name := range u.hashes {
+		u.gone[name] = true
+	}
+	for name := range removed {
+		u.gone[name] = false
+	}
+	maps.DeleteFunc(u.gone, func(name string, _ bool) bool { return hashes[name] != "" })
 }
 
 // removedMark is the prefix of a comment line in the users file that records the name of a removed user and the time of the removal.
@@ -168,6 +182,19 @@ func (u *Users) Replaced() map[string]time.Time {
 	defer u.mu.Unlock()
 	u.read() // after an error the previous users stay in force
 	return u.replaced
+}
+
+// Removed reports whether the user who had a name at a time has been removed from the file, even if the name is in use
+// again. It is false for those who were never in the file.
+func (u *Users) Removed(name string, at time.Time) bool {
+	name = strings.ToLower(name)
+	return !u.onceSaved(func() bool {
+		u.mu.Lock()
+		defer u.mu.Unlock()
+		u.read() // after an error the previous users stay in force
+		_, gone := u.gone[name]
+		return !gone && !u.replaced[name].After(at)
+	})
 }
 
 // ErrRefused is the error of a failed authentication. It does not reveal whether the user exists.

@@ -210,3 +210,23 @@ func TestReplaced(t *testing.T) {
 		t.Errorf("replaced: %v, want bob", got)
 	}
 }
+
+func TestRemoved(t *testing.T) {
+	path := file(t)
+	u, before := open(t, path), time.Now().Add(-time.Hour)
+	check := func(step string, err error, wantEarlier, wantLater bool) {
+		t.Helper()
+		saved(t, path)
+		earlier, later := u.Removed("Bob", before), u.Removed("bob", time.Now())
+		if err != nil || earlier != wantEarlier || later != wantLater || u.Removed("from-ldap", before) {
+			t.Errorf("%s: %v and %v: %v", step, earlier, later, err)
+		}
+	}
+	check("in the file", nil, false, false)
+	check("removed", Remove(path, "bob"), true, true)
+	u = open(t, path)
+	check("after a restart", nil, true, true)
+	_, err := Add(path, "bob", "b")
+	check("added again", err, true, false)
+	check("deleted with an editor", os.WriteFile(path, []byte("root:"+u.hashOf("root")), 0o600), true, true)
+}

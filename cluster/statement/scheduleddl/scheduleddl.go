@@ -227,6 +227,7 @@ func (r Runner) alter(state schedule.State, q *schedule.Query, st *ast.AlterSche
 		return err
 	case ast.ScheduleWho:
 		q.User, q.Local = st.User, !r.Authenticates && st.User == r.Values.User
+		q.Assigned = now
 	case ast.ScheduleWhen:
 		when, err := cronOf(st.Schedule)
 		if err == nil {
