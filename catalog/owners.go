@@ -21,7 +21,7 @@ const (
 	OfDropped   OwnerKind = 'c' // the folder of a dropped table that is not in the trash
 	OfDatabase  OwnerKind = 'd' // the folder for the managed tables of a database
 	OfLinks     OwnerKind = 'l' // anything that the manifests of a symlink table may name; only reading the manifests shows more
-	OfLinked    OwnerKind = 'm' // a file or folder that such a manifest names
+	OfLinked    OwnerKind = 'm' // a file or folder that such a manifest, or the metadata of an Iceberg table, names
 	OfPartition OwnerKind = 'p' // a registered partition outside its default folder
 	// OfDefaultPartition is a registered partition in its default folder. For a location above it, only its table need be reported.
 	OfDefaultPartition OwnerKind = 'q'
@@ -48,7 +48,10 @@ const (
 	Linked
 	// Attached adds the tables of an attached catalog.
 	Attached
-	// Exhaustive adds the partitions of an attached catalog, and tables that a symbolic link has redirected since they were stored.
+	// Nearby adds the partitions of those attached tables that match or are known to have partitions elsewhere, and
+	// tables that a symbolic link has redirected since they were stored.
+	Nearby
+	// Exhaustive adds all partitions of an attached catalog.
 	Exhaustive
 )
 
@@ -58,6 +61,12 @@ type Question struct {
 	Locations []string
 	Of        *Table // adds the locations of this table and its partitions; may be nil
 	Depth     Depth
+	Partial   bool // the parts of an attached catalog that cannot be read are left out, and are no error
+}
+
+// Searches reports whether the tables of db count for q.
+func (q Question) Searches(db *Database) bool {
+	return db.Catalog == "" || q.Depth >= Attached && (!q.Partial || db.Tables.List() == nil)
 }
 
 // At returns a Question for locations with the cheapest depth, Indexed.

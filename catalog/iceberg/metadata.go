@@ -99,18 +99,25 @@ func (s Storage) Read(ctx context.Context, location string) (m *Metadata, err er
 	return m, err
 }
 
+// uncompressed returns the text of a metadata file.
+func uncompressed(data []byte, memory *budget.Budget) ([]byte, error) {
+	if !bytes.HasPrefix(data, []byte("\x1f\x8b")) {
+		return data, nil
+	}
+	text, err := gzip.NewReader(bytes.NewReader(data))
+	if err != nil {
+		return nil, err
+	}
+	return readAll(text, memory)
+}
+
 func parseMetadata(data []byte, memory *budget.Budget) (*Metadata, error) {
-	if bytes.HasPrefix(data, []byte("\x1f\x8b")) {
-		text, err := gzip.NewReader(bytes.NewReader(data))
-		if err != nil {
-			return nil, err
-		}
-		if data, err = readAll(text, memory); err != nil {
-			return nil, err
-		}
+	data, err := uncompressed(data, memory)
+	if err != nil {
+		return nil, err
 	}
 	var f metadataFile
-	err := json.Unmarshal(data, &f)
+	err = json.Unmarshal(data, &f)
 	switch {
 	case f.FormatVersion > 2: // whether or not the rest has the expected form
 		return nil, unsupported("format version %d", f.FormatVersion)

@@ -178,6 +178,13 @@ func (k *kept[T]) change() {
 	k.stale, k.asking, k.failed, k.hung = true, nil, time.Time{}, nil // a call in progress may have read the old state
 }
 
+// isStale reports whether this process has changed the object since the last response.
+func (k *kept[T]) isStale() bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.stale
+}
+
 // ready reports whether get can return a value without a long wait.
 func (k *kept[T]) ready(ctx context.Context, now func() time.Time) bool {
 	k.mu.Lock()

@@ -2,9 +2,13 @@ package metastore
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -19,7 +23,7 @@ func (s *Source) Owners(ctx context.Context, q catalog.Question) ([]catalog.Owne
 		return own, err
 	}
 	found, err := s.ownersAmong(catalog.WithHorizon(ctx, time.Time{}), q, func(snap *catalog.Snapshot) ([]*catalog.Table, error) {
-		return snap.Tables(func(db *catalog.Database) bool { return db.Catalog != "" })
+		return snap.Tables(func(db *catalog.Database) bool { return db.Catalog != "" && q.Searches(db) })
 	})
 	// Reading all tables again would take too long, but one that was just dropped must not stand in the way.
 	if confirm := !catalog.Horizon(ctx).IsZero(); confirm && len(found) > 0 && err == nil {
@@ -48,7 +52,7 @@ func (s *Source) ownersAmong(
 	if err != nil {
 		return nil, err
 	}
-	if why := snap.Away[Catalog]; why != nil {
+	if why := snap.Away[Catalog]; why != nil && !q.Partial {
 		return nil, unknownOwners(why)
 	}
 	tables, err := choose(snap)
@@ -56,16 +60,84 @@ func (s *Source) ownersAmong(
 		return nil, err
 	}
 	for _, t := range tables {
-		if diag.KindOf(t.Damaged) == diag.Unavailable {
+		if connectors.IsOutage(t.Damaged) && !q.Partial {
 			return nil, unknownOwners(t.Damaged)
 		}
 	}
-	var parts catalog.Source
-	if q.Depth >= catalog.Exhaustive {
-		parts = s
+	var resolver catalog.Resolver
+	var g errgroup.Group
+	g.SetLimit(mostConnections / 2)
+	found, age := make([][]catalog.Owner, len(tables)), containedAge(tables)
+	for i, t := range tables {
+		if !s.needsPartitions(q, &resolver, t, age) {
+			continue
+		}
+		g.Go(func() (err error) {
+			found[i], err = catalog.Scan(ctx, tables[i:i+1], s)
+			return err
+		})
 	}
-	all, err := catalog.Scan(ctx, tables, parts)
-	return q.Filter(&catalog.Resolver{}, all), err
+	if err := g.Wait(); err != nil && !q.Partial {
+		return nil, err
+	}
+	var rest []*catalog.Table
+	for i, t := range tables {
+		if found[i] == nil {
+			rest = append(rest, t)
+		}
+	}
+	all, err := catalog.Scan(ctx, rest, nil)
+	return q.Filter(&resolver, append(all, slices.Concat(found...)...)), err
+}
+
+func hasPartitions(t *catalog.Table) bool { return t.IsPartitioned() && !t.PathPartitioned() }
+
+// containedAge returns how long a table whose partitions were all in its folder is taken to have no others. Asking
+// costs a call for each table, so the time grows with their number.
+func containedAge(tables []*catalog.Table) (age time.Duration) {
+	for _, t := range tables {
+		if hasPartitions(t) {
+			age += time.Second
+		}
+	}
+	return min(age, placeAge)
+}
+
+// needsPartitions reports whether the answer to q depends on the partitions of t.
+func (s *Source) needsPartitions(q catalog.Question, r *catalog.Resolver, t *catalog.Table, oldest time.Duration) bool {
+	if q.Depth < catalog.Nearby || !hasPartitions(t) {
+		return false
+	}
+	if len(q.Filter(r, t.Owners())) > 0 {
+		return true
+	}
+	cached := &s.table(t.Database, t.Name).partitions
+	changed := cached.isStale()
+	p, age, known := cached.last(s.cfg.Machine.Now)
+	if !known {
+		return q.Depth == catalog.Exhaustive
+	}
+	mayHaveLinks := connectors.Scheme(t.Location) == ""
+	if changed || mayHaveLinks || p.of.Changed != t.Changed || !p.contained() {
+		return true
+	}
+	return q.Depth == catalog.Exhaustive && (age > oldest || p.readBefore(s.cfg.Machine.Now().Add(-placeAge)))
+}
+
+// readBefore reports whether the location of a partition was last read before a time.
+func (p *partitions) readBefore(t time.Time) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.ContainsFunc(p.read, t.After)
+}
+
+// contained reports whether all partitions are known to be in the folder of their table.
+func (p *partitions) contained() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return !slices.ContainsFunc(p.places, func(place string) bool {
+		return place != inFolder && !connectors.Below(place, p.of.Location)
+	})
 }
 
 func unknownOwners(why error) error {

@@ -1,7 +1,9 @@
 package metastore
 
 import (
+	"fmt"
 	"testing"
+	"time"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/metastore/metastoretest"
@@ -28,5 +30,59 @@ func TestOwners(t *testing.T) {
 	}
 	if _, err := ask(s, catalog.Attached); diag.KindOf(err) != diag.Unavailable {
 		t.Errorf("without the metastore: %v", err)
+	}
+}
+
+func TestOwnersAskForFewPartitions(t *testing.T) {
+	const tables = 100
+	server := metastoretest.Start(t, false)
+	server.AddDatabase("d", "/d")
+	for i := range tables {
+		name := fmt.Sprint("t", i)
+		server.AddTable(metastoretest.Text("d", name, "s3://b/"+name, []string{"a int"}, []string{"day string"}))
+		server.AddPartition("d", name, "1")
+	}
+	s, clock := newSource(t, server.URI())
+	ask := func(location string, depth catalog.Depth, want, wantCalls int) {
+		t.Helper()
+		before := server.Calls("get_partition_names")
+		owners, err := s.Owners(t.Context(), catalog.Question{Locations: []string{location}, Depth: depth})
+		if calls := server.Calls("get_partition_names") - before; len(owners) != want || calls != wantCalls || err != nil {
+			t.Errorf("%s: %d owners after %d calls, want %d after %d: %v", location, len(owners), calls, want, wantCalls, err)
+		}
+	}
+	add := func(by *Source, table string) {
+		t.Helper()
+		outside := []catalog.PartitionSpec{{Values: []catalog.Value{{Text: "2"}}, Location: "s3://b/outside/" + table}}
+		if err := by.Apply(t.Context(), nil, catalog.AddPartitions{Database: "hive.d", Name: table, Partitions: outside}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	ask("s3://b/outside", catalog.Nearby, 0, 0)
+	ask("s3://b/t1", catalog.Nearby, 2, 1)
+	ask("s3://b/outside", catalog.Exhaustive, 0, tables-1)
+	clock.pass(2 * minAge)
+	ask("s3://b/outside", catalog.Exhaustive, 0, 0)
+	add(s, "t2")
+	ask("s3://b/outside", catalog.Nearby, 1, 1)
+	other, _ := newSource(t, server.URI())
+	add(other, "t3")
+	clock.pass(tables * time.Second)
+	ask("s3://b/outside", catalog.Exhaustive, 2, tables)
+}
+
+func TestOwnersBesideClosedDatabase(t *testing.T) {
+	server := metastoretest.Start(t, false)
+	logs(server, 1)
+	server.AddDatabase("closed", "/closed")
+	server.Deny("closed")
+	s, _ := newSource(t, server.URI())
+	q := catalog.Question{Locations: []string{"/d/t"}, Depth: catalog.Exhaustive}
+	if _, err := s.Owners(t.Context(), q); err == nil {
+		t.Error("the closed database was passed over")
+	}
+	q.Partial = true
+	if owners, err := s.Owners(t.Context(), q); len(owners) != 2 || err != nil {
+		t.Errorf("%d owners: %v", len(owners), err)
 	}
 }

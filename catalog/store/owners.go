@@ -95,7 +95,7 @@ func (s *Store) owners(tx *bbolt.Tx, r *catalog.Resolver, q catalog.Question) ([
 	if q.Depth >= catalog.Linked {
 		x.collect(anywhere + "/")
 	}
-	if q.Depth >= catalog.Exhaustive {
+	if q.Depth >= catalog.Nearby {
 		x.relinked(q)
 	}
 	var candidates []catalog.Owner

@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/cluster/files/splits"
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/dialect"
@@ -83,6 +84,12 @@ func (b Browser) Faults(ctx context.Context, database, table, path string, limit
 	within, err := b.isFileOf(ctx, t, path)
 	if err != nil || !within {
 		return nil, cmp.Or(err, error(diag.Errorf(diag.NotFound, "%s has no file %s", t.FullName(), path)))
+	}
+	if r := b.privilegesIn(snap); r != nil {
+		ctx = visibility.Guard(ctx, func() (*privileges.Set, error) { return r, nil })
+	}
+	if err := visibility.CheckFile(ctx, b.Set, new(catalog.Resolver).Literal(path)); err != nil {
+		return nil, err
 	}
 	store, err := b.Set.Store(path)
 	if err != nil {

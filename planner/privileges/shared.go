@@ -9,8 +9,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// ownerOf returns the privileges of the user who owns t, or nil if t belongs to an administrator.
-func (r *Set) ownerOf(t *catalog.Table) *Set {
+// OwnerOf returns the privileges of the user who owns t, or nil if t belongs to an administrator.
+func (r *Set) OwnerOf(t *catalog.Table) *Set {
 	if !t.Claimed {
 		return nil
 	}
@@ -20,11 +20,20 @@ func (r *Set) ownerOf(t *catalog.Table) *Set {
 	return nil
 }
 
+// PlacedByAdmin reports whether an administrator has chosen the location of t, and the user cannot change it.
+func (r *Set) PlacedByAdmin(t *catalog.Table) bool {
+	if t.ByPath || t.Location == "" || r.Owns(t) {
+		return false
+	}
+	beforeAuthentication := t.Catalog == "" && !t.Claimed
+	return beforeAuthentication || r.policy.Of(t.Owner, r.whole).admin
+}
+
 // MayShare reports whether an operation on t must be checked against the other tables that share its files; see CheckShared. removes is set if the
 // operation deletes files.
 func (r *Set) MayShare(t *catalog.Table, removes bool) bool {
 	t = r.Original(t)
-	placedByUser := r.ownerOf(t) != nil || len(t.AddedBy) > 0
+	placedByUser := r.OwnerOf(t) != nil || len(t.AddedBy) > 0
 	return t.Kind != catalog.View && !r.admin && (removes || placedByUser)
 }
 
@@ -36,7 +45,7 @@ func (r *Set) MayShare(t *catalog.Table, removes bool) bool {
 // counts as a table of that user.
 func (r *Set) CheckShared(t *catalog.Table, owners []catalog.Owner, warehouse string, removes bool) error {
 	t = r.Original(t)
-	owner := r.ownerOf(t)
+	owner := r.OwnerOf(t)
 	var own, closed []catalog.Owner
 	open := map[*catalog.Table]bool{}
 	for _, o := range owners {
@@ -55,7 +64,7 @@ func (r *Set) CheckShared(t *catalog.Table, owners []catalog.Owner, warehouse st
 		}
 	}
 	for _, other := range closed {
-		byUser := r.ownerOf(other.Table) != nil
+		byUser := r.OwnerOf(other.Table) != nil
 		for _, o := range own {
 			older := cmp.Or(cmp.Compare(other.Since, o.Since), cmp.Compare(other.Table.ID, t.ID)) < 0
 			precedes := older && byUser == (owner != nil) || !byUser && owner != nil

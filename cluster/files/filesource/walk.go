@@ -304,7 +304,7 @@ func (w *walk) visibleAmong(
 	if w.visible != nil {
 		return w.visible.Among(ctx, w.set, w.Table, w.top, markers, listed, w.warn, each)
 	}
-	for o, err := range visibility.Guarded(ctx, w.set, listed) {
+	for o, err := range visibility.Guarded(ctx, w.set, w.Table, listed) {
 		if err == nil {
 			err = each([]connectors.Object{o})
 		}

@@ -1,7 +1,7 @@
 // Package versions chooses the version in which a statement reads a table whose own metadata lists its files. All
 // mentions of the table get the same one, also in views and after replanning.
 //
-// Read Pins first.
+// Read Pins first. Folders tells where all such tables keep their files.
 package versions
 
 import (

@@ -2,9 +2,7 @@ package visibility
 
 import (
 	"context"
-	"iter"
 	"strings"
-	"sync"
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -21,29 +19,16 @@ const (
 // CatalogCopy is the name of the file that winnow serve --catalog-copy writes. It is guarded like a backup.
 const CatalogCopy = "catalog.winnow-copy"
 
-// backupGuard keeps the files of backups from one statement. No grant or rule applies to them.
-type backupGuard struct {
-	admin   func() (bool, error)
-	allowed sync.Map // the folders that have been checked
-}
-
-type backupGuardKey struct{}
-
-// GuardBackups returns a context in which the files of backups are refused, unless admin returns true.
-func GuardBackups(ctx context.Context, admin func() (bool, error)) context.Context {
-	return context.WithValue(ctx, backupGuardKey{}, &backupGuard{admin: sync.OnceValues(admin)})
-}
-
-// CheckBackup returns an error if path is in a backup that the user of ctx may not read. It asks the store only about
+// checkBackup returns an error if path is in a backup that the user may not read. It asks the store only about
 // paths that have the names of a backup.
-func CheckBackup(ctx context.Context, set *connectors.Set, path string) error {
+func (g *guard) checkBackup(ctx context.Context, set *connectors.Set, path string) error {
 	if name := path[max(0, len(path)-len(CatalogCopy)):]; strings.EqualFold(name, CatalogCopy) {
-		return checkCatalogCopy(ctx)
+		return g.checkCatalogCopy()
 	}
 	const data = "/" + BackupData + "/"
 	for _, name := range [...]string{data + BackupFiles, data + BackupCatalog, "/" + BackupManifest} {
 		for end := strings.LastIndex(path, name); end >= 0; end = strings.LastIndex(path[:end], name) {
-			if err := checkCatalog(ctx, set, path[:end]+data+BackupCatalog); err != nil {
+			if err := g.checkCatalog(ctx, set, path[:end]+data+BackupCatalog); err != nil {
 				return err
 			}
 		}
@@ -51,24 +36,16 @@ func CheckBackup(ctx context.Context, set *connectors.Set, path string) error {
 	return nil
 }
 
-// checkCatalogCopy returns an error if the user of ctx may not use a catalog copy.
-func checkCatalogCopy(ctx context.Context) error {
-	g, guarded := ctx.Value(backupGuardKey{}).(*backupGuard)
-	if !guarded {
-		return nil
-	}
+// checkCatalogCopy returns an error if the user may not use a catalog copy.
+func (g *guard) checkCatalogCopy() error {
 	if admin, err := g.admin(); admin || err != nil {
 		return err
 	}
 	return diag.Errorf(diag.Denied, "the path contains a catalog copy, which only administrators may read")
 }
 
-// checkCatalog returns an error if the catalog file of a backup exists, and the user of ctx may not read backups.
-func checkCatalog(ctx context.Context, set *connectors.Set, file string) error {
-	g, guarded := ctx.Value(backupGuardKey{}).(*backupGuard)
-	if !guarded {
-		return nil
-	}
+// checkCatalog returns an error if the catalog file of a backup exists, and the user may not read backups.
+func (g *guard) checkCatalog(ctx context.Context, set *connectors.Set, file string) error {
 	if _, ok := g.allowed.Load(file); ok {
 		return nil
 	}
@@ -88,23 +65,4 @@ func checkCatalog(ctx context.Context, set *connectors.Set, file string) error {
 	}
 	g.allowed.Store(file, true)
 	return nil
-}
-
-// Guarded returns a listing that fails at the first file that CheckBackup refuses.
-func Guarded(
-	ctx context.Context, set *connectors.Set, listed iter.Seq2[connectors.Object, error],
-) iter.Seq2[connectors.Object, error] {
-	if ctx.Value(backupGuardKey{}) == nil {
-		return listed
-	}
-	return func(yield func(connectors.Object, error) bool) {
-		for o, err := range listed {
-			if err == nil {
-				err = CheckBackup(ctx, set, o.Path)
-			}
-			if !yield(o, err) {
-				return
-			}
-		}
-	}
 }

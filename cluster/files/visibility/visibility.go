@@ -78,7 +78,7 @@ func (f *Filter) Among(
 	for _, o := range markers {
 		l.add(o)
 	}
-	for o, err := range Guarded(ctx, set, listed) {
+	for o, err := range Guarded(ctx, set, t, listed) {
 		if err != nil {
 			return listError(location, err)
 		}

@@ -55,7 +55,7 @@ func (j *job) prepare(ctx context.Context, in *startRequest) error {
 	default:
 		j.Results.OutputLocation = folder + "/" + j.ID + string(j.Kind.File)
 	}
-	if own { // the administrator has chosen it, and can keep it outside --allow-path, where no other user reads it
+	if own { // the administrator has chosen it
 		return nil
 	}
 	if err := j.conn.CheckExport(ctx, j.file()); err != nil {

@@ -75,14 +75,14 @@ type record struct {
 	*outcome
 }
 
-// idOf returns the ID of the execution that a user starts with a request token. It has the form of a UUID.
-func idOf(user, token string) string {
+// formerID returns the ID that 0.2.0 gave to the execution with a request token. It has the form of a UUID.
+func formerID(user, token string) string {
 	h := sha256.Sum256([]byte(user + "\x00" + token))
 	h[6], h[8] = h[6]&0x0f|0x40, h[8]&0x3f|0x80
 	return fmt.Sprintf("%x-%x-%x-%x-%x", h[:4], h[4:6], h[6:8], h[8:10], h[10:16])
 }
 
-func randomID() string { return idOf("", rand.Text()) }
+func randomID() string { return formerID("", rand.Text()) }
 
 var validID = lazyregexp.New(`^[0-9a-f-]{36}$`)
 

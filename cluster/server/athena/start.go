@@ -14,6 +14,8 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/files/visibility"
+	"github.com/winnowdb/winnow/cluster/statement/access"
 	"github.com/winnowdb/winnow/cluster/statement/tracker"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -82,9 +84,13 @@ func (s *Server) startQueryExecution(c *call) (any, error) {
 		return nil, err
 	}
 	sub := submission{
-		ID: idOf(c.login.User, in.ClientRequestToken), Request: fmt.Sprintf("%x", sha256.Sum256(canonical)),
+		ID: visibility.ResultID(c.login.User, in.ClientRequestToken), Request: fmt.Sprintf("%x", sha256.Sum256(canonical)),
 		WorkGroup: in.WorkGroup, Context: in.QueryExecutionContext, Results: in.ResultConfiguration,
 		Reuse: in.ResultReuseConfiguration, Submitted: s.now(),
+	}
+	former := formerID(c.login.User, in.ClientRequestToken)
+	if _, err := s.records.read(c.login.User, former); err == nil { // a retry across an upgrade must not run again
+		sub.ID = former
 	}
 	// A repeated request gets its ID even if a new one would be refused, as during a drain.
 	if err = s.checkRepeated(c, sub); errors.Is(err, fs.ErrNotExist) {
@@ -125,6 +131,7 @@ func (s *Server) start(c *call, in *startRequest, sub submission) (err error) {
 	j.conn.SetClient(c.request.UserAgent()[:min(len(c.request.UserAgent()), longestClient)])
 	// Programs change Glue and query at once.
 	ctx = catalog.WithHorizon(ctx, sub.Submitted)
+	ctx = access.WithOutput(ctx, access.Output{Folder: s.Output, ID: sub.ID})
 	if err := j.prepare(ctx, in); err != nil {
 		return err
 	}

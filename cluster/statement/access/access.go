@@ -10,6 +10,7 @@ import (
 	"context"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/files/versions"
 	"github.com/winnowdb/winnow/cluster/warehouse/commands"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/funcs"
@@ -61,6 +62,7 @@ type Checker struct {
 	Host      Host
 	Set       *connectors.Set
 	Source    catalog.Warehouse
+	Folders   *versions.Folders
 	Warehouse string // folder of managed tables
 	Session   *funcs.Session
 	Permit    *Permit // records what the binder reads; may be nil
@@ -108,9 +110,9 @@ func denied(n ast.Node, format string, args ...any) *diag.Error {
 // another table.
 func (c *Checker) Restrict(ctx context.Context, env *bind.Env) {
 	env.Place = func(r *privileges.Set, path string) error {
-		err := c.checkPath(ctx, r, path)
+		err := c.checkPath(ctx, r, namedPath{path: path})
 		if err == nil {
-			c.Permit.add(&read{by: r, path: path})
+			c.Permit.add(&read{by: r, path: namedPath{path: path}})
 		}
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/iceberg"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/privileges"
@@ -23,6 +24,9 @@ func (c *Checker) FilesOf(ctx context.Context, r *privileges.Set, t *catalog.Tab
 	var mu sync.Mutex
 	var resolver catalog.Resolver
 	root, allowed := resolver.Folder(t.Location), map[string]bool{}
+	if hasTrustedMetadata(r, t) {
+		root = resolver.Folder(iceberg.Root(t.Location))
+	}
 	check := func(path string) error {
 		at, err := resolver.Resolve(path)
 		if err != nil || slices.Contains(strings.Split(path, "/"), "..") {
@@ -30,13 +34,14 @@ func (c *Checker) FilesOf(ctx context.Context, r *privileges.Set, t *catalog.Tab
 		}
 		folder := cmp.Or(at[:strings.LastIndexByte(at, '/')+1], "/")
 		if own := t.Location != "" && connectors.Below(at, root); !own && !allowed[folder] {
-			if err := c.checkPath(ctx, r, folder); err != nil {
+			p := namedPath{path: folder, listedBy: t}
+			if err := c.checkPath(ctx, r, p); err != nil {
 				return err
 			}
-			c.Permit.add(&read{by: r, path: folder})
+			c.Permit.add(&read{by: r, path: p})
 			allowed[folder] = true
 		}
-		return visibility.CheckBackup(ctx, c.Set, at)
+		return visibility.CheckFile(ctx, c.Set, at)
 	}
 	return func(path string) error {
 		mu.Lock()
@@ -49,4 +54,11 @@ func (c *Checker) FilesOf(ctx context.Context, r *privileges.Set, t *catalog.Tab
 		return diag.Errorf(diag.Denied, "the metadata of a table names a file that you may not read").
 			WithHint("files outside the table's location must be in a folder of --allow-path, and not in a protected table")
 	}
+}
+
+// hasTrustedMetadata reports whether no ordinary user can have chosen the metadata of t. winnow creates no such table
+// in an attached catalog.
+func hasTrustedMetadata(r *privileges.Set, t *catalog.Table) bool {
+	attached := t.Catalog != "" && !t.Temporary && !t.ByPath
+	return attached || r != nil && r.PlacedByAdmin(t)
 }

@@ -3,8 +3,10 @@ package access
 import (
 	"context"
 	"errors"
+	"path"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/projection"
@@ -23,6 +25,25 @@ type namedPath struct {
 	path        string
 	at          ast.Node
 	overwritten bool
+	filled      bool // it is the location of CREATE TABLE AS
+
+	listedBy *catalog.Table // whose metadata names files in it; may be nil
+	declared bool           // the metadata of a table claims it as a folder
+}
+
+type outputKey struct{}
+
+// Output tells where a statement of Athena's API may create files.
+type Output struct {
+	Folder string // takes new files at any depth, without --allow-path; may be ""
+	// ID is that of the statement. A table in an empty folder of this name counts as new files. In other folders it
+	// could read what is written there later.
+	ID string
+}
+
+// WithOutput returns a context for the statement with this output.
+func WithOutput(ctx context.Context, o Output) context.Context {
+	return context.WithValue(ctx, outputKey{}, o)
 }
 
 // pathsOf returns the paths that appear in st: the locations of tables and partitions, and the files that are loaded, read or written. fixed is false if
@@ -36,12 +57,14 @@ func pathsOf(st ast.Statement) (all []namedPath, fixed bool) {
 	}
 	dir := func(t *ast.InsertTarget) {
 		if t.Dir != nil {
-			all = append(all, namedPath{t.Dir.Path, t.Dir, true})
+			all = append(all, namedPath{path: t.Dir.Path, at: t.Dir, overwritten: true})
 		}
 	}
 	switch st := st.(type) {
 	case *ast.CreateTable:
-		add(st.Location, st)
+		if st.Location != "" {
+			all = append(all, namedPath{path: st.Location, at: st, filled: st.As != nil})
+		}
 		if st.LikeFile != nil {
 			add(st.LikeFile.Path, st.LikeFile)
 		}
@@ -61,7 +84,7 @@ func pathsOf(st ast.Statement) (all []namedPath, fixed bool) {
 	case *ast.Load:
 		add(st.Path, st)
 	case *ast.Unload:
-		all = append(all, namedPath{st.Path, st, true})
+		all = append(all, namedPath{path: st.Path, at: st, overwritten: true})
 	case *ast.Insert:
 		dir(&st.Target)
 	case *ast.MultiInsert:
@@ -123,11 +146,12 @@ func (c *Checker) checkPaths(ctx context.Context, st ast.Statement) error {
 }
 
 // checkPath is like checkPaths, but checks a single path that the binder has found. r holds the privileges of the user who reads the path.
-func (c *Checker) checkPath(ctx context.Context, r *privileges.Set, path string) error {
+func (c *Checker) checkPath(ctx context.Context, r *privileges.Set, p namedPath) error {
 	if c.unrestricted() || r != nil && r.Admin() && c.Paths == nil {
 		return nil
 	}
-	return c.checkNamedPath(ctx, r, namedPath{path: path, at: &ast.Literal{}})
+	p.at = &ast.Literal{}
+	return c.checkNamedPath(ctx, r, p)
 }
 
 // TableCheck returns a function that rejects table definitions that refer to files by other means than LOCATION, as symlink tables do. It returns nil if
@@ -154,7 +178,7 @@ func (c *Checker) TableCheck(ctx context.Context) func(t *catalog.Table) *diag.E
 				continue
 			}
 			var refused *diag.Error
-			if err := c.checkPath(ctx, r, projection.Folder(v)); errors.As(err, &refused) {
+			if err := c.checkPath(ctx, r, namedPath{path: projection.Folder(v)}); errors.As(err, &refused) {
 				return diag.Errorf(refused.Kind, "%s: %s", k, refused.Msg).WithHint("%s", refused.Hint)
 			} else if err != nil {
 				return diag.Errorf(diag.KindOf(err), "%w", err)
@@ -181,13 +205,17 @@ func (c *Checker) checkNamedPath(ctx context.Context, r *privileges.Set, p named
 		root, err := resolver.Resolve(root)
 		return err == nil && connectors.Below(at, root)
 	}
-	if !slices.ContainsFunc(c.Paths, open) {
+	output, _ := ctx.Value(outputKey{}).(Output)
+	inOutput := output.Folder != "" && open(output.Folder)
+	onlyWrites := p.overwritten || p.filled && path.Base(at) == output.ID
+	isNew := sync.OnceValue(func() bool { return onlyWrites && c.isVacant(ctx, p.path, at) })
+	if allowed := slices.ContainsFunc(c.Paths, open) || inOutput && isNew(); !allowed {
 		return denied(p.at, "paths outside the folders of --allow-path are refused").WithHint("a server administrator can allow a folder with --allow-path")
 	}
 	if r == nil || r.Admin() {
 		return nil
 	}
-	if err := visibility.CheckBackup(ctx, c.Set, at); err != nil {
+	if err := visibility.CheckFile(ctx, c.Set, at); err != nil {
 		return diag.Place(err, p.at.Span())
 	}
 	if strings.Contains(strings.ToLower(at)+"/", "/"+trash.OutsideFolder+"/") { // no table's privileges cover it
@@ -200,16 +228,16 @@ func (c *Checker) checkNamedPath(ctx context.Context, r *privileges.Set, p named
 	if catalog.Overlaps(at, resolver.Folder(c.Warehouse)) {
 		return partlyHidden
 	}
-	owners, err := c.Source.Owners(ctx, catalog.Question{Locations: []string{p.path}, Depth: catalog.Exhaustive})
+	owners, err := c.ownersOf(ctx, r, p, at, isNew())
 	if err != nil {
 		return diag.Place(err, p.at.Span())
 	}
 	for _, o := range owners {
-		if o.Table != nil && !r.MayUseFiles(o.Table) {
+		if !r.MayUseFiles(o.Table) {
 			return partlyHidden
 		}
 	}
-	protected := slices.IndexFunc(owners, func(o catalog.Owner) bool { return o.Table != nil && !r.May(privileges.Delete, o.Table) })
+	protected := slices.IndexFunc(owners, func(o catalog.Owner) bool { return !r.May(privileges.Delete, o.Table) })
 	if !p.overwritten || protected < 0 {
 		return nil
 	}

@@ -29,7 +29,7 @@ func WithLogin(ctx context.Context, recheck func() error) context.Context {
 // It is checked again while the statement runs, and whenever stored rows are fetched. A nil Permit allows everything.
 type Permit struct {
 	checker Checker      // without a Host, which belongs to the statement's goroutine
-	login   func() error // nil for scheduled queries, which have no client
+	login   func() error // may be nil
 
 	mu        sync.Mutex
 	reads     []*read
@@ -41,7 +41,7 @@ type Permit struct {
 type read struct {
 	by    *privileges.Set
 	table *catalog.Table
-	path  string
+	path  namedPath
 
 	confirmed atomic.Pointer[privileges.Set] // the latest privileges that allowed it too
 }

@@ -2,8 +2,10 @@ package access
 
 import (
 	"context"
+	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -83,5 +85,17 @@ func (c *Checker) checkShared(ctx context.Context, r *privileges.Set, t *catalog
 	if err != nil {
 		return err
 	}
-	return r.CheckShared(t, owners, new(catalog.Resolver).Folder(c.Warehouse), removes)
+	warehouse := new(catalog.Resolver).Folder(c.Warehouse)
+	outside := func(o catalog.Owner) bool { return o.Is(t) && !connectors.Below(o.Folder, warehouse) }
+	if slices.ContainsFunc(owners, outside) {
+		precedes := func(other *catalog.Table) bool {
+			return r.OwnerOf(other) == nil && !(catalog.Owner{Table: other}).Is(t)
+		}
+		declared, err := c.Folders.Owners(ctx, catalog.Question{Of: t}.With(owners), precedes)
+		if err != nil {
+			return err
+		}
+		owners = append(owners, declared...)
+	}
+	return r.CheckShared(t, owners, warehouse, removes)
 }

@@ -178,7 +178,7 @@ func (s *Statement) BindEnv(ctx context.Context) (*bind.Env, error) {
 }
 
 // Context returns a copy of ctx that carries the statement's settings, for use by stores and storage handlers. Its listings
-// refuse backups, unless the user is an administrator.
+// refuse backups and omit other users' results, unless the user is an administrator.
 func (s *Statement) Context(ctx context.Context) context.Context {
 	ctx = settings.NewContext(ctx, s.Session.Settings)
 	ctx = context.WithValue(ctx, stepTablesKey{}, s.stepTables)
@@ -186,8 +186,11 @@ func (s *Statement) Context(ctx context.Context) context.Context {
 	if s.Policy == nil {
 		return ctx
 	}
-	return visibility.GuardBackups(ctx, func() (bool, error) {
+	return visibility.Guard(ctx, func() (*privileges.Set, error) {
 		snap, err := s.Source.Load(ctx) // listings run in goroutines that must not touch the statement's snapshot
-		return err == nil && s.Policy().Of(s.Session.User, snap).Admin(), err
+		if err != nil {
+			return nil, err
+		}
+		return s.Policy().Of(s.Session.User, snap), nil
 	})
 }

@@ -75,7 +75,11 @@ func (s *Statement) copyFile(ctx context.Context, given string, overwrite bool) 
 		return "", diag.Errorf(diag.Exists, "%s already exists", file).WithHint("%s", hint)
 	}
 	folder := catalog.Folder{Path: connectors.Parent(file), Files: []catalog.File{{Name: path.Base(file)}}}
-	readers, err := s.readers(ctx, catalog.Exhaustive, folder)
+	q := catalog.Question{Depth: catalog.Exhaustive}
+	if old == nil { // no rows can be lost
+		q = catalog.Question{Depth: catalog.Nearby, Partial: true}
+	}
+	readers, err := s.readers(ctx, q, folder)
 	if err != nil {
 		return "", err
 	}

@@ -71,7 +71,7 @@ func (t *transaction) discardAttached(ctx context.Context, table *catalog.Table,
 func (s *Statement) otherReader(
 	ctx context.Context, t *catalog.Table, files catalog.Folder, database string,
 ) (*catalog.Table, error) {
-	readers, err := s.readers(ctx, catalog.Linked, files)
+	readers, err := s.readers(ctx, catalog.Question{Depth: catalog.Linked}, files)
 	if err != nil || len(files.Files) == 0 {
 		return nil, err
 	}

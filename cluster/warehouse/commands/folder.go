@@ -242,7 +242,7 @@ func (t *transaction) inherit(ctx context.Context, table *catalog.Table, owners 
 	} else if old.Files, err = s.ownFiles(old.Path, files); err != nil {
 		return nil, err
 	}
-	readers, err := s.readers(ctx, catalog.Linked, old)
+	readers, err := s.readers(ctx, catalog.Question{Depth: catalog.Linked}, old)
 	if err != nil || slices.ContainsFunc(readers(old), func(o catalog.Owner) bool { return o.Table.Kind == catalog.Managed }) {
 		return nil, err
 	}

@@ -116,7 +116,7 @@ func (s *Statement) loadable(ctx context.Context, st *ast.Load) ([]connectors.Ob
 	namesHidden := connectors.Hidden(path.Base(st.Path))
 	var files, below []connectors.Object // below: files in folders that match
 	watch := s.watch(dir, (*tableformat.Found).Unread)
-	for o, err := range watch.Listing(ctx, dir, store.List(ctx, dir)) {
+	for o, err := range watch.Listing(ctx, dir, visibility.Guarded(ctx, s.Set, nil, store.List(ctx, dir))) {
 		if err != nil {
 			return nil, err
 		}

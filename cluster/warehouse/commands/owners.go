@@ -176,9 +176,8 @@ func (s *Statement) ownerName(o catalog.Owner) string {
 }
 
 // readers returns a function that takes one of the given folders and returns its readers. A reader is a table or partition that includes at least one of
-// the folder's files.
-func (s *Statement) readers(ctx context.Context, depth catalog.Depth, folders ...catalog.Folder) (func(catalog.Folder) []catalog.Owner, error) {
-	q := catalog.Question{Depth: depth}
+// the folder's files. q says how to search.
+func (s *Statement) readers(ctx context.Context, q catalog.Question, folders ...catalog.Folder) (func(catalog.Folder) []catalog.Owner, error) {
 	for _, f := range folders {
 		for _, file := range f.Files {
 			q.Locations = append(q.Locations, f.Path+path.Dir("/"+file.Name))
@@ -231,7 +230,7 @@ func (t *transaction) checkReplaced(ctx context.Context) error {
 	if len(folders) == 0 {
 		return nil
 	}
-	readers, err := t.s.readers(ctx, depth, folders...)
+	readers, err := t.s.readers(ctx, catalog.Question{Depth: depth}, folders...)
 	if err != nil {
 		return err
 	}
