@@ -91,10 +91,11 @@ func (r *Set) Read(t *catalog.Table) (*Reading, error) {
 		if rule.filter != "" {
 			g.Filters = append(g.Filters, rule.filter)
 		}
-		if i == 0 || len(rule.columns) > 0 {
+		if i == 0 || rule.limits() {
 			g.masks = append(g.masks, rule.on(t))
 		}
 	}
+	g.coverPayloads()
 	return g, nil
 }
 

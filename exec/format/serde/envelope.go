@@ -213,6 +213,7 @@ func (l *layer) show(out *colbuf.Columns) {
 type enveloped struct {
 	outer, inner layer
 	framing      textfile.Framing
+	unparsed     bool           // all fields of payloads are NULL
 	objects      bool           // only a JSON object fits as a payload
 	strays       *strays        // for the other payloads
 	allStrays    bool           // objects are strays too, since no sample has shown their keys
@@ -256,7 +257,7 @@ func newEnveloped(s *spec, need Need) (Decoder, error) {
 	if d.outer.Decoder, err = l.outerDecoder(d.outer.need); err != nil {
 		return nil, err
 	}
-	d.objects = l.payload.JSON
+	d.objects, d.unparsed = l.payload.JSON, !property.PayloadFields.Get(s.props)
 	if isDeclared := property.Payload.Get(s.props) != ""; !isDeclared {
 		d.inner.need.Named, d.allStrays = true, s.strays.found != nil
 	}
@@ -341,6 +342,10 @@ func (d *enveloped) payloads(out *colbuf.Columns) error {
 
 // payload adds a row to the inner view, or a line to d.lines.
 func (d *enveloped) payload(text []byte) error {
+	if d.unparsed {
+		d.inner.view.AddNullRow()
+		return nil
+	}
 	text = withoutLineEnd(text)
 	if d.allStrays || (d.objects && !MayBeObject(text)) {
 		if f := d.strays.find(text); f != nil {

@@ -139,7 +139,8 @@ func newRegex(s *spec, need Need) (Decoder, error) {
 	if more != "" {
 		first--
 	}
-	if further != "" && first <= len(s.Columns) {
+	unparsed := s.props.parsesLastGroup() && !property.PayloadFields.Get(s.props)
+	if further != "" && first <= len(s.Columns) && !unparsed {
 		k := newKeyedColumns(s, need, r, style, first)
 		if k.complete || slices.ContainsFunc(need.Columns, func(c int) bool { return c >= first }) {
 			d.further = k

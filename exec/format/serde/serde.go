@@ -357,7 +357,7 @@ func (t *Table) newUTF8Decoder(need Need) (Decoder, error) {
 	switch {
 	case t.form != nil:
 		return t.newFormDecoder(need)
-	case t.shipped && len(need.Columns) > 0:
+	case t.shipped && len(need.Columns) > 0 && property.PayloadFields.Get(t.spec.props):
 		return newShipped(t.spec, need)
 	}
 	return t.Format.decoder(t.spec, need)
