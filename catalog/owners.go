@@ -21,7 +21,7 @@ const (
 	OfDropped   OwnerKind = 'c' // the folder of a dropped table that is not in the trash
 	OfDatabase  OwnerKind = 'd' // the folder for the managed tables of a database
 	OfLinks     OwnerKind = 'l' // anything that the manifests of a symlink table may name; only reading the manifests shows more
-	OfLinked    OwnerKind = 'm' // a file or folder that such a manifest, or the metadata of an Iceberg table, names
+	OfLinked    OwnerKind = 'm' // a file or folder that such a manifest, or the metadata of a table format, names
 	OfPartition OwnerKind = 'p' // a registered partition outside its default folder
 	// OfDefaultPartition is a registered partition in its default folder. For a location above it, only its table need be reported.
 	OfDefaultPartition OwnerKind = 'q'

@@ -81,9 +81,12 @@ func (f *Folders) tables(ctx context.Context, q catalog.Question, wanted func(*c
 	return slices.DeleteFunc(all, func(t *catalog.Table) bool { return !tableformat.Of(t).Readable() || !wanted(t) }), err
 }
 
+// Root returns the folder of t, whose location may be one of its metadata files.
+func Root(t *catalog.Table) string { return iceberg.Root(t.Location) }
+
 // definedFolders returns the folders that are known without the metadata of t.
 func definedFolders(t *catalog.Table) []string {
-	folders := append(iceberg.FoldersIn(t.Props), iceberg.Root(t.Location), connectors.Parent(metadataOf(t)))
+	folders := append(iceberg.FoldersIn(t.Props), Root(t), connectors.Parent(metadataOf(t)))
 	return slices.DeleteFunc(folders, func(folder string) bool { return folder == "" })
 }
 

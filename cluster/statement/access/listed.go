@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/catalog/iceberg"
+	"github.com/winnowdb/winnow/cluster/files/versions"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/privileges"
@@ -25,7 +25,7 @@ func (c *Checker) FilesOf(ctx context.Context, r *privileges.Set, t *catalog.Tab
 	var resolver catalog.Resolver
 	root, allowed := resolver.Folder(t.Location), map[string]bool{}
 	if hasTrustedMetadata(r, t) {
-		root = resolver.Folder(iceberg.Root(t.Location))
+		root = resolver.Folder(versions.Root(t))
 	}
 	check := func(path string) error {
 		at, err := resolver.Resolve(path)

@@ -38,7 +38,7 @@ func (c *Checker) ownersOf(ctx context.Context, r *privileges.Set, p namedPath, 
 	}), nil
 }
 
-// declaredOwners returns the Iceberg tables whose metadata declares a folder that matches q. An ordinary user's table
+// declaredOwners returns the tables whose metadata declares a folder that matches q. An ordinary user's table
 // gets only folders that could be its location, so that it cannot lock others out.
 func (c *Checker) declaredOwners(ctx context.Context, r *privileges.Set, q catalog.Question) ([]catalog.Owner, error) {
 	owners, err := c.Folders.Owners(ctx, q, func(t *catalog.Table) bool { return restricts(r, t) })

@@ -14,7 +14,6 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/cluster/doctor"
-	"github.com/winnowdb/winnow/cluster/files/versions"
 	"github.com/winnowdb/winnow/cluster/statement/access"
 	"github.com/winnowdb/winnow/cluster/statement/execution"
 	"github.com/winnowdb/winnow/cluster/statement/requests"
@@ -53,7 +52,6 @@ type Coordinator struct {
 	cfg       Config
 	source    catalog.Warehouse
 	metastore execution.CachedCatalog // nil: none
-	folders   *versions.Folders
 	trash     *trash.Trash
 	executor  *execution.Executor
 	sizes     doctor.SizeCache
@@ -70,7 +68,6 @@ func New(cfg Config) *Coordinator {
 	}
 	c := &Coordinator{cfg: cfg, source: discover.Source{Warehouse: cfg.Source, Set: cfg.Set, Now: cfg.Machine.Now}, open: map[*Conn]bool{}}
 	c.Requests = requests.NewGate()
-	c.folders = &versions.Folders{Source: cfg.Source, Set: cfg.Set, Now: cfg.Machine.Now}
 	c.shareMemory()
 	c.metastore, _ = cfg.Source.(execution.CachedCatalog)
 	c.trash = &trash.Trash{Set: cfg.Set, Warehouse: cfg.Warehouse, Source: c.source, Background: trash.NewBackground()}

@@ -74,7 +74,7 @@ func (s *statement) checker() *access.Checker {
 	cfg := &s.conn.coord.cfg
 	return &access.Checker{
 		Rules: cfg.Rules, Host: s, Set: cfg.Set, Source: s.Source, Warehouse: cfg.Warehouse, Session: s.Session, Permit: s.permit,
-		Folders: s.conn.coord.folders,
+		Folders: s.conn.coord.executor.Folders,
 	}
 }
 

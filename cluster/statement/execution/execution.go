@@ -56,6 +56,8 @@ type Cluster struct {
 // Executor holds the state that the statements of a coordinator share. Its methods may be called from several goroutines.
 type Executor struct {
 	Cluster
+	Folders *versions.Folders
+
 	results   *resultcache.Cache
 	extents   doctor.ExtentCache
 	trash     *trash.Trash
@@ -96,7 +98,10 @@ func New(c Cluster, trash *trash.Trash, metastore CachedCatalog) *Executor {
 	if c.ResultCacheBytes == 0 {
 		c.ResultCacheBytes = budget.Lower(resultcache.DefaultSize, c.ProcessBytes/resultsPart)
 	}
-	return &Executor{Cluster: c, results: resultcache.New(c.ResultCacheBytes), trash: trash, metastore: metastore}
+	return &Executor{
+		Cluster: c, results: resultcache.New(c.ResultCacheBytes), trash: trash, metastore: metastore,
+		Folders: &versions.Folders{Source: trash.Source, Set: c.Set, Now: c.Machine.Now},
+	}
 }
 
 // Request holds the session, catalog, privileges and callbacks with which the plans of a statement run.
