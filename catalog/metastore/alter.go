@@ -92,13 +92,13 @@ func (s *Source) replaceTable(ctx context.Context, c catalog.ReplaceTable) (func
 	}
 	var written definition
 	err := s.alterTable(ctx, c.Old, func(t *hmspb.Table) error {
-		if !sameDefinition(fromTable(s.prefix(), t, s.cfg.Check), c.Old) {
+		if !sameDefinition(s.fromTable(t), c.Old) {
 			return concurrentChange(c.Old)
 		}
 		if err := s.redefine(t, c.Old, c.New); err != nil {
 			return err
 		}
-		written = definition{there: t, Table: fromTable(s.prefix(), t, s.cfg.Check)}
+		written = definition{there: t, Table: s.fromTable(t)}
 		if c.Old.Refused == nil && written.Refused != nil {
 			return written.Refused
 		}

@@ -71,17 +71,17 @@ func valuesOf(texts []string) []catalog.Value {
 	return out
 }
 
-// fromTable converts the metastore definition of a table or view to a catalog.Table, and prepends prefix to database names.
+// fromTable converts the metastore definition of a table or view to a catalog.Table.
 //
 // If winnow cannot read the table's files, the result records the reason. If the definition cannot be parsed, only the names, the location, the properties
 // and the error are set.
-func fromTable(prefix string, t *hmspb.Table, check func(*catalog.Table) error) *catalog.Table {
+func (s *Source) fromTable(t *hmspb.Table) *catalog.Table {
 	out := &catalog.Table{
-		Database: prefix + strings.ToLower(t.DbName), Catalog: Catalog, Name: strings.ToLower(t.TableName), Kind: catalog.Kind(t.TableType),
+		Database: s.prefix() + strings.ToLower(t.DbName), Catalog: Catalog, Name: strings.ToLower(t.TableName), Kind: catalog.Kind(t.TableType),
 		Owner: t.GetOwner(), Created: time.Unix(int64(t.CreateTime), 0), Props: maps.Clone(t.Parameters), Comment: t.Parameters["comment"],
 	}
 	delete(out.Props, "comment")
-	if err := define(prefix, out, t, check); err != nil {
+	if err := s.fromEntry(out, t); err != nil {
 		if out.Kind != catalog.View {
 			out.Kind = catalog.External
 		}
@@ -105,30 +105,59 @@ func messageOf(err error) string {
 // LakeFormation is the table parameter with which a Service sets catalog.Table.LakeFormation.
 const LakeFormation = "winnow:lake_formation"
 
-// define sets the fields of out that depend on the storage descriptor of t.
-func define(prefix string, out *catalog.Table, t *hmspb.Table, check func(*catalog.Table) error) (err error) {
+var errIncomplete = diag.Errorf(diag.Protocol, "it is incomplete")
+
+// fromEntry finds out what kind of entry t is, and demands only the parts that this kind needs.
+func (s *Source) fromEntry(out *catalog.Table, t *hmspb.Table) error {
 	out.LakeFormation = t.Parameters[LakeFormation] != ""
 	delete(out.Props, LakeFormation)
-	if t.Sd == nil || t.Sd.SerdeInfo == nil {
-		return diag.Errorf(diag.Protocol, "it is incomplete")
-	}
-	if out.Kind == catalog.View {
-		err = fromView(out, t)
-		out.View.Database = prefix + cmp.Or(out.View.Database, strings.ToLower(t.DbName))
+	if out.Kind == catalog.View || strings.HasPrefix(t.GetViewOriginalText(), prestoBegin) {
+		out.Kind = catalog.View
+		err := s.fromView(out, t)
+		out.View.Database = s.prefix() + cmp.Or(out.View.Database, strings.ToLower(t.DbName))
 		return err
 	}
-	out.Location = fromLocation(t.Sd.GetLocation())
+	if out.Kind != catalog.Managed {
+		out.Kind = catalog.External
+	}
+	sd := cmp.Or(t.Sd, &hmspb.StorageDescriptor{})
+	out.Location, out.Format = fromLocation(sd.GetLocation()), fromFormat(sd)
+	switch f := tableformat.Of(out); {
+	case f.Readable():
+		readFlags(out, t)
+		fromListed(out, sd)
+		return nil
+	case sd.SerdeInfo != nil:
+		return s.fromStorage(out, t)
+	case f != tableformat.Plain:
+		out.Refused, out.Foreign = f.Unread(out.FullName()), true
+		return nil
+	}
+	return errIncomplete
+}
+
+// fromListed completes a table whose own metadata has its files and columns. Queries use that, and only listings of the
+// catalog use the copy in sd, which can be missing or have types that Hive lacks.
+func fromListed(out *catalog.Table, sd *hmspb.StorageDescriptor) {
+	if file := fromLocation(out.Props[tableformat.MetadataProperty]); out.Location == "" && file != "" {
+		out.Location = strings.TrimSuffix(connectors.Parent(file), "/metadata")
+	}
+	for i := range sd.Cols {
+		if column, err := fromColumns(sd.Cols[i : i+1]); err == nil {
+			out.Columns = append(out.Columns, column...)
+		}
+	}
+}
+
+// fromStorage completes a table that its storage descriptor defines.
+func (s *Source) fromStorage(out *catalog.Table, t *hmspb.Table) (err error) {
 	if out.Columns, err = fromColumns(t.Sd.Cols); err != nil {
 		return err
 	}
 	if out.Partition, err = fromColumns(t.PartitionKeys); err != nil {
 		return err
 	}
-	if out.Kind != catalog.Managed {
-		out.Kind = catalog.External
-	}
 	readFlags(out, t)
-	out.Format = fromFormat(t.Sd)
 	out.Bucketing = catalog.Bucketing{Columns: t.Sd.BucketCols, Buckets: int(max(0, t.Sd.NumBuckets))}
 	for _, o := range t.Sd.SortCols {
 		if o != nil && o.Order == 0 {
@@ -144,9 +173,7 @@ func define(prefix string, out *catalog.Table, t *hmspb.Table, check func(*catal
 		}
 	}
 	if f := tableformat.Of(out); f != tableformat.Plain {
-		if !f.Readable() {
-			out.Refused, out.Foreign = f.Unread(out.FullName()), true
-		}
+		out.Refused, out.Foreign = f.Unread(out.FullName()), true
 		return nil
 	}
 	if handler := t.Parameters["storage_handler"]; handler != "" {
@@ -162,7 +189,7 @@ func define(prefix string, out *catalog.Table, t *hmspb.Table, check func(*catal
 		out.Refused = sparkFiles(out)
 	}
 	if out.Refused == nil {
-		out.Refused = check(out)
+		out.Refused = s.cfg.Check(out)
 	}
 	out.Foreign = out.Refused != nil
 	return nil
@@ -184,8 +211,9 @@ func fromColumns(cols []*hmspb.FieldSchema) ([]catalog.Column, error) {
 }
 
 func fromFormat(sd *hmspb.StorageDescriptor) catalog.Format {
-	f := catalog.Format{SerDe: sd.SerdeInfo.SerializationLib, InputFormat: sd.GetInputFormat(), OutputFormat: sd.GetOutputFormat(), Props: map[string]string{}}
-	for k, v := range sd.SerdeInfo.Parameters {
+	serde := cmp.Or(sd.SerdeInfo, &hmspb.SerDeInfo{})
+	f := catalog.Format{SerDe: serde.SerializationLib, InputFormat: sd.GetInputFormat(), OutputFormat: sd.GetOutputFormat(), Props: map[string]string{}}
+	for k, v := range serde.Parameters {
 		f.Props[strings.ToLower(k)] = v
 	}
 	return f

@@ -42,7 +42,7 @@ func (s *Source) fresh(ctx context.Context, t *catalog.Table) (*definition, erro
 		return nil, err
 	}
 	if err == nil {
-		now := fromTable(s.prefix(), there, s.cfg.Check)
+		now := s.fromTable(there)
 		if now.Kind == t.Kind && now.Location == t.Location && now.Created.Equal(t.Created) {
 			return &definition{there, now}, nil
 		}

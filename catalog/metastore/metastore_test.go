@@ -231,19 +231,6 @@ func TestServers(t *testing.T) {
 	}
 }
 
-func TestHiveType(t *testing.T) {
-	for trino, hive := range map[string]string{
-		"varchar": "string", "varchar(7)": "varchar(7)", "integer": "int", "real": "float", "timestamp(3)": "timestamp",
-		"timestamp(3) with time zone": "timestamp with time zone", "decimal(38,2)": "decimal(38,2)",
-		"array(row(a integer, b map(varchar, real)))": "array<struct<`a`:int,`b`:map<string,float>>>",
-		`row("a, (b" integer,"c" row("d e" real))`:    "struct<`a, (b`:int,`c`:struct<`d e`:float>>",
-	} {
-		if got := hiveType(trino); got != hive {
-			t.Errorf("%s: %s, want %s", trino, got, hive)
-		}
-	}
-}
-
 // selector is a metastore that finds partitions by conditions.
 type selector struct {
 	Service

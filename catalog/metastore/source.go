@@ -14,6 +14,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/values/datatype"
@@ -38,6 +40,8 @@ type Config struct {
 	// Check is called for each file-based definition in the metastore. It returns an error if the files cannot be read, and sets the actual column
 	// types.
 	Check func(*catalog.Table) error
+	// ViewType parses the type of a column in a view of Presto, Trino or Athena. Only such views need it.
+	ViewType func(string) (arrow.DataType, error)
 }
 
 // Source combines a warehouse with the databases of a metastore. Each change goes to whichever of the two contains its database.
@@ -352,7 +356,7 @@ func (s *Source) define(t *table, there *hmspb.Table) *definition {
 	if ok && reflect.DeepEqual(old.there, there) {
 		return old
 	}
-	tab := fromTable(s.prefix(), there, s.cfg.Check)
+	tab := s.fromTable(there)
 	tab.Glue, tab.Changed = s.cfg.Glue, s.definitions.Add(1)
 	if ok && old.there.CreateTime == there.CreateTime && reflect.DeepEqual(old.there.Sd, there.Sd) && slices.EqualFunc(old.AllColumns(), tab.AllColumns(), sameColumn) {
 		tab.Changed = old.Changed

@@ -198,3 +198,8 @@ func sparkFiles(t *catalog.Table) error {
 	t.Format = catalog.Format{SerDe: f.serde, Props: props, InputFormat: "org.apache.hadoop.mapred.TextInputFormat", OutputFormat: classes + "HiveIgnoreKeyTextOutputFormat"}
 	return nil
 }
+
+// hiveField formats a struct field for use in a Hive type name: the name in backticks, a colon and the type.
+func hiveField(name, typ string) string {
+	return "`" + strings.ReplaceAll(name, "`", "``") + "`:" + typ
+}

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/compat"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/hmspb"
@@ -39,10 +38,10 @@ const prestoDialect = "athena"
 
 // fromView reads the query and the columns of a view from its metastore definition t, and stores them in out. The query's default database is named as
 // in the metastore, without the catalog prefix; "" means the database of the view.
-func fromView(out *catalog.Table, t *hmspb.Table) (err error) {
+func (s *Source) fromView(out *catalog.Table, t *hmspb.Table) (err error) {
 	out.View = catalog.ViewDef{Original: t.GetViewOriginalText(), Text: t.GetViewExpandedText(), Level: compat.Default}
 	if text, ok := strings.CutPrefix(out.View.Original, prestoBegin); ok {
-		return fromPresto(out, text)
+		return s.fromPresto(out, text)
 	}
 	out.View.Invoker = out.Props[invokerFlag] == "true"
 	if out.View.Text == "" {
@@ -50,6 +49,9 @@ func fromView(out *catalog.Table, t *hmspb.Table) (err error) {
 	}
 	if out.View.Text == "" {
 		return diag.Errorf(diag.Protocol, "the view has no query")
+	}
+	if t.Sd == nil { // only that has the names of its columns
+		return errIncomplete
 	}
 	if out.Columns, err = fromColumns(t.Sd.Cols); err != nil {
 		return err
@@ -84,7 +86,7 @@ func decodePresto(text string, into any) error {
 	return nil
 }
 
-func fromPresto(out *catalog.Table, text string) error {
+func (s *Source) fromPresto(out *catalog.Table, text string) error {
 	var v prestoView
 	if err := decodePresto(text, &v); err != nil {
 		return err
@@ -95,81 +97,11 @@ func fromPresto(out *catalog.Table, text string) error {
 	out.View = catalog.ViewDef{Original: v.OriginalSQL, Text: v.OriginalSQL, Database: strings.ToLower(v.Schema), Dialect: prestoDialect, Level: compat.Default,
 		Catalog: strings.ToLower(v.Catalog), Invoker: v.Invoker}
 	for _, c := range v.Columns {
-		typ, err := datatype.Parse(hiveType(c.Type))
+		typ, err := s.cfg.ViewType(c.Type)
 		if err != nil {
 			return diag.Errorf(diag.KindOf(err), "column %s: %s", c.Name, messageOf(err))
 		}
 		out.Columns = append(out.Columns, catalog.Column{Name: strings.ToLower(c.Name), Type: typ, Comment: c.Comment})
 	}
 	return nil
-}
-
-// plainDigits removes the default precision from the name of a time type, and limits others to nanoseconds.
-var plainDigits = strings.NewReplacer("(3)", "", "(10)", "(9)", "(11)", "(9)", "(12)", "(9)")
-
-// hiveType converts a Trino type name to a Hive type name. For example, array(row(a integer)) becomes array<struct<a:int>>.
-func hiveType(t string) string {
-	t = strings.TrimSpace(t)
-	name, args := t, ""
-	if open := strings.IndexByte(t, '('); open > 0 && strings.HasSuffix(t, ")") {
-		name, args = t[:open], t[open+1:len(t)-1]
-	}
-	switch name = strings.ToLower(strings.TrimSpace(name)); name {
-	case "array", "map":
-		parts := arguments(args)
-		for i, p := range parts {
-			parts[i] = hiveType(p)
-		}
-		return name + "<" + strings.Join(parts, ",") + ">"
-	case "row":
-		parts := arguments(args)
-		for i, p := range parts {
-			field, of, _ := strings.Cut(p, " ")
-			if quoted, ok := strings.CutPrefix(p, `"`); ok {
-				end := strings.IndexByte(strings.ReplaceAll(quoted, `""`, "__")+`"`, '"') // a doubled quote is part of the name
-				field, of = strings.ReplaceAll(quoted[:end], `""`, `"`), strings.TrimPrefix(quoted[end:], `"`)
-			}
-			parts[i] = hiveField(field, hiveType(of))
-		}
-		return "struct<" + strings.Join(parts, ",") + ">"
-	case "varchar", "uuid":
-		if args != "" && name == "varchar" {
-			return t
-		}
-		return "string"
-	case "varbinary", "real", "integer":
-		return datatype.Keyword(name)
-	}
-	if strings.HasPrefix(name, "time") {
-		return plainDigits.Replace(strings.ToLower(t))
-	}
-	return t
-}
-
-// hiveField formats a struct field for use in a Hive type name: the name in backticks, a colon and the type.
-func hiveField(name, typ string) string {
-	return "`" + strings.ReplaceAll(name, "`", "``") + "`:" + typ
-}
-
-// arguments splits s at the commas that are outside brackets and quotes.
-func arguments(s string) []string {
-	var out []string
-	depth, from, quoted := 0, 0, false
-	for i := range len(s) {
-		if quoted = quoted != (s[i] == '"'); quoted {
-			continue
-		}
-		switch s[i] {
-		case '(':
-			depth++
-		case ')':
-			depth--
-		case ',':
-			if depth == 0 {
-				out = append(out, strings.TrimSpace(s[from:i]))
-				from = i + 1
-			}
-		}
-	}
-	return append(out, strings.TrimSpace(s[from:]))
 }

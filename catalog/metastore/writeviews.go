@@ -72,7 +72,7 @@ func (s *Source) replaceView(t *hmspb.Table, v *catalog.Table) error {
 	if err := s.setQuery(t, v); err != nil {
 		return err
 	}
-	return fromTable(s.prefix(), t, s.cfg.Check).Damaged
+	return s.fromTable(t).Damaged
 }
 
 // redefineView applies the changes to the query, comments and owner of a view to its stored definition t.
@@ -84,7 +84,7 @@ func (s *Source) redefineView(t *hmspb.Table, old, next *catalog.Table) error {
 		return nil
 	}
 	text, isPresto := strings.CutPrefix(t.GetViewOriginalText(), prestoBegin)
-	if !isPresto || s.cfg.Glue != "" {
+	if listsColumns := !isPresto || s.cfg.Glue != ""; listsColumns && t.Sd != nil {
 		t.Sd.Cols = withColumns(t.Sd.Cols, old.Columns, next.Columns)
 	}
 	if !isPresto {
@@ -174,7 +174,7 @@ func encodePresto(t *hmspb.Table, view any) error {
 	return err
 }
 
-// prestoType is the inverse of hiveType.
+// prestoType is the inverse of Config.ViewType.
 func prestoType(t arrow.DataType) string {
 	scalar := func(t arrow.DataType) string { return datatype.TrinoName(t, datatype.Equal(t, datatype.Void)) }
 	return datatype.TrinoNameFunc(t, scalar, func(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` })

@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/client/kerberos"
 	"github.com/winnowdb/winnow/connectors/stores/hdfs"
 	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -22,7 +23,7 @@ func (c Config) attach(w catalog.Warehouse, m *sys.Machine, login *kerberos.Logi
 	if c.Metastore == "" {
 		return nil, diag.Errorf(diag.Config, "--metastore-only needs --metastore")
 	}
-	cfg := metastore.Config{Machine: m, Only: c.MetastoreOnly, Check: doctor.Adopt}
+	cfg := metastore.Config{Machine: m, Only: c.MetastoreOnly, Check: doctor.Adopt, ViewType: ddl.ViewType}
 	if strings.HasPrefix(c.Metastore, glue.Scheme) {
 		service, err := glue.New(c.Metastore, m)
 		if err != nil {

@@ -54,8 +54,11 @@ func ParseExprIn(d dialect.Dialect, s string) (ast.Expr, error) {
 }
 
 // ParseType reads one type, such as array<struct<a:int,b:decimal(10,2)>>.
-func ParseType(s string) (*ast.Type, error) {
-	return whole(dialect.Hive, s, (*parser).typ)
+func ParseType(s string) (*ast.Type, error) { return ParseTypeIn(dialect.Hive, s) }
+
+// ParseTypeIn reads one type of a dialect.
+func ParseTypeIn(d dialect.Dialect, s string) (*ast.Type, error) {
+	return whole(d, s, (*parser).typ)
 }
 
 // whole parses all of s with f.
