@@ -3,6 +3,7 @@ package discover
 import (
 	"context"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -75,7 +76,7 @@ func (s Source) projected(ctx context.Context, t *catalog.Table, p *projection.P
 			return nil, err
 		}
 	}
-	return &Tree{Roots: byNextName(parts, 0), t: t, set: s.Set, warn: s.Warn}, nil
+	return &Tree{Roots: byNextName(parts, 0), t: t, set: s.Set, warn: s.Warn, projection: p}, nil
 }
 
 func tooManyProjected(t *catalog.Table, column int) error {
@@ -103,7 +104,7 @@ func byNextName(parts []catalog.PartitionSpec, from int) (nodes []Node) {
 	return nodes
 }
 
-// projectedIn returns the children of n that exist. An only child is not checked, because its own listing shows that.
+// projectedIn returns the children of n that exist.
 func (tr *Tree) projectedIn(ctx context.Context, n Node) ([]Node, error) {
 	children := byNextName(n.Projected, len(n.Location)+1)
 	store, _ := tr.set.Store(n.Location) // the scan reports an unknown scheme
@@ -113,26 +114,61 @@ func (tr *Tree) projectedIn(ctx context.Context, n Node) ([]Node, error) {
 		return children, nil
 	}
 	if len(children) == 1 {
-		if disk, ok := store.(connectors.FolderChecker); ok && tr.warn != nil && !disk.HasFolder(children[0].Location) {
-			entries, _ := tr.list(ctx, n.Location) // the query does not depend on this folder
-			tr.existing(children, entries)
-		}
-		return children, nil
+		return tr.onlyChild(ctx, store, n.Location, children)
 	}
-	entries, err := tr.list(ctx, n.Location)
+	entries, err := tr.list(ctx, n.Location, "")
 	return tr.existing(children, entries), err
 }
 
-// existing returns the children that are among entries. It warns if another one is there in a different spelling.
+// onlyChild returns the folders of the one node in only. Its own listing shows whether it exists, so its parent, which
+// may be large or closed, is needed only to find other spellings.
+func (tr *Tree) onlyChild(ctx context.Context, store connectors.Store, parent string, only []Node) ([]Node, error) {
+	name, varies := tr.projection.Unescaped(only[0].Location)
+	if varies < 0 {
+		if disk, ok := store.(connectors.FolderChecker); ok && tr.warn != nil && !disk.HasFolder(only[0].Location) {
+			entries, _ := tr.list(ctx, parent, "") // the query does not depend on this folder
+			tr.existing(only, entries)
+		}
+		return only, nil
+	}
+	entries, err := tr.list(ctx, parent, name[:varies])
+	if err != nil && diag.KindOf(err) != diag.Denied {
+		return nil, err
+	}
+	if found := tr.existing(only, entries); len(found) > 0 {
+		return found, nil
+	}
+	return only, nil
+}
+
+// existing returns a node for each of the entries that is one of the children. As in discovery, it does not matter which
+// characters are escaped. It warns if another child is there with different padding.
 func (tr *Tree) existing(children []Node, entries []connectors.Object) (found []Node) {
 	have, absent := map[string]bool{}, map[string]string{}
+	for _, c := range children {
+		have[path.Base(c.Location)] = false
+	}
+	spellings := map[string][]string{} // the other folders, by their unescaped names
 	for _, o := range entries {
-		have[path.Base(o.Path)] = true
+		name := path.Base(o.Path)
+		if _, isChild := have[name]; isChild {
+			have[name] = true
+		} else if strings.HasSuffix(o.Path, "/") {
+			plain := catalog.UnescapeValue(name).Text
+			spellings[plain] = append(spellings[plain], name)
+		}
 	}
 	for _, c := range children {
-		if name := path.Base(c.Location); have[name] {
+		name, before := path.Base(c.Location), len(found)
+		if have[name] {
 			found = append(found, c)
-		} else {
+		}
+		if plain, varies := tr.projection.Unescaped(c.Location); varies >= 0 {
+			for _, other := range spellings[plain] {
+				found = append(found, c.renamed(other))
+			}
+		}
+		if len(found) == before {
 			absent[unpadded(name)] = name
 		}
 	}
@@ -150,6 +186,17 @@ func (tr *Tree) existing(children []Node, entries []connectors.Object) (found []
 		}
 	}
 	return found
+}
+
+// renamed returns n, and the partitions below it, in a folder of another name.
+func (n Node) renamed(name string) Node {
+	old := strings.TrimSuffix(n.Location, "/")
+	n.Location = strings.TrimSuffix(old, path.Base(old)) + name
+	n.Projected = slices.Clone(n.Projected)
+	for i, p := range n.Projected {
+		n.Projected[i].Location = n.Location + p.Location[len(old):]
+	}
+	return n
 }
 
 // unpadded returns name without spaces and without the leading zeros of its numbers.

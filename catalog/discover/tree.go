@@ -32,6 +32,8 @@ type Tree struct {
 	sparing  bool                // few folders will be listed, so a store should not list ahead
 	choose   func([]Node) []Node // the folders of a level that are listed; nil: all
 
+	projection *projection.Projection // nil: none gives the partitions
+
 	mu       sync.Mutex
 	warnings warning.List
 	skipped  string // a folder of the current level that is not a partition, preferably one named key=value
@@ -166,7 +168,7 @@ func (tr *Tree) Children(ctx context.Context, n Node) (children []Node, err erro
 	if n.Projected != nil {
 		return tr.projectedIn(ctx, n)
 	}
-	entries, err := tr.list(ctx, n.Location)
+	entries, err := tr.list(ctx, n.Location, "")
 	for _, o := range entries {
 		location, isFolder := strings.CutSuffix(o.Path, "/")
 		name := location[min(len(n.Location)+1, len(location)):]
@@ -242,8 +244,8 @@ func (tr *Tree) skip(n Node, name string) {
 	}
 }
 
-// list returns the entries of a folder, sorted by path.
-func (tr *Tree) list(ctx context.Context, folder string) (entries []connectors.Object, err error) {
+// list returns the entries of a folder, sorted by path. It may leave out the names that do not begin with prefix.
+func (tr *Tree) list(ctx context.Context, folder, prefix string) (entries []connectors.Object, err error) {
 	store, err := tr.set.Lister(folder)
 	if err != nil {
 		return nil, err
@@ -253,8 +255,8 @@ func (tr *Tree) list(ctx context.Context, folder string) (entries []connectors.O
 		return nil, diag.Errorf(diag.Unsupported,
 			"cannot discover partitions: the store of %s cannot list one folder at a time", tr.t.Location)
 	}
-	if byName, ok := store.(connectors.NameLister); ok && tr.sparing {
-		for page, failed := range byName.ListNames(ctx, folder+"/", "") {
+	if byName, ok := store.(connectors.NameLister); ok && (tr.sparing || prefix != "") {
+		for page, failed := range byName.ListNames(ctx, folder+"/"+prefix, "") {
 			entries, err = append(entries, page.Objects...), failed
 		}
 	} else {

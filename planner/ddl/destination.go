@@ -52,8 +52,11 @@ func (e *Env) Destinations(ctx context.Context, t *catalog.Table, wanted [][]cat
 	out := make([]Destination, len(wanted))
 	for i, values := range wanted {
 		out[i] = NewDestination(t, values)
-		if out[i].Existing = existing[i]; p != nil { // a projection reads no other spelling
-			out[i].Existing = slices.DeleteFunc(slices.Clone(existing[i]), func(p catalog.PartitionSpec) bool { return p.Location != out[i].Location })
+		out[i].Existing = existing[i]
+		if p != nil { // a projection reads no other spelling, except for escapes
+			out[i].Existing = slices.DeleteFunc(slices.Clone(existing[i]), func(have catalog.PartitionSpec) bool {
+				return catalog.UnescapeValue(have.Location) != catalog.UnescapeValue(out[i].Location)
+			})
 		}
 		for j, have := range out[i].Existing {
 			if j == 0 || catalog.CompareValues(have.Values, values) == 0 {
