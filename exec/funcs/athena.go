@@ -120,6 +120,11 @@ func failingBind(problem string, bind bindFunc) bindFunc {
 // orFail wraps k so that it returns an error if a result is NULL although the row's arguments are not. problem is a format string that receives the
 // arguments as strings.
 func orFail(k Kernel, problem string) Kernel {
+	return orFailWith(k, problem, func([]any) diag.Reason { return "" })
+}
+
+// orFailWith is like orFail, for an error with a reason, which can depend on the same strings.
+func orFailWith(k Kernel, problem string, reason func(texts []any) diag.Reason) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		out, err := k(c, args, n)
 		if err != nil || out.NullN() == 0 {
@@ -134,7 +139,8 @@ func orFail(k Kernel, problem string) Kernel {
 			for j, a := range args {
 				texts[j] = datatype.Text(a.Array, a.At(i))
 			}
-			return nil, diag.Errorf(diag.BadValue, "%s", formatSome(problem, texts)).WithHint("TRY(…) returns NULL instead")
+			return nil, diag.Errorf(diag.BadValue, "%s", formatSome(problem, texts)).WithReason(reason(texts)).
+				WithHint("TRY(…) returns NULL instead")
 		}
 		return out, nil
 	}

@@ -3,6 +3,7 @@ package funcs
 import (
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -53,9 +54,9 @@ func bindAthenaArith(op string) bindFunc {
 		if err != nil {
 			return Bound{}, err
 		}
-		problem := "%[1]s " + op + " %[2]s does not fit in " + athenaName(t)
+		problem, reason := "%[1]s "+op+" %[2]s does not fit in "+athenaName(t), overflowReason
 		if op == "/" || op == "%" {
-			problem = "division by zero, or out of range: %[1]s " + op + " %[2]s"
+			problem, reason = "division by zero, or out of range: %[1]s "+op+" %[2]s", divisionReason
 		}
 		switch {
 		case datatype.IsFloating(a) || datatype.IsFloating(b):
@@ -76,7 +77,8 @@ func bindAthenaArith(op string) bindFunc {
 			if t, err = athenaDecimal(op, a, b); err != nil {
 				return Bound{}, err
 			}
-			return Bound{Casts: []arrow.DataType{a, b}, Type: t, Kernel: orFail(decimalArith(op, a, b, t), problem)}, nil
+			k := orFailWith(decimalArith(op, a, b, t), problem, reason)
+			return Bound{Casts: []arrow.DataType{a, b}, Type: t, Kernel: k}, nil
 		}
 		var k Kernel
 		switch t.ID() {
@@ -89,8 +91,17 @@ func bindAthenaArith(op string) bindFunc {
 		default:
 			k = checked[int64](op, t)
 		}
-		return Bound{Casts: castsTo(t, 2), Type: t, Kernel: orFail(k, problem)}, nil
+		return Bound{Casts: castsTo(t, 2), Type: t, Kernel: orFailWith(k, problem, reason)}, nil
 	}
+}
+
+func overflowReason([]any) diag.Reason { return diag.OutOfRange }
+
+func divisionReason(operands []any) diag.Reason {
+	if strings.Trim(operands[1].(string), "0.") == "" {
+		return diag.DivisionByZero
+	}
+	return diag.OutOfRange
 }
 
 // ieee divides by the rules of IEEE 754: division by zero returns an infinity or NaN.

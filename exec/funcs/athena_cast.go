@@ -11,6 +11,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // athenaCasts lists CAST and TRY_CAST. Their second argument names the target type.
@@ -71,7 +72,11 @@ func athenaCast(from, to arrow.DataType) Kernel {
 	if k == nil {
 		return nil
 	}
-	return orFail(k, `"%[1]s" cannot be cast to `+athenaName(to))
+	reason := func([]any) diag.Reason { return diag.InvalidCast }
+	if datatype.IsInteger(from) && datatype.IsInteger(to) {
+		reason = overflowReason
+	}
+	return orFailWith(k, `"%[1]s" cannot be cast to `+athenaName(to), reason)
 }
 
 // athenaCastOrNull is athenaCast for primitive types, but its result is NULL for a value that does not fit.

@@ -14,6 +14,10 @@ const (
 	RunTime      Reason = "RUN_TIME"      // the statement ran for longer than it may
 	TooLarge     Reason = "TOO_LARGE"     // the query needs more memory or disk than it may use
 	ForeignFiles Reason = "FOREIGN_FILES" // the statement would remove files that winnow did not write
+
+	DivisionByZero Reason = "DIVISION_BY_ZERO"
+	OutOfRange     Reason = "OUT_OF_RANGE" // a number does not fit in its type
+	InvalidCast    Reason = "INVALID_CAST"
 )
 
 // TableName is the name of a table. Database may be empty.

@@ -57,6 +57,44 @@ func TestParameters(t *testing.T) {
 	if reason := a.end(a.begin("select ?")).QueryExecution.Status.StateChangeReason; !strings.Contains(reason, "1 parameters, but 0") {
 		t.Errorf("a missing value: %s", reason)
 	}
+	id := a.succeed("select 1", object{"ExecutionParameters": []string{"2"}})
+	if reason := a.get(id).QueryExecution.Status.StateChangeReason; !strings.Contains(reason, "has no effect") {
+		t.Errorf("a value without a parameter: %s", reason)
+	}
+}
+
+func TestMetadataFile(t *testing.T) {
+	const (
+		text = "\x22\x1d\x0a\x04hive\x22\x01s\x2a\x01s\x32\x07varchar\x38\x05\x40\x00\x48\x03\x50\x01"
+		rows = "\x22\x22\x0a\x04hive\x22\x04rows\x2a\x04rows\x32\x06bigint\x38\x13\x40\x00\x48\x03\x50\x00"
+	)
+	a := serve(t)
+	for _, c := range []struct{ sql, afterID string }{
+		{"select cast('a' as varchar(5)) s", text},
+		{"create table t as select 1 n", "\x12\x0cCREATE TABLE\x18\x01" + rows},
+		{"insert into t values 2, 3", "\x12\x06INSERT\x18\x02" + rows},
+		{"drop table t", ""}, // has no such file
+	} {
+		id := a.succeed(c.sql)
+		got, err := os.ReadFile(a.get(id).QueryExecution.ResultConfiguration.OutputLocation + ".metadata")
+		if afterID, ok := strings.CutPrefix(string(got), "\x0a\x24"+id); afterID != c.afterID || ok == (c.afterID == "") {
+			t.Errorf("%s: %q, %v", c.sql, got, err)
+		}
+	}
+}
+
+func TestErrorTypes(t *testing.T) {
+	a := serve(t)
+	for value, want := range map[string]string{
+		"1 / 0": "1001 DIVISION_BY_ZERO", "n % decimal '0.00'": "1001 DIVISION_BY_ZERO",
+		"2147483647 + n": "1100 NUMERIC_VALUE_OUT_OF_RANGE", "(-2147483647 - n) / -1": "1100 NUMERIC_VALUE_OUT_OF_RANGE",
+		"cast('x' as integer)": "1100 INVALID_CAST_ARGUMENT", "chr(-n)": "1106 INVALID_FUNCTION_ARGUMENT",
+	} {
+		f := a.end(a.begin("select " + value + " from (values 1) t (n)")).QueryExecution.Status.AthenaError
+		if f == nil || !strings.HasPrefix(fmt.Sprint(f.ErrorType, " ", f.ErrorMessage), want) {
+			t.Errorf("%s: got %+v, want %s", value, f, want)
+		}
+	}
 }
 
 func TestVariablesAreText(t *testing.T) {

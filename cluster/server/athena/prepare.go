@@ -116,7 +116,12 @@ func (j *job) parse(ctx context.Context, in *startRequest) (ast.Statement, error
 	if err := checkAlone(st); err != nil {
 		return nil, invalid("NOT_SUPPORTED", "%s", located("", j.conn.Refuse(ctx, text, err)))
 	}
-	for _, value := range in.ExecutionParameters {
+	values := in.ExecutionParameters
+	if len(values) > 0 && ast.CountParams(st) == 0 { // Athena accepts this, and no other wrong number
+		j.conn.Session.Warn(warning.NoEffect.New("ExecutionParameters has no effect, because the statement has no parameters"))
+		values = nil
+	}
+	for _, value := range values {
 		args = append(args, parameter(j.conn.Session.Dialect(), value))
 	}
 	j.text, j.statement = text, st

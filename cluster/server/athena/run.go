@@ -1,6 +1,7 @@
 package athena
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"io"
@@ -86,8 +87,16 @@ func (j *job) probe(ctx context.Context) error {
 	return nil
 }
 
-// store writes the result file or the manifest, and describes it in out.
+// store writes the files of a result, and describes it in out.
 func (j *job) store(ctx context.Context, res *coord.Result, out *outcome) error {
+	if err := j.storeRows(ctx, res, out); err != nil || len(out.Columns) == 0 {
+		return err
+	}
+	return j.put(ctx, j.Results.OutputLocation+metadataSuffix, bytes.NewReader(j.metadataFile(out)))
+}
+
+// storeRows writes the result file or the manifest.
+func (j *job) storeRows(ctx context.Context, res *coord.Result, out *outcome) error {
 	if j.Kind.File == manifestFile {
 		var manifest strings.Builder
 		for _, path := range res.Written.Files {

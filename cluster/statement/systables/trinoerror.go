@@ -34,6 +34,10 @@ var trinoReasons = map[diag.Reason]TrinoError{
 	diag.NoDatabase: {"SCHEMA_NOT_FOUND", 45, "USER_ERROR"},
 	diag.NoFunction: {"FUNCTION_NOT_FOUND", 6, "USER_ERROR"},
 	diag.RunTime:    trinoErrors[diag.Timeout],
+
+	diag.DivisionByZero: {"DIVISION_BY_ZERO", 8, "USER_ERROR"},
+	diag.InvalidCast:    {"INVALID_CAST_ARGUMENT", 9, "USER_ERROR"},
+	diag.OutOfRange:     {"NUMERIC_VALUE_OUT_OF_RANGE", 19, "USER_ERROR"},
 }
 
 // TrinoErrorOf returns Trino's error for a winnow error with code k and this reason.
