@@ -164,13 +164,19 @@ func (s *Statement) warnStale(t *catalog.Table) {
 
 // checkFolder returns an error if the location of an external table does not exist.
 //
-// For a managed table outside the warehouse, a missing folder only causes a warning. The folder is created with the table, even if the table has no
+// In Glue, and for a metastore's table in S3, that only causes a warning, because a new table has no object yet.
+//
+// So it does for a managed table outside the warehouse. The folder is created with the table, even if the table has no
 // rows, so it must have been moved or its disk is not mounted. After a take-over, one inside the warehouse was lost with its disk.
 func (s *Statement) checkFolder(ctx context.Context, t *catalog.Table) error {
+	folder := catalog.Canonical(t.Location)
 	if t.Kind == catalog.External {
+		attached := t.Catalog != "" && !t.Temporary && !t.ByPath
+		if mayBeNew := attached && (t.Glue != "" || connectors.Scheme(folder) == "s3"); mayBeNew {
+			return s.warnMissing(ctx, t)
+		}
 		return splits.Missing(ctx, s.stores, t.FullName(), t.Location)
 	}
-	folder := catalog.Canonical(t.Location)
 	if t.Kind != catalog.Managed || t.Catalog != "" || s.hidden || connectors.Scheme(folder) != "" {
 		return nil
 	}
@@ -178,6 +184,11 @@ func (s *Statement) checkFolder(ctx context.Context, t *catalog.Table) error {
 	if s.executor.trash.InWarehouse(folder) && !tookOver {
 		return nil
 	}
+	return s.warnMissing(ctx, t)
+}
+
+// warnMissing warns if the location of t does not exist.
+func (s *Statement) warnMissing(ctx context.Context, t *catalog.Table) error {
 	err := splits.Missing(ctx, s.stores, t.FullName(), t.Location)
 	if diag.KindOf(err) != diag.NotFound {
 		return err
