@@ -241,6 +241,15 @@ func (t *Table) Properties() map[string]string {
 	return out
 }
 
+// ColumnNames returns the names of columns.
+func ColumnNames(columns []Column) []string {
+	names := make([]string, len(columns))
+	for i, c := range columns {
+		names[i] = c.Name
+	}
+	return names
+}
+
 // Clone returns a copy of t that can be changed: it has its own maps and slices.
 func (t *Table) Clone() *Table {
 	c := *t

@@ -54,10 +54,15 @@ func checkWhole(t *catalog.Table) error {
 		WithHint("offload the query to Trino or Spark (set winnow.engine)")
 }
 
-// AdoptAthena is like Adopt, but for a Glue table, which must return the same rows as in Athena. CSV columns keep their declared types, and the pattern
-// of a regex table may have any number of groups. The properties for this behaviour prevent offloading queries to other engines, so they are set only on
-// tables that need them.
+// AdoptAthena is like Adopt, but for a Glue table, which must return the same rows as in Athena. CSV columns keep their
+// declared types, renamed columns are found by position, and the pattern of a regex table may have any number of groups.
+// The properties for this behaviour can prevent offloading, so they are set only on tables that need them.
 func AdoptAthena(t *catalog.Table) error {
+	if f := serde.Columnar(t.Format.Reader()); f != nil && f.Renames != nil {
+		if _, stated := f.Renames.Lookup(t.Properties()); !stated && t.SparkProvider() == "" { // Spark goes by name
+			t.Format.Props[f.Renames.Key] = "true"
+		}
+	}
 	typed := slices.ContainsFunc(t.Columns, func(c catalog.Column) bool { return !datatype.Equal(c.Type, datatype.String) })
 	if typed && strings.HasSuffix(t.Format.SerDe, ".OpenCSVSerde") && t.Properties()[property.Typed.Key] == "" {
 		t.Format.Props[property.Typed.Key] = "athena"

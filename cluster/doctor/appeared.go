@@ -41,8 +41,7 @@ func storeOf(location string) string { return location[:strings.IndexByte(locati
 
 // extendByFooter adds the columns and fields of f to t, if t matches them by name.
 func (d *doctor) extendByFooter(t *catalog.Table, f columnar.File) {
-	format := serde.Columnar(t.Format.Reader())
-	if format == nil || f.Nameless() || format.ByPosition(t.Properties()) {
+	if serde.Columnar(t.Format.Reader()) == nil || ByPosition(d.t.Table, f) {
 		return
 	}
 	for _, c := range columnar.StoredColumns(f) {

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,6 +28,8 @@ type Unportable struct {
 	Columns []string // with dates or timestamps in other forms than 2024-05-06 and 2024-05-06 07:08:09
 	// Misplaced describes a column that the engines of export.PositionalIn would take for another; "": none.
 	Misplaced string
+	// Renamed describes a column that only those engines would find; "": none.
+	Renamed string
 }
 
 // portableRecords is the number of records that Unportable checks in each file.
@@ -52,9 +55,9 @@ func (t Table) Unportable(ctx context.Context, folders []string) (found Unportab
 	for _, folder := range folders {
 		o, ok, err := t.firstFile(ctx, strings.TrimSuffix(folder, "/")+"/")
 		switch {
-		case !ok, found.Misplaced != "":
+		case !ok:
 		case format.Columnar != nil:
-			found.Misplaced, err = t.Misplaced(ctx, o)
+			err = found.addFooter(ctx, t, o)
 		default:
 			err = t.open(ctx, o, func(spec serde.Spec, table *serde.Table, r io.Reader) error { return found.add(spec, table, o.Path, r) })
 		}
@@ -77,6 +80,20 @@ func (t Table) firstFile(ctx context.Context, prefix string) (o connectors.Objec
 		}
 	}
 	return o, false, nil
+}
+
+// addFooter compares the names in the columnar file o with those of t.
+func (u *Unportable) addFooter(ctx context.Context, t Table, o connectors.Object) error {
+	f, err := t.Footer(ctx, o)
+	if err != nil {
+		return err
+	}
+	if ByPosition(t.Table, f) {
+		u.Renamed = cmp.Or(u.Renamed, t.misplaced(f))
+	} else {
+		u.Misplaced = cmp.Or(u.Misplaced, t.misplaced(f))
+	}
+	return nil
 }
 
 // add checks the start of a file for unportable data and records the findings in u.

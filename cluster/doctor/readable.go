@@ -11,6 +11,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/format/columnar"
 	"github.com/winnowdb/winnow/exec/format/serde"
@@ -91,6 +92,12 @@ func (t Table) Footer(ctx context.Context, o connectors.Object) (columnar.File, 
 	return serde.Columnar(t.Format.Reader()).OpenObject(ctx, store, o)
 }
 
+// ByPosition reports whether t, which must be columnar, ignores the names in f.
+func ByPosition(t *catalog.Table, f columnar.File) bool {
+	format := serde.Columnar(t.Format.Reader())
+	return format.Matching(t.Properties(), catalog.ColumnNames(t.Columns), catalog.ColumnNames(t.Partition)).ByPosition(f)
+}
+
 // Misplaced returns a description of a column whose position in the columnar file o differs from its position in t, or "" if there is no such column.
 func (t Table) Misplaced(ctx context.Context, o connectors.Object) (string, error) {
 	if o.Size == 0 {
@@ -127,15 +134,11 @@ func (t Table) readableColumns(ctx context.Context, format *columnar.Format, o c
 		return err
 	}
 	columns := serde.ColumnarColumns(Spec(t.Table).Columns)
-	if format.ByPosition(t.Properties()) || f.Nameless() {
+	if ByPosition(t.Table, f) {
 		if why := t.misplaced(f); why != "" {
 			warn(warning.ExistingFiles.New(t.FullName() + " matches columns by position, and " + why).InFile(o.Path))
 		}
-		names := make([]string, len(columns))
-		for i, c := range columns {
-			names[i] = c.Name
-		}
-		f = f.Named(names)
+		f = f.Named(catalog.ColumnNames(t.Columns))
 	}
 	wanted := func(have arrow.Field) bool {
 		return slices.ContainsFunc(columns, func(c columnar.Column) bool { return c.Name == have.Name })

@@ -67,8 +67,10 @@ func (x *Engine) sample(q *Query, t *catalog.Table, parts []catalog.PartitionSpe
 		folders = slices.Compact([]string{parts[0].Location, parts[n/2].Location, parts[n-1].Location})
 	}
 	found, err := q.Sample(t, folders)
-	if found.Misplaced != "" && slices.Contains(export.PositionalIn(t), x.Name()) {
+	if positional := slices.Contains(export.PositionalIn(t), x.Name()); positional && found.Misplaced != "" {
 		found.File = "it matches columns by position, and " + found.Misplaced
+	} else if !positional && found.Renamed != "" {
+		found.File = "it matches columns by name, and " + found.Renamed
 	}
 	switch {
 	case diag.KindOf(err) == diag.Denied: // only the engine may read the files

@@ -104,11 +104,13 @@ func (l *Lister) Statistics(ctx context.Context, scan *logical.Scan) *optimize.S
 	if scan.Pruned != nil && scan.Pruned.Listed != nil {
 		rows = scan.Pruned.Listed.Rows
 	}
+	t := scan.Table
+	matching := format.Matching(t.Properties(), catalog.ColumnNames(t.Columns), catalog.ColumnNames(t.Partition))
 	return &optimize.Statistics{
 		Rows: rows,
 		Column: func(index int) (least, largest arrow.Array, distinct int64) {
 			c := scan.Table.Columns[index]
-			if format.ByPosition(scan.Table.Properties()) || f.Nameless() { // the footer has other names
+			if matching.ByPosition(f) { // the footer has other names
 				return nil, nil, 0
 			}
 			column := columnar.Column{Name: strings.ToLower(c.Name), Type: c.Type}

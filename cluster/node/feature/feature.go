@@ -62,6 +62,7 @@ var all = []Feature{
 	{"strict mode refuses shifted fields", 13, isStrictAboutFields},
 	{"a warning of lost digits", 13, readsWrittenDoubles},
 	{"tables with a compatibility level", 13, readsProperty(settings.Compatibility.Key)},
+	{"renamed columns of ORC", 13, readsProperty(property.ORCRenames.Key)},
 	{"checks of inferred strings and footers", 13, checksGuesses},
 	{"scalars in the place of inferred structs", 13, readsInferredFields},
 }

@@ -48,7 +48,7 @@ func (s *Statement) fitColumns(ctx context.Context, c catalog.ReplaceTable, acti
 			return false, err
 		}
 		if _, drops := action.(*ast.DropColumn); drops || len(dropped(c.Old)) > 0 {
-			if err := s.findNameless(ctx, parts); err != nil {
+			if err := s.findPositional(ctx, parts); err != nil {
 				return false, err
 			}
 		}
@@ -71,7 +71,7 @@ type filled struct {
 	own   bool           // it has a definition of its own
 	files []connectors.Object
 
-	nameless bool // see findNameless
+	positional bool // see findPositional
 }
 
 // filled returns the partitions of t that have files or override the table's definition. A table without registered partitions counts as one partition.
@@ -98,8 +98,8 @@ func (s *Statement) filled(ctx context.Context, t *catalog.Table) (out []filled,
 	return out, nil
 }
 
-// findNameless marks the first of parts that has a file without column names, which is read by position.
-func (s *Statement) findNameless(ctx context.Context, parts []filled) error {
+// findPositional marks the first of parts that has a file which is read by position because of its names.
+func (s *Statement) findPositional(ctx context.Context, parts []filled) error {
 	for i, p := range parts {
 		if format := serde.Columnar(p.table.Format.Reader()); format == nil || !format.MayLackNames {
 			continue
@@ -109,8 +109,8 @@ func (s *Statement) findNameless(ctx context.Context, parts []filled) error {
 			if err != nil {
 				return err
 			}
-			if f.Nameless() {
-				parts[i].nameless = true
+			if doctor.ByPosition(p.table, f) {
+				parts[i].positional = true
 				return nil
 			}
 		}
@@ -120,7 +120,7 @@ func (s *Statement) findNameless(ctx context.Context, parts []filled) error {
 
 // byPosition reports whether any of the partitions matches columns to file contents by position instead of by name.
 func byPosition(parts []filled) bool {
-	return slices.ContainsFunc(parts, func(p filled) bool { return p.own || p.nameless || !matchesByName(p.table) })
+	return slices.ContainsFunc(parts, func(p filled) bool { return p.own || p.positional || !matchesByName(p.table) })
 }
 
 func dropped(t *catalog.Table) []string { return commaList(property.DroppedColumns.Get(t.Props)) }
@@ -179,10 +179,16 @@ func fitDropped(c catalog.ReplaceTable, name string, parts []filled) string {
 	if property.TakesRest.Get(c.Old.Properties()) {
 		return "the last column takes the rest of each line"
 	}
-	if c.Old.Kind == catalog.Managed {
+	if c.Old.Kind == catalog.Managed || slices.ContainsFunc(parts, detectsRenames) {
 		c.New.Props[property.DroppedColumns.Key] = strings.Join(append(dropped(c.New), strings.ToLower(jsonKey(c.Old, name))), ",")
 	}
 	return ""
+}
+
+// detectsRenames reports whether a column that takes the position of a dropped one could pass for it under a new name.
+func detectsRenames(p filled) bool {
+	format := serde.Columnar(p.table.Format.Reader())
+	return format != nil && format.DetectsRenames(p.table.Properties())
 }
 
 // fitRenamed configures c.New so that a renamed column still reads its values from the existing files. If that is not possible, it returns the reason.

@@ -22,6 +22,8 @@ type Format struct {
 	Properties settings.List
 	// Positional is the one among them that matches columns by position instead of by name.
 	Positional settings.Setting[bool]
+	// Renames is the one that leaves that choice to the names in each file. It may be nil.
+	Renames *settings.Setting[bool]
 	// MayLackNames says that File.Nameless can be true.
 	MayLackNames bool
 	// Open reads the footer of a file of size bytes. It and later calls fail with code BadFile for a damaged file, and
@@ -69,9 +71,6 @@ type Writer interface {
 
 // Extension returns the usual end of the names of its files.
 func (f *Format) Extension() string { return "." + f.Name }
-
-// ByPosition reports whether a table with these properties matches its columns by position.
-func (f *Format) ByPosition(props map[string]string) bool { return f.Positional.Get(props) }
 
 // OpenObject is Open for an object of a store. Its footer is charged to the statement of ctx while it is parsed.
 func (f *Format) OpenObject(ctx context.Context, store connectors.Store, o connectors.Object) (File, error) {

@@ -14,7 +14,7 @@ func Columnar() *columnar.Format {
 		Classes: columnar.Classes{
 			SerDe: hive + "OrcSerde", Input: hive + "OrcInputFormat", Output: hive + "OrcOutputFormat", Mark: hive,
 		},
-		Properties: property.OfORC, Positional: property.ORCByPosition, MayLackNames: true,
+		Properties: property.OfORC, Positional: property.ORCByPosition, Renames: &property.ORCRenames, MayLackNames: true,
 		Open: Open, Unreadable: unreadable,
 	}
 }

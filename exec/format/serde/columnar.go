@@ -30,7 +30,7 @@ func DefaultColumnar() *columnar.Format { return parquet.Columnar() }
 func ofColumnar(f *columnar.Format) *Format {
 	return &Format{
 		Name: f.Name, Classes: append([]string{f.Classes.SerDe}, f.Classes.OlderSerDes...),
-		keys: f.Positional.Keys(), check: func(s *spec) error { return checkColumnar(f, s) }, ByName: true, Columnar: f,
+		keys: matchingKeys(f), check: func(s *spec) error { return checkColumnar(f, s) }, ByName: true, Columnar: f,
 	}
 }
 
@@ -161,4 +161,12 @@ func checkColumnar(f *columnar.Format, s *spec) error {
 	}
 	_, err := f.Output.Prepare(ColumnarColumns(s.Columns), s.props, nil)
 	return err
+}
+
+// matchingKeys returns the keys of the properties that decide how f finds the columns of a table.
+func matchingKeys(f *columnar.Format) []string {
+	if f.Renames == nil {
+		return f.Positional.Keys()
+	}
+	return append(f.Positional.Keys(), f.Renames.Key)
 }

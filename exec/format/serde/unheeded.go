@@ -30,6 +30,9 @@ func ReadingProperties(name string, properties map[string]string) map[string]str
 		if f.ByPosition(properties) {
 			return map[string]string{f.Positional.Key: "true"}
 		}
+		if f.DetectsRenames(properties) {
+			return map[string]string{f.Renames.Key: "true"}
+		}
 		return map[string]string{}
 	}
 	out := newProps(properties)

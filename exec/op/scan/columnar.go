@@ -29,9 +29,9 @@ import (
 // format.
 type columnarScan struct {
 	*scan
-	kind         *columnar.Format // nil if the files are listed, each with its format
-	byID         *columnar.Schema // nil unless they are
-	byPosition   bool
+	kind         *columnar.Format  // nil if the files are listed, each with its format
+	byID         *columnar.Schema  // nil unless they are
+	matching     columnar.Matching // of the files that are not
 	want         []columnar.Column // the needed data columns
 	names        []string          // of all data columns
 	groupFilters []groupFilter
@@ -71,7 +71,7 @@ type columnarRange struct {
 }
 
 func newColumnarScan(s *scan, kind *columnar.Format) (op.Operator, error) {
-	p := &columnarScan{scan: s, kind: kind}
+	p := &columnarScan{scan: s, kind: kind, names: lowerNames(s.spec.DataColumns)}
 	p.ahead.mayStop = s.spec.Limit > 0 || s.env.Task.GetStage().GetLimited()
 	props := map[string]string{}
 	for k, v := range s.spec.Properties {
@@ -102,10 +102,7 @@ func newColumnarScan(s *scan, kind *columnar.Format) (op.Operator, error) {
 			return nil, err
 		}
 	} else {
-		p.byPosition = kind.ByPosition(props)
-	}
-	for _, c := range s.spec.DataColumns {
-		p.names = append(p.names, strings.ToLower(c.Name))
+		p.matching = kind.Matching(props, p.names, lowerNames(s.spec.PartitionColumns))
 	}
 	for i := range s.spec.Columns {
 		p.all = append(p.all, i)
@@ -121,6 +118,13 @@ func newColumnarScan(s *scan, kind *columnar.Format) (op.Operator, error) {
 	}
 	p.addConditions()
 	return p, nil
+}
+
+func lowerNames(columns []*winnowpb.Field) (names []string) {
+	for _, c := range columns {
+		names = append(names, strings.ToLower(c.Name))
+	}
+	return names
 }
 
 // Close implements Operator.
@@ -458,7 +462,7 @@ func (p *columnarScan) openColumns(ctx context.Context, src columnar.Source, rng
 		return p.openListed(ctx, src, rng, p.byID)
 	}
 	f, err := p.footer(ctx, p.kind, src, rng)
-	if err == nil && (p.byPosition || f.Nameless()) {
+	if err == nil && p.matching.ByPosition(f) {
 		f = f.Named(p.names)
 	}
 	return f, err

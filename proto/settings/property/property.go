@@ -40,7 +40,7 @@ var (
 	// OfParquet lists the properties that apply to Parquet files.
 	OfParquet = settings.ListOf(ParquetCompression, ParquetTimestamp, ParquetByPosition)
 	// OfORC lists the properties that apply to ORC files.
-	OfORC = settings.ListOf(ORCByPosition)
+	OfORC = settings.ListOf(ORCByPosition, ORCRenames)
 	// OfSheets lists the properties that apply to the tables of the handlers that OfHandler names.
 	OfSheets = settings.ListOf(Headers, Formats, Period, XLSXSheet, XLSXHeaders, XLSXStart, XLSXTotals, Chart, CSVDelimiter, CSVMark,
 		SpreadsheetID, SpreadsheetName, Worksheet, SheetHeaders, Credentials)
@@ -144,7 +144,7 @@ var (
 		"a column", "nowhere")
 
 	DefaultedFormat = settings.Bool("winnow.default.format", "false", "set by winnow: the table is Parquet because that was the default format, not because its definition said so")
-	DroppedColumns  = settings.Text("winnow.dropped.columns", "", "note", "set by winnow: a comma-separated list of the dropped columns of a managed table whose values are still in its files")
+	DroppedColumns  = settings.Text("winnow.dropped.columns", "", "note", "set by winnow: a comma-separated list of dropped columns whose values are still in the files")
 	RenamedColumns  = settings.Text("winnow.renamed.columns", "", "note", "set by winnow: a comma-separated list of the columns for which RENAME COLUMN has set mapping.NAME")
 )
 
@@ -276,6 +276,10 @@ var (
 // ORCByPosition has the names of both Hive and Athena.
 var ORCByPosition = settings.WithOlderKey(settings.Bool("orc.force.positional.evolution", "false",
 	"match table columns to ORC columns by position instead of by name"), "orc.column.index.access")
+
+// ORCRenames applies only if ORCByPosition is not set.
+var ORCRenames = settings.Bool("orc.detect.renames", "false",
+	"match columns by position in the ORC files whose matching names all keep their positions; true in Glue")
 
 // The properties of spreadsheets. Those that begin with gdata are the names in Hive's old handler.
 var (
