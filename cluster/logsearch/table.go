@@ -118,7 +118,7 @@ func (t *Table) values() string {
 }
 
 func (t *Table) asText(x string) string {
-	if t.dialect.PlainTexts {
+	if t.dialect.IsAthena() {
 		return "cast(" + x + " as varchar)"
 	}
 	return "cast(" + x + " as string)"
@@ -127,8 +127,10 @@ func (t *Table) asText(x string) string {
 // Quote returns text as a string literal in the table's dialect, written so that variable substitution does not change it.
 func (t *Table) Quote(text string) string {
 	quote := ast.Quote
-	if t.dialect.PlainTexts {
+	if t.dialect.IsAthena() {
 		quote = ast.UnicodeText
+	} else if t.dialect.PlainTexts {
+		quote = ast.StandardText
 	}
 	parts := strings.Split(text, "${")
 	if len(parts) == 1 {

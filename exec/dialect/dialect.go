@@ -19,6 +19,7 @@ type Dialect struct {
 	// These fields control how a query is parsed.
 	QuotedNames    bool // "a" is a name, as `a` is; otherwise it is a string
 	PlainTexts     bool // in a string, two single quotes mean one and \ is literal; otherwise \ escapes, and two quotes end one string and begin the next
+	DoubledQuotes  bool // two single quotes mean one in DDL too, where \ escapes
 	Literals       bool // .5 is a number, x'6162' bytes and json '[1]' JSON
 	IntersectFirst bool // INTERSECT binds tighter than UNION and EXCEPT; else all bind alike, from the left
 	TrinoWords     bool // only the words that Trino reserves need quotes; else those that Hive reserves
@@ -46,8 +47,12 @@ type Dialect struct {
 // Hive is the default dialect.
 var Hive = Dialect{Name: "hive", Unnamed: "_c"}
 
-// standard is the Hive dialect with standard SQL quoting. It applies to sessions that enable such quoting and to views created in them.
-var standard = Dialect{Name: "hive standard", QuotedNames: true, Unnamed: "_c"}
+// These are the Hive dialect with standard SQL's quotes for names, and for names and strings. They apply to sessions
+// that enable such quoting and to views created in them.
+var (
+	standardNames  = Dialect{Name: "hive standard", QuotedNames: true, Unnamed: "_c"}
+	standardQuotes = Dialect{Name: "hive standard quotes", QuotedNames: true, PlainTexts: true, DoubledQuotes: true, Unnamed: "_c"}
+)
 
 // Athena reads queries as Trino does.
 var Athena = Dialect{
@@ -58,7 +63,7 @@ var Athena = Dialect{
 
 // Named returns the dialect called name. ok is false if there is none.
 func Named(name string) (Dialect, bool) {
-	for _, d := range []Dialect{Hive, standard, Athena} {
+	for _, d := range []Dialect{Hive, standardNames, standardQuotes, Athena} {
 		if strings.EqualFold(strings.TrimSpace(name), d.Name) {
 			return d, true
 		}
@@ -69,23 +74,33 @@ func Named(name string) (Dialect, bool) {
 // Of returns the dialect that the settings of a session select.
 func Of(values map[string]string) Dialect {
 	d, _ := Named(settings.Dialect.Get(values))
+	if d == Hive && settings.Quoting.Get(values) == "standard" {
+		return standardQuotes
+	}
 	if d == Hive && settings.QuotedIdentifiers.Get(values) == "standard" {
-		return standard
+		return standardNames
 	}
 	return d
 }
 
 // Settings returns the settings for which Of returns d.
 func (d Dialect) Settings() map[string]string {
-	if d.Name == standard.Name {
+	switch d.Name {
+	case standardQuotes.Name:
+		return map[string]string{settings.Quoting.Key: "standard"}
+	case standardNames.Name:
 		return map[string]string{settings.QuotedIdentifiers.Key: "standard"}
 	}
 	return map[string]string{settings.Dialect.Key: d.Name}
 }
 
+// IsAthena reports whether d is Athena, in any catalog and database.
+func (d Dialect) IsAthena() bool { return d.Name == Athena.Name }
+
 // Definitions returns the dialect that is used to parse DDL statements when the session's dialect is d.
 func (d Dialect) Definitions() Dialect {
-	if !d.PlainTexts {
+	if !d.IsAthena() {
+		d.PlainTexts = false // for delimiters such as '\t'
 		return d
 	}
 	h := Hive

@@ -131,6 +131,9 @@ func (b *binder) newCall(name string, args []expr.Expr, at diag.Span) (expr.Expr
 	if exact, again := meaning.NewCall(name, b.asDecimals(args), at); again == nil {
 		return exact, nil
 	}
+	if narrow, again := meaning.NewCall(name, narrowParams(args), at); again == nil {
+		return narrow, nil
+	}
 	return nil, err
 }
 

@@ -22,7 +22,7 @@ func (p *exprContext) param(e *ast.Param) (expr.Expr, error) {
 	case nil:
 	case *expr.Literal:
 		value := *x
-		value.Param = true
+		value.Param, value.At = true, e.Span()
 		if p.b.decimalParams[e] {
 			if number, ok := numberParam(&value); ok {
 				return number, nil
@@ -33,10 +33,27 @@ func (p *exprContext) param(e *ast.Param) (expr.Expr, error) {
 		return x, nil
 	}
 	unknown := expr.Null(datatype.Void)
+	unknown.At = e.Span()
 	if want := p.b.env.WantParam; want != nil {
 		unknown.OnCast = func(t arrow.DataType) { want(e.Index, t) }
 	}
 	return unknown, nil
+}
+
+// narrowParams returns args with each bigint parameter that fits as an int, which is the type of its literal. Most
+// clients send all integers as bigint.
+func narrowParams(args []expr.Expr) []expr.Expr {
+	narrow := slices.Clone(args)
+	for i, x := range args {
+		param, ok := x.(*expr.Literal)
+		if !ok || !param.Param || x.Type().ID() != arrow.INT64 || expr.IsNull(x) {
+			continue
+		}
+		if n := param.Value.(*array.Int64).Value(0); n == int64(int32(n)) {
+			narrow[i] = expr.Int(int32(n))
+		}
+	}
+	return narrow
 }
 
 // ParseStored parses the stored text of a view or a macro. It rejects ? placeholders, because they would take their values from the statement that uses

@@ -167,10 +167,10 @@ func (p *exprContext) like(e *ast.Like) (expr.Expr, error) {
 		}
 	}
 	m := build(e.Span())
-	if p.b.d.PlainTexts && e.Op != ast.OpRLike {
+	if p.b.d.IsAthena() && e.Op != ast.OpRLike {
 		x = p.b.padded(m, x)
 	}
-	isPlain := escape == nil && p.b.d.PlainTexts && e.Op != ast.OpRLike
+	isPlain := escape == nil && p.b.d.IsAthena() && e.Op != ast.OpRLike
 	if e.Quant != "" && e.Op == ast.OpLike && escape == nil && !isPlain { // of its own: a NULL among the patterns makes it NULL
 		like := m.Call("like"+string(e.Quant), append([]expr.Expr{x}, patterns...)...)
 		if e.Not {

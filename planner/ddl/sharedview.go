@@ -79,6 +79,7 @@ func (e *Env) rewriteShared(v *catalog.Table) error {
 	if v.View.Text, err = parse.Requote(d, changes.apply(v.View.Text, 0), quote); err != nil {
 		return err
 	}
+	d, _ = dialect.Named(v.View.Dialect)
 	d.Database = v.View.Database
 	if q, err = e.parseQuery(d, v.View.Text); err == nil { // a view that cannot be read must not replace a good one
 		_, _, err = e.sharedTables(v, q)

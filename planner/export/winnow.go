@@ -165,8 +165,21 @@ func (d *dump) use(database, language string) {
 		d.add("USE %s", ast.HiveName(database))
 	}
 	if language = cmp.Or(strings.ToLower(language), dialect.Hive.Name); language != d.dialect {
-		d.dialect = language
-		d.add("SET %s=%s", settings.Dialect.Key, language)
+		d.useDialect(language)
+	}
+}
+
+// useDialect changes the settings in which the named dialect differs from the current one.
+func (d *dump) useDialect(name string) {
+	from, _ := dialect.Named(d.dialect)
+	to, _ := dialect.Named(name)
+	d.dialect = name
+	for _, s := range []*settings.Declaration{
+		settings.Dialect.Declaration, settings.Quoting.Declaration, settings.QuotedIdentifiers.Declaration,
+	} {
+		if value := cmp.Or(to.Settings()[s.Key], s.Default); value != cmp.Or(from.Settings()[s.Key], s.Default) {
+			d.add("SET %s=%s", s.Key, value)
+		}
 	}
 }
 
@@ -299,7 +312,8 @@ func (d *dump) existing(database string) string {
 // layout returns the layout for a statement that contains a query. It quotes as the script's current dialect does.
 func (d *dump) layout() ast.Layout {
 	l := dumpLayout
-	l.Standard = d.dialect != dialect.Hive.Name
+	written, _ := dialect.Named(d.dialect)
+	l.Standard = written.PlainTexts
 	return l
 }
 

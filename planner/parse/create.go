@@ -131,7 +131,7 @@ func selfDescribed(t *ast.CreateTable) bool {
 // comment parses the string literal of a COMMENT clause. DDL uses Hive's string syntax in every dialect. In Athena's dialect, however, client tools
 // escape a quote in a comment by doubling it.
 func (p *parser) comment() string {
-	if !p.d.PlainTexts || p.peek().kind != kString {
+	if !p.d.IsAthena() || p.peek().kind != kString {
 		return p.str("a comment in quotes")
 	}
 	text := p.next().text

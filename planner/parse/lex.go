@@ -185,6 +185,9 @@ func (l *lexer) word(start, tkEnd int) bool {
 	}
 	word := lower(l.src[start:end])
 	l.inPattern = l.inPattern && word != "define"
+	if l.d.DoubledQuotes && word == "select" { // a query within DDL is read like any other
+		l.read = l.d
+	}
 	l.push(kWord, start, end, word)
 	l.out[len(l.out)-1].free = l.read.TrinoWords && ast.Reserved(word) && !bothReserve[word]
 	l.take(end, tkEnd)
@@ -314,6 +317,11 @@ func (l *lexer) str(start, tkEnd int) bool {
 		text = strings.ReplaceAll(text, "''", "'")
 	} else {
 		text = unescape(text)
+	}
+	if l.read.DoubledQuotes && len(l.out) > 0 {
+		if last := l.out[len(l.out)-1]; last.kind == kString && last.end == start {
+			text = "'" + text // the parser joins the two
+		}
 	}
 	l.push(kString, start, end, text)
 	l.out[len(l.out)-1].escapes = !l.read.PlainTexts

@@ -63,7 +63,7 @@ func (p *parser) refused() bool {
 			msg = r.why
 		}
 		e := p.failAt(span, diag.Unsupported, "%s", msg)
-		if e.Hint = r.hint; r.why == appendOnly && p.d.PlainTexts {
+		if e.Hint = r.hint; r.why == appendOnly && p.d.IsAthena() {
 			e.Hint = rewriteInAthena
 		}
 		return true

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -38,7 +39,8 @@ func Tokens(d dialect.Dialect, sql string) ([]Token, error) {
 	return out, nil
 }
 
-// Requote returns sql with each quoted name in the form that quote gives it. The names keep their case.
+// Requote returns sql with each quoted name in the form that quote gives it. The names keep their case. With
+// standard quoting in the Hive dialect, the strings get Hive's form.
 func Requote(d dialect.Dialect, sql string, quote func(name string) string) (string, error) {
 	all, err := lex(d, sql, false)
 	if err != nil {
@@ -50,6 +52,9 @@ func Requote(d dialect.Dialect, sql string, quote func(name string) string) (str
 		if t.kind == kQuoted {
 			mark := sql[t.start : t.start+1]
 			out.WriteString(sql[done:t.start] + quote(strings.ReplaceAll(sql[t.start+1:t.end-1], mark+mark, mark)))
+			done = t.end
+		} else if t.kind == kString && d.DoubledQuotes {
+			out.WriteString(sql[done:t.start] + ast.Quote(t.text))
 			done = t.end
 		}
 	}

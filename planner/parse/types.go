@@ -45,7 +45,7 @@ func (p *parser) typ() *ast.Type {
 			t.Params = parens(p, p.typeParam)
 		} else if t.Name == "varchar" { // without a length in other dialects
 			t.Name = "string"
-		} else if t.Name == "char" && p.d.PlainTexts {
+		} else if t.Name == "char" && p.d.IsAthena() {
 			t.Params = []int{1}
 		}
 	case "array", "map", "uniontype", "qdigest":

@@ -6,7 +6,7 @@ var All = ListOf(
 	DateFormatter, DefaultFormat, ManagedFormat, NullsLast, PartitionsSeparately, CompressOutput, DynamicPartitionMode, DynamicPartitions,
 	GroupByPosition, ExtendedBooleans, TimeZone, OrderByPosition, ResultCache, HiveTimeout, RemoveSubqueryOrder, HivePartitionFilter, StrictTimestamps, QuotedIdentifiers,
 	Recursive, OutputCodec, MaxExecutionTime, MaxRunTime, RecordDelimiter,
-	Cache, Dialect, Engine, AutoBilled, AutoBytes, ForceOverwrite, GeoDatabase, ExistingPartitions,
+	Cache, Dialect, Quoting, Engine, AutoBilled, AutoBytes, ForceOverwrite, GeoDatabase, ExistingPartitions,
 	MaxPartitions, MaxPlanNodes, MaxRecursion, RunTime, MaxScanBytes, OnBadFile, PartitionFilter, RulesOff, RunID, SplitBytes, Strict, Attempts,
 	InferTime, PruneNullTimes, FileBytes,
 	DecimalLiterals, DropMissing, QualifiedNames, CatalogName, Compatibility,
@@ -118,7 +118,9 @@ var (
 var (
 	Cache   = Bool("winnow.cache", "true", "use the caches of file statistics, columns, task outputs and query results; also a table property")
 	Dialect = Enum("winnow.dialect", "hive", []string{"hive", "athena"}, "the SQL dialect, which determines the rules for quoting, NULLs, functions and casts")
-	Engine  = Enum("winnow.engine", "local", []string{"local", "trino", "spark", "hive", "athena", "auto", "cluster"},
+	Quoting = Enum("winnow.quoting", "hive", []string{"hive", "standard"},
+		"the quotes of the Hive dialect: with standard, double quotes enclose a name, and strings follow standard SQL")
+	Engine = Enum("winnow.engine", "local", []string{"local", "trino", "spark", "hive", "athena", "auto", "cluster"},
 		"where queries run: in winnow (local, cluster), in another engine, or in another engine only if they scan more than winnow.engine.auto.bytes (auto)")
 	AutoBilled         = Bool("winnow.engine.auto.billed", "false", "allow winnow.engine=auto to choose an engine that charges by the bytes scanned")
 	AutoBytes          = Int("winnow.engine.auto.bytes", 100<<30, 0, Unbounded, "with winnow.engine=auto, the largest scan, in bytes of files, that winnow runs itself instead of offloading the query")

@@ -40,22 +40,3 @@ func splitRecord(rec arrow.Record) []arrow.Record {
 	defer second.Release()
 	return append(splitRecord(first), splitRecord(second)...)
 }
-
-// paramType returns the Arrow type that clients see for a parameter. Integers get the widest integer type, because JDBC lets a caller bind only values
-// of the declared type. Timestamps get the unit milliseconds, because JDBC writes milliseconds regardless of the declared unit.
-func paramType(t arrow.DataType) arrow.DataType {
-	switch {
-	case t == nil:
-		return datatype.String
-	case datatype.IsInteger(t):
-		return datatype.BigInt
-	case t.ID() == arrow.FLOAT32:
-		return datatype.Double
-	case datatype.IsNested(t):
-		return datatype.String
-	}
-	if c, ok := stdarrow.Type(t).(*arrow.TimestampType); ok {
-		return &arrow.TimestampType{Unit: arrow.Millisecond, TimeZone: c.TimeZone}
-	}
-	return stdarrow.Type(t)
-}

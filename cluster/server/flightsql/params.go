@@ -26,9 +26,10 @@ const maxParams = 10_000
 // rowCopies is how often rows exist at a time if they become part of a plan, a handle or a ticket.
 const rowCopies = 6
 
-// readParams reads all parameter rows that a client sends, and converts them to the types of exec/values/datatype. The argument want is the required number of
-// values per row. The result is nil if there are no rows.
-func readParams(ctx context.Context, r flight.MessageReader, want int) (arrow.Record, error) {
+// readParams reads all parameter rows that a client sends, and converts them to the types of exec/values/datatype. They are for the statement p.
+// The result is nil if there are no rows.
+func (ss *session) readParams(ctx context.Context, r flight.MessageReader, p *prepared) (arrow.Record, error) {
+	want := len(p.described.Params)
 	var all []arrow.Record
 	for {
 		rec, err := nextRows(r, budget.FromContext(ctx))
@@ -50,9 +51,9 @@ func readParams(ctx context.Context, r flight.MessageReader, want int) (arrow.Re
 	case 0:
 		return nil, nil
 	case 1:
-		return all[0], nil
+		return ss.receive(all[0], p.Expected)
 	}
-	return vec.ConcatRecords(memory.DefaultAllocator, all), nil
+	return ss.receive(vec.ConcatRecords(memory.DefaultAllocator, all), p.Expected)
 }
 
 // nextRows reads the next batch that a client sends, in the types of exec/values/datatype. It returns io.EOF after the last batch.

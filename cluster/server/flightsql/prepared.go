@@ -7,7 +7,6 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/flight"
 	"github.com/apache/arrow/go/v15/arrow/flight/flightsql"
-	"github.com/apache/arrow/go/v15/arrow/memory"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
@@ -16,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/statement/requests"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/exec/values/stdarrow"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/flightpb"
@@ -36,6 +36,8 @@ type statement struct {
 	ID     string `json:"i"`
 	SQL    string `json:"q"`
 	Params []byte `json:"p,omitempty"` // see encodeRecord
+
+	Expected []parameter `json:"e,omitempty"`
 }
 
 // maxPrepared is how many prepared statements a session may hold.
@@ -54,7 +56,7 @@ func (ss *session) prepare(ctx context.Context, st statement, params arrow.Recor
 	}
 	p := &prepared{statement: st, params: params}
 	if params == nil && wantsRaw(ctx) {
-		// winnow's own client needs no schema before it binds values, and some statements cannot be planned without them, such as lag(x, ?).
+		// winnow's own client needs no schema before it binds values.
 		p.described, err = ss.conn.PrepareUnplanned(ctx, st.SQL)
 	} else {
 		p.described, err = ss.conn.Prepare(ctx, st.SQL, values...)
@@ -130,7 +132,7 @@ func (ss *session) statement(ctx context.Context, h []byte) (*prepared, error) {
 
 // CreatePreparedStatement prepares a statement and plans it to determine its schema.
 func (s *server) CreatePreparedStatement(ctx context.Context, req flightsql.ActionCreatePreparedStatementRequest) (res flightsql.ActionCreatePreparedStatementResult, err error) {
-	st := statement{ID: handle(), SQL: req.GetQuery()}
+	st := statement{ID: handle(), SQL: s.session(ctx).requote(ctx, req.GetQuery())}
 	p, err := s.session(ctx).prepare(ctx, st, nil)
 	if err != nil {
 		return res, err
@@ -138,17 +140,16 @@ func (s *server) CreatePreparedStatement(ctx context.Context, req flightsql.Acti
 	if len(p.described.Params) > maxParams {
 		return res, wire.Status(diag.Errorf(diag.Limit, "a statement can have at most %d parameters", maxParams))
 	}
-	if res.Handle, err = json.Marshal(st); err != nil {
+	res.ParameterSchema, p.Expected = driverOf(ctx).declareAll(p.described)
+	if res.Handle, err = json.Marshal(p.statement); err != nil {
 		return res, wire.Status(err)
 	}
 	if len(p.described.Schema.Fields()) > 0 {
 		res.DatasetSchema = clientSchema(p.described.Schema, wantsRaw(ctx))
+	} else if p.described.Unplanned != nil && !p.described.Acts {
+		// JDBC would run a statement without columns as an update.
+		res.DatasetSchema = arrow.NewSchema([]arrow.Field{{Name: "unknown", Type: datatype.String, Nullable: true}}, nil)
 	}
-	fields := make([]arrow.Field, len(p.described.Params))
-	for i, t := range p.described.Params {
-		fields[i] = arrow.Field{Name: "?", Type: paramType(t), Nullable: true}
-	}
-	res.ParameterSchema = arrow.NewSchema(fields, nil)
 	return res, nil
 }
 
@@ -181,7 +182,7 @@ func (s *server) GetSchemaPreparedStatement(ctx context.Context, q flightsql.Pre
 	if err != nil {
 		return nil, err
 	}
-	return &flight.SchemaResult{Schema: flight.SerializeSchema(clientSchema(p.described.Schema, wantsRaw(ctx)), memory.DefaultAllocator)}, nil
+	return schemaOf(ctx, p.SQL, p.described)
 }
 
 // DoGetPreparedStatement runs a prepared statement with the most recently bound parameters. It serves clients that use the prepared statement's command
@@ -209,7 +210,7 @@ func (s *server) DoPutPreparedStatementQuery(ctx context.Context, q flightsql.Pr
 	}
 	ctx, done := s.coord.Tracker.WithBudget(ctx)
 	defer done()
-	params, err := readParams(ctx, r, len(p.described.Params))
+	params, err := ss.readParams(ctx, r, p)
 	if err != nil {
 		return wire.Status(err)
 	}
@@ -243,7 +244,7 @@ func (s *server) DoPutPreparedStatementUpdate(ctx context.Context, q flightsql.P
 	}
 	ctx, done := s.coord.Tracker.WithBudget(ctx)
 	defer done()
-	params, err := readParams(ctx, r, len(p.described.Params))
+	params, err := ss.readParams(ctx, r, p)
 	if err != nil {
 		return 0, wire.Status(err)
 	}

@@ -195,7 +195,7 @@ func TestPrepared(t *testing.T) {
 		{"select ? as n, ? as s", "utf8 utf8", `[{"0":7,"1":"z"}]`, "7|z\n"},
 		{"select a from t where f < ? and b <> ? order by a", "float64 utf8", `[{"0":9,"1":"q"}]`, "1\n2\n"},
 		{"select b from t order by a limit ?", "int64", `[{"0":1}]`, "x\n"},
-		{"select 1 where timestamp '2024-01-02' = ?", "timestamp[ms]", `[{"2":null}]`, ""},
+		{"select 1 where timestamp '2024-01-02' = ?", "timestamp[us]", `[{"2":null}]`, ""},
 		{"select ?", "utf8", `[{"2":null}]`, "(null)\n"},
 	} {
 		p, err := c.Prepare(ctx, tt.sql)

@@ -31,11 +31,12 @@ func wantsRaw(ctx context.Context) bool {
 // GetFlightInfoStatement runs a statement with side effects immediately. For a query it only returns a ticket, and the query runs when the client calls
 // DoGet.
 func (s *server) GetFlightInfoStatement(ctx context.Context, q flightsql.StatementQuery, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
-	p, err := s.session(ctx).conn.Prepare(ctx, q.GetQuery())
+	sql := s.session(ctx).requote(ctx, q.GetQuery())
+	p, err := s.session(ctx).conn.Prepare(ctx, sql)
 	if err != nil {
-		return nil, statusError(err, q.GetQuery())
+		return nil, statusError(err, sql)
 	}
-	return s.execute(ctx, desc, q.GetQuery(), p, nil)
+	return s.execute(ctx, desc, sql, p, nil)
 }
 
 // execute implements GetFlightInfo for the statement sql, whose prepared form is p. The argument params holds the parameter rows and may be nil.
@@ -79,9 +80,18 @@ func (s *server) execute(ctx context.Context, desc *flight.FlightDescriptor, sql
 
 // GetSchemaStatement returns the result schema of a statement without running it.
 func (s *server) GetSchemaStatement(ctx context.Context, q flightsql.StatementQuery, _ *flight.FlightDescriptor) (*flight.SchemaResult, error) {
-	p, err := s.session(ctx).conn.Prepare(ctx, q.GetQuery())
+	sql := s.session(ctx).requote(ctx, q.GetQuery())
+	p, err := s.session(ctx).conn.Prepare(ctx, sql)
 	if err != nil {
-		return nil, statusError(err, q.GetQuery())
+		return nil, statusError(err, sql)
+	}
+	return schemaOf(ctx, sql, p)
+}
+
+// schemaOf implements GetSchema for the statement sql, whose prepared form is p.
+func schemaOf(ctx context.Context, sql string, p coord.Prepared) (*flight.SchemaResult, error) {
+	if p.Unplanned != nil {
+		return nil, statusError(p.Unplanned, sql)
 	}
 	return &flight.SchemaResult{Schema: flight.SerializeSchema(clientSchema(p.Schema, wantsRaw(ctx)), memory.DefaultAllocator)}, nil
 }
@@ -359,7 +369,8 @@ func (o *outcome) add(rec arrow.Record) error {
 
 // DoPutCommandStatementUpdate runs a statement that returns no rows.
 func (s *server) DoPutCommandStatementUpdate(ctx context.Context, u flightsql.StatementUpdate) (int64, error) {
-	return s.session(ctx).update(ctx, u.GetQuery(), nil)
+	ss := s.session(ctx)
+	return ss.update(ctx, ss.requote(ctx, u.GetQuery()), nil)
 }
 
 // update runs a statement to its end and returns how many rows it has written.

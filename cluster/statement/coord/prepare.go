@@ -23,6 +23,10 @@ type Prepared struct {
 	Schema *arrow.Schema
 	// Params has the type of each ?, or nil where the statement does not determine it.
 	Params []arrow.DataType
+	// Uses has the use of each ?.
+	Uses []bind.ParamUse
+	// Unplanned is the error for which Schema is unknown until the parameters have values, or nil.
+	Unplanned error
 	// Acts is true if the statement does more than return rows. It runs when a client executes it, even if the client fetches no rows.
 	Acts bool
 }
@@ -37,20 +41,48 @@ func (n *Conn) Prepare(ctx context.Context, sql string, values ...expr.Expr) (Pr
 	ctx, done := n.coord.Tracker.WithBudget(ctx)
 	defer done()
 	p, err := n.prepare(ctx, text, st, values)
+	if awaitsValues := len(values) < len(p.Params); awaitsValues && bind.MayDependOnValues(err) {
+		_, isQuery := st.(*ast.Query)
+		p.Unplanned, p.Acts = diag.WithoutSecrets(n.Session.Secrets(text), err), !isQuery
+		return p, nil
+	}
 	if err != nil { // the statement will not run, but the history shows the error
-		err = n.Refuse(ctx, text, err)
+		err = n.Refuse(ctx, text, bind.NameParams(err, st, values))
 	}
 	return p, err
 }
 
 // prepare is like Prepare, but takes a parsed statement.
 func (n *Conn) prepare(ctx context.Context, text string, st ast.Statement, values []expr.Expr) (Prepared, error) {
-	p := Prepared{Schema: arrow.NewSchema(nil, nil), Params: make([]arrow.DataType, ast.CountParams(st))}
-	if len(values) == 0 {
-		values = make([]expr.Expr, len(p.Params))
+	p := unplanned(st)
+	if len(values) > 0 {
+		err := n.describe(ctx, text, st, values, &p)
+		return p, err
 	}
-	err := n.describe(ctx, text, st, values, &p)
+	err := bind.WithSamples(st, func(samples []expr.Expr) error {
+		p = unplanned(st)
+		for i, sample := range samples {
+			if sample != nil {
+				p.Params[i], p.Uses[i] = sample.Type(), bind.Chosen
+			}
+		}
+		return n.describe(ctx, text, st, samples, &p)
+	})
 	return p, err
+}
+
+// TryPrepare returns the error of preparing a parsed statement, and does not add it to the history.
+func (n *Conn) TryPrepare(ctx context.Context, text string, st ast.Statement) error {
+	ctx, done := n.coord.Tracker.WithBudget(ctx)
+	defer done()
+	_, err := n.prepare(ctx, text, st, nil)
+	return err
+}
+
+// unplanned returns what the syntax of st tells about it.
+func unplanned(st ast.Statement) Prepared {
+	uses := bind.ParamUses(st)
+	return Prepared{Schema: arrow.NewSchema(nil, nil), Params: make([]arrow.DataType, len(uses)), Uses: uses, Acts: true}
 }
 
 // PrepareUnplanned is like Prepare, but determines only the number of parameters. It does nothing but parse sql, so it assumes that the statement has
@@ -60,7 +92,7 @@ func (n *Conn) PrepareUnplanned(ctx context.Context, sql string) (Prepared, erro
 	if err != nil {
 		return Prepared{}, err
 	}
-	return Prepared{Schema: arrow.NewSchema(nil, nil), Params: make([]arrow.DataType, ast.CountParams(st)), Acts: true}, nil
+	return unplanned(st), nil
 }
 
 // refuseStoredParams returns an error if st would store a ? placeholder in a definition, such as a view. The placeholder would wrongly take its value
@@ -78,7 +110,6 @@ func refuseStoredParams(st ast.Statement) error {
 
 // describe fills p with the description of st.
 func (n *Conn) describe(ctx context.Context, text string, st ast.Statement, values []expr.Expr, p *Prepared) error {
-	p.Acts = true
 	switch st := st.(type) {
 	case *ast.Query, *ast.Insert, *ast.MultiInsert:
 		s := n.newStatement(nil, values)

@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/statement/tracker"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -22,7 +23,8 @@ func (n *Conn) Query(ctx context.Context, sql string, params ...expr.Expr) (res 
 	if err != nil {
 		return nil, err
 	}
-	return n.Run(ctx, text, st, params...)
+	res, err = n.Run(ctx, text, st, params...)
+	return res, bind.NameParams(err, st, params)
 }
 
 // Parse performs the first half of Query, for front ends that inspect a statement before running it. It returns the SQL text with its variables
