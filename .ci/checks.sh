@@ -74,6 +74,7 @@ check restored_catalog "$bin" 'fault restored_catalog' 'a catalog that is restor
 
 stage background
 check packages "$bin program:rpm2cpio program:cpio program:man" 'integration packages' 'the release packages install and run'
+check python_wheel "$bin venv:lint" 'integration python_wheel "$(venv lint)/mypy"' 'the Python package, in a new virtual environment'
 check site 'venv:site program:chromium' '"$(venv site)/python" .ci/integration/manual_site.py' "the manual's site builds, and its search finds pages"
 check embedding '' .ci/integration/embedding.sh 'the program of docs/go.md, in a module that gets winnow from a git URL'
 check arm64_kernels program:qemu-aarch64 arm64_kernels "the NEON kernels against the portable code, on emulated arm64"
@@ -110,6 +111,7 @@ check shared_folders "$bin venv:lake" 'use_venv lake; integration shared_folders
 check sqlfuzz "$bin venv:peers" 'use_venv peers; integration sqlfuzz --seconds "$(amount 20 60)"' 'random queries, compared with DuckDB and with their variants'
 check iceberg_histories "$bin venv:lake" 'use_venv lake; integration iceberg_histories' 'Iceberg tables with random histories, compared with pyiceberg'
 check trino_clients "$java jars:trino-clients clients:trino" 'integration trino_clients' 'the clients of Trino and Presto'
+check trino_drivers "$bin" 'integration trino_drivers' "Trino's drivers for Go and Node"
 check workbooks "$bin clients:base program:soffice program:pdftoppm" 'use_clients; integration workbooks' 'workbooks stay intact in openpyxl and LibreOffice'
 check flight_jdbc "$java jars:flight-jdbc" 'integration flight_jdbc' 'the Flight SQL JDBC driver'
 check python_clients "$bin program:curl clients:examples" 'integration python_clients' 'the examples of docs/clients.md'

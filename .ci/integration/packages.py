@@ -122,6 +122,10 @@ def main() -> int:
         installed = install_as_documented(built, work / "home")
         result = output(installed, *query)
         check("the commands of docs/install.md install the archive", result == want, result)
+        output(sys.executable, "-m", "venv", work / "venv")
+        output(work / "venv/bin/pip", "install", "--no-deps", "--no-index", next(built.glob("*.whl")))
+        result = output(work / "venv/bin/winnow", *query)
+        check("pip installs the wheel", result == want, result)
         for source, binary in (("archive", installed), ("git URL", install_from_git(work / "source"))):
             difference = tutorial.follow(binary, work / f"reader of {source}")
             check(f"{source}: the tutorial works as written", not difference, difference)

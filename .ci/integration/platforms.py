@@ -82,11 +82,11 @@ def main() -> int:
         built, again = work / "built", work / "again"
         package(built, "arm64", "darwin/amd64", "darwin/arm64", "manual")
         sums = (built / "SHA256SUMS").read_text().splitlines()
-        files = [f"{hashlib.sha256(file.read_bytes()).hexdigest()}  {file.name}" for file in built.glob("winnow_*") if file.is_file()]
+        files = [f"{hashlib.sha256(file.read_bytes()).hexdigest()}  {file.name}" for file in built.glob("winnow*") if file.is_file()]
         check(f"SHA256SUMS lists all {len(files)} files", sorted(sums) == sorted(files), sums)
         package(again, "darwin/arm64", "manual")
         second = (again / "SHA256SUMS").read_text().splitlines()
-        check("a second build has the same bytes", len(second) == 3 and set(second) <= set(sums), second)
+        check("a second build has the same bytes", len(second) == 4 and set(second) <= set(sums), second)
 
         for arch in MACH_O_CPUS:
             check_macos(unpack(built, f"darwin_{arch}", work), arch)

@@ -30,7 +30,7 @@ script_style() {
   PATH=$(venv lint):$PATH
   git grep --untracked -lE '^(#!.*[ /](ba)?sh$|# shellcheck shell=bash)' -- .ci '*.sh' | xargs shellcheck
   "$(tool actionlint)" .github/workflows/*.yml
-  ruff check --no-cache .ci
+  ruff check --no-cache .ci cmd/python cmd/python/winnow
   (cd .ci/integration && mypy --config-file ../mypy.ini --cache-dir "$scratch" . ../lib ../mkdocs)
   (cd .ci/bench && mypy --config-file ../mypy.ini --cache-dir "$scratch" coordinator.py critical.py formats.py shape*.py peers/{format,shape}*.py)
 }

@@ -130,7 +130,7 @@ func rootCommand() *cobra.Command {
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return &usageError{err} })
 	root.AddCommand(sqlCommand(), hiveCommand(), grepCommand(), tailCommand(), inferCommand(), doctorCommand(), exportCommand(), serveCommand(), uiCommand(), checkCommand(), nodesCommand(), demoCommand(), reportCommand(), userCommand(), keyCommand(), vacuumCommand(), backupCommand(), restoreCommand(), versionCommand())
 	root.AddCommand(cachecmd.Command(func(err error) error { return &usageError{err} }))
-	root.AddCommand(manCommand(root))
+	root.AddCommand(manCommand(root), privateCommand())
 	root.SetHelpCommand(helpCommand(root))
 	return root
 }
@@ -142,7 +142,9 @@ func noCommand(cmd *cobra.Command, args []string) error {
 	}
 	var names []string
 	for _, c := range cmd.Commands() {
-		names = append(names, c.Name())
+		if !c.Hidden {
+			names = append(names, c.Name())
+		}
 	}
 	hint := diag.DidYouMean(args[0], names)
 	if hint == "" {

@@ -52,7 +52,11 @@ func (f *extensions) DoAction(cmd *flight.Action, stream flight.FlightService_Do
 		}
 		return sendProto(stream, ss.setOptions(stream.Context(), &req))
 	case "GetSessionOptions":
-		return sendProto(stream, ss.options())
+		options := ss.options()
+		if err := ss.labelled.addTo(stream.Context(), options); err != nil {
+			return status.Error(codes.Internal, err.Error())
+		}
+		return sendProto(stream, options)
 	case "CloseSession":
 		stream.Context().Value(callKey{}).(*call).headersSent = true
 		f.server.close(ss)

@@ -40,6 +40,8 @@ type session struct {
 	conn  *coord.Conn
 	end   *time.Timer // nil if it ends with its connection
 
+	labelled labelledWarnings
+
 	mu          sync.Mutex
 	token       token // as last sent to the client
 	prepared    map[string]*prepared

@@ -193,6 +193,7 @@ func (a *queryRows) run(ctx context.Context) (err error) {
 func (a *queryRows) read(ctx context.Context) (arrow.Record, error) {
 	for {
 		rec, err := a.res.Next(ctx)
+		a.ss.labelled.update(ctx, a.res) // before the client has the rows, since it may not read to the end
 		if !errors.Is(err, io.EOF) || a.params == nil || a.next >= a.params.NumRows() {
 			return rec, err
 		}
