@@ -18,10 +18,11 @@ import (
 func privateCommand() *cobra.Command {
 	var f engineflags.Flags
 	cmd := &cobra.Command{
-		Use:    "serve-private",
-		Short:  "serve Flight SQL to the parent process",
-		Hidden: true,
-		Args:   noArgs,
+		Use:     "serve-private",
+		Short:   "serve Flight SQL to the parent process",
+		Hidden:  true,
+		Args:    noArgs,
+		PreRunE: configureEngine(&f),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			cfg, err := f.Resolve()
 			if err != nil {

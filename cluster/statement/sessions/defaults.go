@@ -16,7 +16,7 @@ import (
 var recorded = settings.ListOf(
 	settings.Dialect, settings.Compatibility, settings.Engine, settings.DecimalLiterals, settings.QuotedIdentifiers,
 	settings.DateFormatter, settings.NullsLast, settings.GroupByPosition, settings.OrderByPosition,
-	settings.ExistingPartitions,
+	settings.ExistingPartitions, settings.Quoting,
 )
 
 // effective returns the settings over the defaults. The caller holds s.mu, and does not change the result.
@@ -42,10 +42,10 @@ func IdleDefault(key string) string {
 	}
 	isAsLong := func(near string) bool { return max(len(near)-len(key), len(key)-len(near)) <= 2 }
 	misspelt := slices.ContainsFunc(diag.Nearest(key, settings.All.Keys()), isAsLong)
-	if misspelt || strings.HasPrefix(key, "fs.s3") {
+	if misspelt || IsSetting(key) || settings.Own(key) || strings.HasPrefix(key, "fs.s3") {
 		return ""
 	}
-	return settings.Unheeded(key)
+	return cmp.Or(settings.Unheeded(key), key+" is no setting, and has no effect as a default")
 }
 
 // CheckDefaults is CheckDefault for all values, and also checks that they fit together.
