@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/winnowdb/winnow/exec/prune/zonemap"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -33,6 +34,7 @@ type FileList struct {
 	Files       []Object
 	Rows        int64 // in Files, including deleted ones
 	DeleteFiles int   // that apply to Files
+	Warnings    warning.List
 
 	TotalFiles                int // before pruning; -1: not known
 	Manifests, TotalManifests int // those that were read, and all

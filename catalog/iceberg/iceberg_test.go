@@ -52,7 +52,17 @@ func (w *Writer) planned() (string, error) {
 		for _, d := range f.Listed.Deletes {
 			f.Path += "-" + d.Path
 		}
+		for _, b := range f.Listed.EqualityDeletes {
+			for _, d := range b.Files {
+				if d.Sequence > f.Listed.Sequence {
+					f.Path += "-" + d.Path
+				}
+			}
+		}
 		words = append(words, f.Path)
+	}
+	for _, doubt := range list.Warnings {
+		words = append(words, doubt.Text)
 	}
 	return strings.Join(words, " "), nil
 }
@@ -77,6 +87,36 @@ func TestWhichDeletesApply(t *testing.T) {
 	w.expect("a-partition b-partition-range c-one later together-partition")
 }
 
+func TestVectorReplacesPositionDeletes(t *testing.T) {
+	w := onDisk(t)
+	w.Commit(File{Path: "a"}, File{Path: "b"})
+	vector := File{Path: "vector", Content: positionDeletes, Format: "PUFFIN", VectorOf: "a"}
+	w.Commit(File{Path: "old", Content: positionDeletes}, vector)
+	w.expect("a-vector b-old")
+	w.Commit(vector)
+	if _, err := w.planned(); diag.KindOf(err) != diag.BadFile {
+		t.Errorf("with two vectors: %v", err)
+	}
+}
+
+func TestScopeOfEqualityDeletes(t *testing.T) {
+	for _, c := range []struct {
+		partition Record
+		want      string
+	}{
+		{Record{"source-id": 1, "transform": "truncate[10]"}, "a-keys b together"},
+		{Record{"source-ids": []int{1, 2}, "transform": "bucket[20]"}, "a-keys b together"},
+		{Record{"source-id": 9, "transform": "identity"}, "a-keys b together"},
+		{Record{"source-id": 1, "transform": "void"}, "a-keys b-keys together"},
+	} {
+		w := onDisk(t)
+		w.Change = Record{"partition-specs": []Record{{"fields": []Record{c.partition}}}}
+		w.Commit(File{Path: "a"}, File{Path: "b", Tens: 10}, File{Path: "together", Sequence: int64(2)})
+		w.Commit(File{Path: "keys", Content: equalityDeletes, Key: []int32{2}})
+		w.expect(c.want)
+	}
+}
+
 func TestFirstFormatWithoutList(t *testing.T) {
 	w := onDisk(t)
 	w.Change = Record{
@@ -92,18 +132,21 @@ func TestRefusals(t *testing.T) {
 	column := func(c Record) Record {
 		return Record{"schemas": []Record{{"fields": []Record{{"id": 1, "name": "id", "type": "long"}, c}}}}
 	}
+	list := Record{"type": "list", "element-id": 3, "element": "int"}
 	for want, c := range map[string]struct {
 		change Record
 		file   File
 	}{
-		"equality deletes": {file: File{Content: equalityDeletes}},
-		"deletion vectors": {file: File{Content: positionDeletes, Format: "PUFFIN"}},
-		"in Avro":          {file: File{Format: "AVRO"}},
-		"format version 3": {change: Record{"format-version": 3}},
-		"encryption":       {change: Record{"properties": Record{"encryption.key-id": "k"}}},
-		"only in case":     {change: Schema("ID")},
-		"the type variant": {change: column(Record{"id": 2, "name": "v", "type": "variant"})},
-		"default values":   {change: column(Record{"id": 2, "name": "v", "type": "int", "initial-default": 0})},
+		"describes (ID 9)":  {file: File{Content: equalityDeletes, Key: []int32{9}}},
+		"column v.element":  {column(Record{"id": 2, "name": "v", "type": list}), File{Content: equalityDeletes, Key: []int32{3}}},
+		"has encryption":    {change: Record{"snapshots": []Record{{"snapshot-id": 1, "manifest-list": "l", "key-id": "k"}}}},
+		"the type geometry": {change: column(Record{"id": 2, "name": "v", "type": "geometry(srid:4326)"})},
+		"in Avro":           {file: File{Format: "AVRO"}},
+		"format version 4":  {change: Record{"format-version": 4}},
+		"encryption":        {change: Record{"properties": Record{"encryption.key-id": "k"}}},
+		"only in case":      {change: Schema("ID")},
+		"the type variant":  {change: column(Record{"id": 2, "name": "v", "type": "variant"})},
+		"default value [1]": {change: column(Record{"id": 2, "name": "v", "type": list, "initial-default": []int{1}})},
 	} {
 		w := onDisk(t)
 		w.Change, c.file.Path = c.change, "f"
@@ -126,7 +169,9 @@ func TestCutAndMissingFiles(t *testing.T) {
 				continue
 			}
 			w.Put(path, whole[:n])
-			if got, err := w.planned(); diag.KindOf(err) != diag.BadFile || !strings.Contains(err.Error(), path) {
+			got, err := w.planned()
+			failed := diag.KindOf(err) == diag.BadFile && strings.Contains(err.Error(), path)
+			if warned := strings.HasPrefix(got, "a b either the manifest list "+path); !failed && !warned {
 				t.Fatalf("%d bytes of %s: %q, %v", n, name, got, err)
 			}
 		}
@@ -285,7 +330,7 @@ func FuzzMetadata(f *testing.F) {
 		for _, of := range wanted(p, manifests) {
 			_ = m.parseManifest(of, entries, nil, func(batch []*entry) error {
 				for _, e := range wanted(p, batch) {
-					if dataFileOf(e, "").Size <= 0 || deleteFileOf(e, "").Rows < 0 {
+					if d, _ := m.deleteFileOf(e, ""); dataFileOf(e, "", nil).Size <= 0 || d.Rows < 0 {
 						t.Errorf("accepted %+v", e.File)
 					}
 				}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"strconv"
 
 	"github.com/twmb/avro"
@@ -78,10 +79,16 @@ type entry struct {
 		Upper      boundsByID     `avro:"upper_bounds"`
 		Key        []byte         `avro:"key_metadata"`
 		Referenced string         `avro:"referenced_data_file"`
+
+		EqualityIDs  []int32 `avro:"equality_ids"`
+		VectorOffset int64   `avro:"content_offset"`
+		VectorSize   int64   `avro:"content_size_in_bytes"`
 	} `avro:"data_file"`
 
 	manifest *manifest
-	tuple    []value // nil for transforms without a source
+	tuple    []value // as Avro has them, for transforms without a source
+	// lostPartition says that the manifest was written without the values of a dropped field.
+	lostPartition bool
 }
 
 // sequence returns the data sequence number. A new entry inherits it, because it is not known before the commit.
@@ -122,7 +129,10 @@ func (all boundsByID) of(id int32) []byte {
 // openAvro returns a reader that skips unknown fields, and gives the stored values of logical types.
 func openAvro(data []byte, memory *budget.Budget) (*ocf.Reader, error) {
 	options := []avro.SchemaOpt{avro.WithLaxNames(nil)}
-	for _, name := range []string{"date", "time-micros", "timestamp-micros", "local-timestamp-micros", "decimal", "uuid"} {
+	for _, name := range []string{
+		"date", "time-micros", "timestamp-micros", "local-timestamp-micros", "timestamp-nanos", "local-timestamp-nanos",
+		"decimal", "uuid",
+	} {
 		options = append(options, avro.CustomType{LogicalType: name})
 	}
 	limit := blockLimit(data)
@@ -196,13 +206,22 @@ func (m *Metadata) findSpec(of *manifest) error {
 	return nil
 }
 
-// checkComplete detects a manifest list that was cut between two blocks, which is still a valid Avro file.
+// doubt is the error for a file that has been parsed, but may be incomplete.
+type doubt struct{ error }
+
+// checkComplete looks for a manifest list that was cut between two blocks, which is still a valid Avro file. Only the
+// totals of the summary can show that, and some writers get those wrong.
 func (s *snapshot) checkComplete(list []*manifest) error {
 	listed := countFiles(list)
-	if listed < 0 {
+	err := checkCount(listed, int(s.Summary.DataFiles+s.Summary.DeleteFiles))
+	mayBeEmpty := s.Summary.Operation == "delete" || s.Summary.Operation == "overwrite"
+	switch {
+	case listed < 0 || err == nil:
 		return nil
+	case len(list) == 0 && !mayBeEmpty:
+		return err
 	}
-	return checkCount(listed, int(s.Summary.DataFiles+s.Summary.DeleteFiles))
+	return doubt{err}
 }
 
 func checkCount(listed, expected int) error {
@@ -229,7 +248,7 @@ func (m *Metadata) parseManifest(of *manifest, data []byte, memory *budget.Budge
 			return err
 		}
 	}
-	names, err := of.tupleNames(r.Schema())
+	tuple, err := of.tupleFields(r.Schema())
 	if err != nil {
 		return err
 	}
@@ -244,7 +263,7 @@ func (m *Metadata) parseManifest(of *manifest, data []byte, memory *budget.Budge
 		case e.Status == removed:
 			continue
 		}
-		if err := cmp.Or(e.check(), e.setTuple(names)); err != nil {
+		if err := cmp.Or(e.check(), e.setTuple(tuple)); err != nil {
 			return err
 		}
 		listed++
@@ -265,18 +284,16 @@ func (m *manifest) checkComplete(listed, size int) error {
 	return checkCount(listed, expected)
 }
 
-// tupleNames returns the Avro names of the partition values, which writers derive from the spec in different ways.
-func (m *manifest) tupleNames(schema *avro.Schema) (names []string, err error) {
+// tupleFields returns the Avro fields of the partition values, whose names writers derive in different ways.
+func (m *manifest) tupleFields(schema *avro.Schema) ([]avro.SchemaField, error) {
 	if len(m.transforms) == 0 {
 		return nil, nil
 	}
-	for _, f := range fieldsOf(fieldsOf(schema.Root().Fields, "data_file"), "partition") {
-		names = append(names, f.Name)
+	fields := fieldsOf(fieldsOf(schema.Root().Fields, "data_file"), "partition")
+	if len(fields) != len(m.transforms) {
+		return nil, fmt.Errorf("it has %d partition fields, but its spec has %d", len(fields), len(m.transforms))
 	}
-	if len(names) != len(m.transforms) {
-		return nil, fmt.Errorf("it has %d partition fields, but its spec has %d", len(names), len(m.transforms))
-	}
-	return names, nil
+	return fields, nil
 }
 
 func fieldsOf(fields []avro.SchemaField, record string) []avro.SchemaField {
@@ -291,12 +308,17 @@ func fieldsOf(fields []avro.SchemaField, record string) []avro.SchemaField {
 func (e *entry) check() error {
 	f := &e.File
 	described := f.Path != "" && f.Size > 0 && f.Rows >= 0 && e.Status >= 0 && e.Status < removed
+	locatesVector := f.Referenced != "" && f.VectorOffset >= 0 && f.VectorSize > 0 && f.VectorSize <= f.Size-f.VectorOffset
 	switch {
 	case !described:
 		return errors.New("a record does not describe a file")
-	case f.Content == equalityDeletes:
-		return unsupported("equality deletes")
-	case f.Content != e.manifest.Content:
+	case f.Content > equalityDeletes:
+		return unsupported("files with the content type %d", f.Content)
+	case f.Content == equalityDeletes && len(f.EqualityIDs) == 0:
+		return fmt.Errorf("the equality deletes %s have no columns", f.Path)
+	case e.isVector() && (!locatesVector || f.VectorSize > math.MaxInt32):
+		return fmt.Errorf("a deletion vector lacks its data file, or its place in %s", f.Path)
+	case min(f.Content, positionDeletes) != e.manifest.Content:
 		return fmt.Errorf("the content of %s differs from that of the manifest", f.Path)
 	case len(f.Key) > 0:
 		return unsupported("encryption")
@@ -304,15 +326,20 @@ func (e *entry) check() error {
 	return nil
 }
 
-func (e *entry) setTuple(names []string) error {
-	e.tuple = make([]value, len(names))
+func (e *entry) setTuple(fields []avro.SchemaField) error {
+	e.tuple = make([]value, len(fields))
 	for i, t := range e.spec() {
-		stored := e.File.Partition[names[i]]
-		if stored == nil || t.source == nil {
-			continue
+		stored := e.File.Partition[fields[i].Name]
+		e.tuple[i] = stored
+		if t.source != nil {
+			e.tuple[i] = t.result.fromAvro(stored)
 		}
-		if e.tuple[i] = t.result.fromAvro(stored); e.tuple[i] == nil {
-			return fmt.Errorf("the partition value %s of %s has the wrong type", names[i], e.File.Path)
+		misfit := stored != nil && e.tuple[i] == nil
+		if misfit && !t.source.dropped {
+			return fmt.Errorf("the partition value %s of %s has the wrong type", fields[i].Name, e.File.Path)
+		}
+		if hasNoType := fields[i].Type.Type == "null" && t.name != void; misfit || hasNoType {
+			e.lostPartition = true
 		}
 	}
 	return nil

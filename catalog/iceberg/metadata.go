@@ -1,5 +1,5 @@
-// Package iceberg reads the metadata of Apache Iceberg tables, in the format versions 1 and 2. It tells which columns
-// a table has, which data files a query must read, and which position deletes apply to each. It opens no data files
+// Package iceberg reads the metadata of Apache Iceberg tables, in the format versions 1 to 3. It tells which columns
+// a table has, which data files a query must read, and which deletes apply to each. It opens no data files
 // and writes nothing.
 //
 // Read Metadata first, then version.Files.
@@ -7,6 +7,7 @@ package iceberg
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"context"
 	"encoding/json"
@@ -31,6 +32,9 @@ type Metadata struct {
 	uuid        string
 	location    string
 	fields      []*field
+	byID        fieldsByID   // of the current schema
+	schemas     []schemaJSON // oldest first
+	avroDeletes bool         // writers are told to use that format
 	specs       map[int32]spec
 	defaultSpec int32
 	nameMapping []*winnowpb.MappedName
@@ -63,6 +67,8 @@ type metadataFile struct {
 	Properties struct {
 		NameMapping   string `json:"schema.name-mapping.default"`
 		EncryptionKey string `json:"encryption.key-id"`
+		Format        string `json:"write.format.default"`
+		DeleteFormat  string `json:"write.delete.format.default"`
 	} `json:"properties"`
 }
 
@@ -70,7 +76,9 @@ type snapshot struct {
 	ID           int64    `json:"snapshot-id"`
 	ManifestList string   `json:"manifest-list"`
 	Manifests    []string `json:"manifests"` // of version 1, instead of a list
+	Key          string   `json:"key-id"`    // that encrypts the list
 	Summary      struct {
+		Operation       any   `json:"operation"`
 		DataFiles       total `json:"total-data-files"`
 		DeleteFiles     total `json:"total-delete-files"`
 		EqualityDeletes total `json:"total-equality-deletes"`
@@ -119,7 +127,7 @@ func parseMetadata(data []byte, memory *budget.Budget) (*Metadata, error) {
 	var f metadataFile
 	err = json.Unmarshal(data, &f)
 	switch {
-	case f.FormatVersion > 2: // whether or not the rest has the expected form
+	case f.FormatVersion > 3: // its features are unknown, so they would go unnoticed
 		return nil, unsupported("format version %d", f.FormatVersion)
 	case err != nil:
 		return nil, err
@@ -128,9 +136,10 @@ func parseMetadata(data []byte, memory *budget.Budget) (*Metadata, error) {
 	case f.Properties.EncryptionKey != "":
 		return nil, unsupported("encryption")
 	}
-	m := &Metadata{uuid: f.UUID, location: f.Location, defaultSpec: f.DefaultSpec}
-	byID := fieldsByID{}
-	if m.fields, err = f.currentFields(byID); err != nil {
+	m := &Metadata{uuid: f.UUID, location: f.Location, defaultSpec: f.DefaultSpec, byID: fieldsByID{}}
+	m.schemas = slices.SortedFunc(slices.Values(f.Schemas), func(a, b schemaJSON) int { return cmp.Compare(a.ID, b.ID) })
+	m.avroDeletes = strings.EqualFold(cmp.Or(f.Properties.DeleteFormat, f.Properties.Format), "avro")
+	if m.fields, err = f.currentFields(m.byID); err != nil {
 		return nil, err
 	}
 	for _, c := range m.fields {
@@ -138,10 +147,10 @@ func parseMetadata(data []byte, memory *budget.Budget) (*Metadata, error) {
 	}
 	m.specs = map[int32]spec{}
 	if f.Specs == nil {
-		m.specs[0] = specOf(f.OnlySpec, byID)
+		m.specs[0] = m.specOf(f.OnlySpec)
 	}
 	for _, s := range f.Specs {
-		m.specs[s.ID] = specOf(s.Fields, byID)
+		m.specs[s.ID] = m.specOf(s.Fields)
 	}
 	if m.nameMapping, err = parseNameMapping(f.Properties.NameMapping); err != nil {
 		return nil, err
@@ -189,6 +198,9 @@ func (f *metadataFile) currentSnapshot() (*snapshot, error) {
 	current := f.Snapshots[at]
 	if current.ManifestList == "" && current.Manifests == nil {
 		return nil, fmt.Errorf("snapshot %d has no manifest list", id)
+	}
+	if current.Key != "" {
+		return nil, unsupported("encryption")
 	}
 	return &current, nil
 }

@@ -249,9 +249,9 @@ func TestOtherStatements(t *testing.T) {
 	} {
 		l.says(sql, want)
 	}
-	l.Change = iceberg.Record{"format-version": 3}
+	l.Change = iceberg.Record{"format-version": 4}
 	l.publish(l.Commit(l.row("t/data", 3)))
-	l.says("select * from t", "format version 3")
+	l.says("select * from t", "format version 4")
 	l.says("describe t", "stale")
 }
 

@@ -1,6 +1,7 @@
 package iceberg
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -22,7 +23,7 @@ type fieldJSON struct {
 	Name    string          `json:"name"`
 	Doc     string          `json:"doc"`
 	Type    json.RawMessage `json:"type"` // a name, or a nestedJSON
-	Default any             `json:"initial-default"`
+	Default json.RawMessage `json:"initial-default"`
 }
 
 type nestedJSON struct {
@@ -36,7 +37,7 @@ type nestedJSON struct {
 	Value     json.RawMessage `json:"value"`
 }
 
-// field is a column, or a part of one, in the current schema.
+// field is a column, or a part of one.
 type field struct {
 	id        int32
 	name, doc string
@@ -45,13 +46,16 @@ type field struct {
 	kind      kind
 	typ       arrow.DataType
 	parts     []*field
+	parent    *field
+	initial   *winnowpb.FieldConstant // its default value; nil: NULL
+	dropped   bool                    // only earlier schemas have it
 }
 
 // kind is how the values of a type are stored in metadata.
 type kind uint8
 
 const (
-	nested kind = iota
+	nested kind = iota // or another type without bounds
 	boolean
 	integer
 	floating
@@ -59,6 +63,7 @@ const (
 	date
 	timeOfDay
 	timestamp
+	nanoTimestamp
 	text
 	uuid
 	blob
@@ -80,6 +85,11 @@ var primitives = map[string]struct {
 	"string":      {text, datatype.String},
 	"uuid":        {uuid, datatype.String},
 	"binary":      {blob, datatype.Binary},
+
+	// Since version 3.
+	"timestamp_ns":   {nanoTimestamp, datatype.Timestamp},
+	"timestamptz_ns": {nanoTimestamp, datatype.TimestampLTZ},
+	"unknown":        {nested, datatype.Void},
 }
 
 // maxDepth bounds the nesting of types, because the text of a type is parsed once for each level above it.
@@ -105,8 +115,6 @@ func (all fieldsByID) addAll(list []fieldJSON, path []string) (fields []*field, 
 			return nil, fmt.Errorf("two fields have the ID %d", f.id)
 		case names[f.name]:
 			return nil, unsupported("names that differ only in case (%s)", f)
-		case j.Default != nil:
-			return nil, unsupported("default values (column %s)", f)
 		}
 		all[f.id], names[f.name] = f, true
 		var name string
@@ -118,12 +126,43 @@ func (all fieldsByID) addAll(list []fieldJSON, path []string) (fields []*field, 
 		if err != nil {
 			return nil, err
 		}
+		if err := f.setDefault(j.Default); err != nil {
+			return nil, err
+		}
+		for _, part := range f.parts {
+			part.parent = f
+		}
 		fields = append(fields, f)
 	}
 	return fields, nil
 }
 
 func (f *field) String() string { return strings.Join(f.path, ".") }
+
+// isRepeated reports whether f is within a list or map.
+func (f *field) isRepeated() bool {
+	return f.parent != nil && (f.parent.typ.ID() != arrow.STRUCT || f.parent.isRepeated())
+}
+
+// field returns a field as the last schema with it describes it. It returns nil if there is none that can be read.
+func (m *Metadata) field(id int32) *field {
+	if f := m.byID[id]; f != nil {
+		return f
+	}
+	for _, s := range slices.Backward(m.schemas) {
+		for _, column := range s.Fields {
+			if isNested := bytes.HasPrefix(column.Type, []byte("{")); column.ID != id && !isNested {
+				continue
+			}
+			old := fieldsByID{}
+			if _, err := old.addAll([]fieldJSON{column}, nil); err == nil && old[id] != nil {
+				old[id].dropped = true
+				return old[id]
+			}
+		}
+	}
+	return nil
+}
 
 func (f *field) setPrimitive(name string) (err error) {
 	p, known := primitives[name]

@@ -120,7 +120,7 @@ func (s Storage) explain(err error, what, path string) error {
 	case errors.As(err, &missing):
 		return diag.Errorf(diag.Unsupported, "the Iceberg table %s has %s, which winnow does not read", s.Table, missing).
 			WithHint("offload the query to an engine that reads it: set winnow.engine=athena, trino or spark")
-	case err == nil || diag.KindOf(err) != diag.Internal:
+	case err == nil || errors.As(err, &doubt{}) || diag.KindOf(err) != diag.Internal:
 		return err
 	}
 	return diag.Errorf(diag.BadFile, "the %s %s of the Iceberg table %s is damaged: %v", what, path, s.Table, err)

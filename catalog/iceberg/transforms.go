@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math"
 	"math/big"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -17,8 +18,9 @@ import (
 )
 
 type partitionJSON struct {
-	Source    int32  `json:"source-id"`
-	Transform string `json:"transform"`
+	Source    int32   `json:"source-id"`
+	Sources   []int32 `json:"source-ids"` // of version 3, instead
+	Transform string  `json:"transform"`
 }
 
 // spec is a partition spec, with an entry for each value of a partition tuple.
@@ -26,7 +28,7 @@ type spec []transform
 
 // transform derives a partition value from a field.
 type transform struct {
-	// source is nil if the value says nothing about the rows: the field was dropped, or the transform is void or unknown.
+	// source is nil if the value says nothing about the rows: the transform is void, or it or its field is unknown.
 	source *field
 	name   string
 	width  int64 // of truncate, or the number of buckets
@@ -37,16 +39,27 @@ const (
 	identity = "identity"
 	bucket   = "bucket"
 	truncate = "truncate"
+	void     = "void"
 )
 
-func specOf(fields []partitionJSON, byID fieldsByID) spec {
+func (m *Metadata) specOf(fields []partitionJSON) spec {
 	out := make(spec, len(fields))
 	for i, f := range fields {
-		if source := byID[f.Source]; source != nil && source.kind != nested {
+		if len(f.Sources) == 1 {
+			f.Source = f.Sources[0]
+		}
+		switch source := m.field(f.Source); {
+		case strings.EqualFold(f.Transform, void):
+			out[i].name = void
+		case len(f.Sources) <= 1 && source != nil && source.kind != nested:
 			out[i] = transformOf(f.Transform, source)
 		}
 	}
 	return out
+}
+
+func (s spec) isPartitioned() bool {
+	return slices.ContainsFunc(s, func(t transform) bool { return t.name != void })
 }
 
 func transformOf(written string, source *field) transform {
@@ -63,7 +76,7 @@ func transformOf(written string, source *field) transform {
 	case bucket:
 		valid = hasWidth
 	case "year", "month", "day", "hour":
-		valid = k == timestamp || k == date && name != "hour"
+		valid = k.isTimestamp() || k == date && name != "hour"
 	}
 	if !valid {
 		return transform{}
@@ -133,13 +146,17 @@ func (t transform) startOf(n int64) value {
 	case "day":
 		seconds = n * day
 	}
+	perSecond := int64(1e6)
+	if t.source.kind == nanoTimestamp {
+		perSecond = 1e9
+	}
 	switch {
-	case max(seconds, -seconds) > math.MaxInt64/1_000_000:
+	case max(seconds, -seconds) > math.MaxInt64/perSecond:
 		return nil
 	case t.source.kind == date:
 		return seconds / day
 	}
-	return seconds * 1_000_000
+	return seconds * perSecond
 }
 
 // mayHave reports whether one of the values of the source field falls into the buckets of e.

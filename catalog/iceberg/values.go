@@ -48,7 +48,9 @@ func (k kind) fromBytes(b []byte) value {
 	return nil
 }
 
-func (k kind) isWhole() bool { return k == integer || k == date || k == timeOfDay || k == timestamp }
+func (k kind) isWhole() bool { return k == integer || k == date || k == timeOfDay || k.isTimestamp() }
+
+func (k kind) isTimestamp() bool { return k == timestamp || k == nanoTimestamp }
 
 // fromAvro converts a partition value. It returns nil if v is not one of this kind.
 func (k kind) fromAvro(v any) value {
@@ -153,6 +155,9 @@ func (f *field) appendTo(b array.Builder, v value) {
 			b.Append(decimal128.FromBigInt(v.(*big.Int)))
 		} else {
 			t := time.UnixMicro(v.(int64))
+			if f.kind == nanoTimestamp {
+				t = time.Unix(0, v.(int64))
+			}
 			b.Append(datatype.TimestampOf(t.Unix(), int32(t.Nanosecond())))
 		}
 	}

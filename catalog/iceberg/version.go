@@ -1,7 +1,9 @@
 package iceberg
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,9 +12,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/proto/budget"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -32,11 +34,11 @@ type version struct {
 // Version returns the current snapshot of m, whose manifests are read from s when a scan needs them.
 func (m *Metadata) Version(ctx context.Context, s Storage) (catalog.Version, error) {
 	v := &version{m, s}
-	if m.snapshot == nil || m.snapshot.Summary.EqualityDeletes <= 0 {
+	if m.snapshot == nil || m.snapshot.Summary.EqualityDeletes <= 0 || !m.avroDeletes {
 		return v, nil
 	}
 	// The refusal must come before planning, so that another engine can be chosen.
-	all, err := v.manifests(ctx)
+	all, _, err := v.manifests(ctx)
 	if err == nil {
 		_, err = v.deletes(ctx, all)
 	}
@@ -56,7 +58,7 @@ func (v *version) String() string {
 // PartitionedBy implements catalog.Version.
 func (v *version) PartitionedBy() (columns []string) {
 	for _, t := range v.specs[v.defaultSpec] {
-		if t.source != nil {
+		if t.source != nil && !t.source.dropped {
 			columns = append(columns, t.source.path[0])
 		}
 	}
@@ -76,7 +78,7 @@ func (v *version) Prepare(scan *winnowpb.Scan) {
 
 // Files implements catalog.Version.
 func (v *version) Files(ctx context.Context, keep catalog.ZoneFilter) (*catalog.FileList, error) {
-	all, err := v.manifests(ctx)
+	all, warnings, err := v.manifests(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -86,25 +88,43 @@ func (v *version) Files(ctx context.Context, keep catalog.ZoneFilter) (*catalog.
 	if err != nil {
 		return nil, err
 	}
+	defaults := defaultsOf(v.byID, deletes.keys)
 	files, err := collect(ctx, v, withContent(needed, dataContent), p, func(e *entry, path string) (catalog.Object, error) {
-		o := dataFileOf(e, path)
-		o.Listed.Deletes = deletes.of(e)
-		return o, budget.FromContext(ctx).Take(int64(8*cap(o.Listed.Deletes) + recordBytes*len(o.Listed.Constants)))
+		o := dataFileOf(e, path, defaults)
+		if err := cmp.Or(deletes.addPositions(e, o.Listed), deletes.addBundles(e, o.Listed)); err != nil {
+			return o, err
+		}
+		pointers := cap(o.Listed.Deletes) + cap(o.Listed.EqualityDeletes) + cap(o.Listed.Constants)
+		ownConstants := min(len(o.Listed.Constants), len(e.tuple))
+		return o, budget.FromContext(ctx).Take(int64(8*pointers + recordBytes*ownConstants))
 	})
 	if err != nil {
 		return nil, err
 	}
 	slices.SortStableFunc(files, func(a, b catalog.Object) int { return strings.Compare(a.Path, b.Path) })
-	list := &catalog.FileList{Files: files, Manifests: len(needed), TotalManifests: len(all)}
-	applied := map[*winnowpb.DeleteFile]bool{}
+	list := &catalog.FileList{Files: files, Manifests: len(needed), TotalManifests: len(all), Warnings: warnings}
 	for _, f := range files {
 		list.Rows += f.Listed.Rows
+	}
+	list.DeleteFiles, list.TotalFiles = countDeletes(files), countFiles(withContent(all, dataContent))
+	return list, nil
+}
+
+func countDeletes(files []catalog.Object) int {
+	positions, bundles := map[*winnowpb.DeleteFile]bool{}, map[*winnowpb.EqualityDeletes]bool{}
+	for _, f := range files {
 		for _, d := range f.Listed.Deletes {
-			applied[d] = true
+			positions[d] = true
+		}
+		for _, b := range f.Listed.EqualityDeletes {
+			bundles[b] = true
 		}
 	}
-	list.DeleteFiles, list.TotalFiles = len(applied), countFiles(withContent(all, dataContent))
-	return list, nil
+	n := len(positions)
+	for b := range bundles {
+		n += len(b.Files)
+	}
+	return n
 }
 
 func withContent(list []*manifest, content int32) []*manifest {
@@ -123,32 +143,36 @@ func countFiles(list []*manifest) (sum int) {
 	return sum
 }
 
-func (v *version) manifests(ctx context.Context) (list []*manifest, err error) {
+func (v *version) manifests(ctx context.Context) (list []*manifest, warnings warning.List, err error) {
 	if v.snapshot == nil {
-		return nil, nil
+		return nil, nil, nil
 	}
 	if v.snapshot.ManifestList == "" {
 		for _, path := range v.snapshot.Manifests {
 			list = append(list, &manifest{Path: path})
 		}
-		return list, nil
+		return list, nil, nil
 	}
 	f := file{what: "manifest list", location: v.snapshot.ManifestList, edition: v.editionOf(v.snapshot.ID)}
 	err = v.storage.parse(ctx, f, func(data []byte, memory *budget.Budget) (err error) {
 		list, err = v.parseManifestList(data, memory, budget.FromContext(ctx))
 		return err
 	})
-	return list, err
+	if errors.As(err, &doubt{}) {
+		w := warning.DamagedFile.Newf("either the manifest list %s is cut off, or the summary of its snapshot is wrong: %v",
+			f.location, err)
+		return list, warning.List{w.OnTable(v.storage.Table).InFile(f.location)}, nil
+	}
+	return list, nil, err
 }
 
-func (v *version) deletes(ctx context.Context, among []*manifest) (deleteIndex, error) {
-	convert := func(e *entry, path string) (deleteFile, error) { return deleteFileOf(e, path), nil }
-	files, err := collect(ctx, v, withContent(among, positionDeletes), &pruner{}, convert)
-	index := deleteIndex{}
-	for _, d := range files {
-		index[d.scope] = append(index[d.scope], d)
+func (v *version) deletes(ctx context.Context, among []*manifest) (*deleteIndex, error) {
+	files, err := collect(ctx, v, withContent(among, positionDeletes), &pruner{}, v.deleteFileOf)
+	if err != nil {
+		return nil, err
 	}
-	return index, err
+	index, err := v.indexOf(files)
+	return index, v.storage.explain(err, "metadata file", v.Path)
 }
 
 // collect reads manifests concurrently, and converts the entries that p keeps. The result is in the order of the list.
@@ -189,10 +213,9 @@ func collect[T any](
 func (v *version) admit(ctx context.Context, e *entry) (string, error) {
 	name := strings.ToLower(e.File.Format)
 	switch {
-	case name == "puffin":
-		return "", unsupported("deletion vectors")
+	case e.isVector():
 	case name == "avro":
-		return "", unsupported("data files in Avro")
+		return "", unsupported("data or delete files in Avro")
 	case serde.Columnar(name) == nil:
 		return "", unsupported("data files in the format %q", e.File.Format)
 	}
@@ -202,16 +225,11 @@ func (v *version) admit(ctx context.Context, e *entry) (string, error) {
 	return v.storage.resolve(e.File.Path)
 }
 
-func dataFileOf(e *entry, path string) catalog.Object {
+func dataFileOf(e *entry, path string, defaults []*winnowpb.FieldConstant) catalog.Object {
 	listed := &winnowpb.ListedFile{Format: e.File.Format, Rows: e.File.Rows, Commit: e.commit()}
 	if path != e.File.Path {
 		listed.Name = e.File.Path
 	}
-	for i, t := range e.spec() {
-		if t.name == identity && e.tuple[i] != nil {
-			constant := &expr.Literal{Value: t.source.array(1, func(int) value { return e.tuple[i] })}
-			listed.Constants = append(listed.Constants, &winnowpb.FieldConstant{Id: t.source.id, Value: expr.ToProto(constant)})
-		}
-	}
+	listed.Constants = constantsOf(e, defaults)
 	return catalog.Object{Path: path, Size: e.File.Size, Listed: listed}
 }

@@ -33,6 +33,8 @@ const entrySchema = `{"type": "record", "name": "manifest_entry", "fields": [
 		{"name": "content", "type": "int"}, {"name": "file_path", "type": "string"}, {"name": "file_format", "type": "string"},
 		{"name": "partition", "type": {"type": "record", "name": "tuple", "fields": [{"name": "tens", "type": ["null", "long"]}]}},
 		{"name": "record_count", "type": "long"}, {"name": "file_size_in_bytes", "type": "long"},
+		{"name": "equality_ids", "type": {"type": "array", "items": "int"}}, {"name": "referenced_data_file", "type": "string"},
+		{"name": "content_offset", "type": "long", "default": 0}, {"name": "content_size_in_bytes", "type": "long"},
 		{"name": "lower_bounds", "type": {"type": "array", "items": {"type": "record", "name": "bound", "fields": [
 			{"name": "key", "type": "int"}, {"name": "value", "type": "bytes"}]}}},
 		{"name": "upper_bounds", "type": {"type": "array", "items": "bound"}}]}}]}`
@@ -54,8 +56,10 @@ type File struct {
 	Content      int
 	Tens         int64
 	Removed      bool
-	Sequence     any    // nil: inherited
-	From, To     string // bounds of name, or of the paths in a delete file
+	Sequence     any     // nil: inherited
+	From, To     string  // bounds of name, or of the paths in a delete file
+	Key          []int32 // of equality deletes
+	VectorOf     string  // the data file, if all of this file is its deletion vector
 }
 
 // Schema returns the members of the metadata that give the second column these names, the last of which is current.
@@ -106,6 +110,7 @@ func (w *Writer) Commit(files ...File) string {
 		entries = append(entries, Record{"status": status, "sequence_number": f.Sequence, "data_file": Record{
 			"content": f.Content, "file_path": f.Path, "file_format": cmp.Or(f.Format, "PARQUET"), "partition": Record{"tens": f.Tens},
 			"record_count": f.Rows, "file_size_in_bytes": max(f.Size, 1), "lower_bounds": bound(f.From), "upper_bounds": bound(f.To),
+			"equality_ids": f.Key, "referenced_data_file": f.VectorOf, "content_size_in_bytes": max(f.Size, 1),
 		}})
 	}
 	data := w.avro(entrySchema, entries)

@@ -37,10 +37,20 @@ func (k kind) between(lower, upper []byte, mayHaveNaN bool) extent {
 	if isNaN(e.least) || isNaN(e.largest) { // by an early writer
 		return extent{}
 	}
+	if k == nanoTimestamp && (mayBeMicros(e.least) || mayBeMicros(e.largest)) {
+		return extent{}
+	}
 	if k == floating && mayHaveNaN {
 		e.largest = nil
 	}
 	return e
+}
+
+// mayBeMicros reports whether a bound in nanoseconds is so near 1970 that it may be one in microseconds. The Java library
+// writes those for some file formats.
+func mayBeMicros(v value) bool {
+	n, ok := v.(int64)
+	return ok && math.MinInt64/1000 <= n && n <= math.MaxInt64/1000
 }
 
 func isNaN(v value) bool {

@@ -18,6 +18,11 @@ func (d *doctor) listed(ctx context.Context, files []File) error {
 		for _, deletes := range f.Listed.Deletes {
 			sizes[deletes.Path] = deletes.Size
 		}
+		for _, bundle := range f.Listed.EqualityDeletes {
+			for _, deletes := range bundle.Files {
+				sizes[deletes.Path] = deletes.Size
+			}
+		}
 	}
 	paths := slices.Sorted(maps.Keys(sizes))
 	found := make([]*connectors.Object, len(paths))

@@ -43,6 +43,11 @@ func listVersion(ctx context.Context, env *Env, s *logical.Scan, outer []expr.Ex
 	if err != nil {
 		return nil, err
 	}
+	if env.WarnValues != nil { // every user must learn that rows may be missing
+		for _, w := range list.Warnings {
+			env.WarnValues(w)
+		}
+	}
 	out := *s
 	out.Pruned = &logical.Pruned{Partitions: []logical.Partition{{Location: t.Location}}, Total: 1, Listed: list}
 	out.Pruned.Filter.Files = map[string][]catalog.Object{t.Location: list.Files}

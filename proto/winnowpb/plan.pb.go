@@ -9,12 +9,11 @@
 package winnowpb
 
 import (
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
-
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -236,7 +235,7 @@ func (x ScanColumn_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ScanColumn_Source.Descriptor instead.
 func (ScanColumn_Source) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{31, 0}
+	return file_plan_proto_rawDescGZIP(), []int{32, 0}
 }
 
 type Aggregate_Phase int32
@@ -288,7 +287,7 @@ func (x Aggregate_Phase) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Aggregate_Phase.Descriptor instead.
 func (Aggregate_Phase) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{37, 0}
+	return file_plan_proto_rawDescGZIP(), []int{38, 0}
 }
 
 type Join_Kind int32
@@ -364,7 +363,7 @@ func (x Join_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Join_Kind.Descriptor instead.
 func (Join_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{40, 0}
+	return file_plan_proto_rawDescGZIP(), []int{41, 0}
 }
 
 type Window_Ranking int32
@@ -413,7 +412,7 @@ func (x Window_Ranking) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Window_Ranking.Descriptor instead.
 func (Window_Ranking) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{44, 0}
+	return file_plan_proto_rawDescGZIP(), []int{45, 0}
 }
 
 // ONE_ROW returns the first row of each match. WINDOW returns each row, with the match in its frame.
@@ -469,7 +468,7 @@ func (x RowPattern_Output) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RowPattern_Output.Descriptor instead.
 func (RowPattern_Output) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{45, 0}
+	return file_plan_proto_rawDescGZIP(), []int{46, 0}
 }
 
 type RowPattern_Skip int32
@@ -521,7 +520,7 @@ func (x RowPattern_Skip) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RowPattern_Skip.Descriptor instead.
 func (RowPattern_Skip) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{45, 1}
+	return file_plan_proto_rawDescGZIP(), []int{46, 1}
 }
 
 type PatternTerm_Kind int32
@@ -585,7 +584,7 @@ func (x PatternTerm_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use PatternTerm_Kind.Descriptor instead.
 func (PatternTerm_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{46, 0}
+	return file_plan_proto_rawDescGZIP(), []int{47, 0}
 }
 
 type MatchValue_Column int32
@@ -634,7 +633,7 @@ func (x MatchValue_Column) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use MatchValue_Column.Descriptor instead.
 func (MatchValue_Column) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{47, 0}
+	return file_plan_proto_rawDescGZIP(), []int{48, 0}
 }
 
 type Frame_Unit int32
@@ -683,7 +682,7 @@ func (x Frame_Unit) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Frame_Unit.Descriptor instead.
 func (Frame_Unit) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{49, 0}
+	return file_plan_proto_rawDescGZIP(), []int{50, 0}
 }
 
 // Exclude removes rows from the frame: the current row, it and its ties, or only its ties.
@@ -736,7 +735,7 @@ func (x Frame_Exclude) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Frame_Exclude.Descriptor instead.
 func (Frame_Exclude) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{49, 1}
+	return file_plan_proto_rawDescGZIP(), []int{50, 1}
 }
 
 type Frame_Bound_Kind int32
@@ -791,7 +790,7 @@ func (x Frame_Bound_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Frame_Bound_Kind.Descriptor instead.
 func (Frame_Bound_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{49, 0, 0}
+	return file_plan_proto_rawDescGZIP(), []int{50, 0, 0}
 }
 
 // Field is a column: its name, and its type as Hive writes it ("map<string,int>").
@@ -2557,15 +2556,17 @@ func (x *FileRange) GetFilterText() bool {
 
 // ListedFile is what the metadata of a table says about one of its files. Such files never change, and have no ETag or time.
 type ListedFile struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Format        string                 `protobuf:"bytes,1,opt,name=format,proto3" json:"format,omitempty"`   // the name of a columnar format
-	Rows          int64                  `protobuf:"varint,2,opt,name=rows,proto3" json:"rows,omitempty"`      // of the whole file, with the deleted ones
-	Deletes       []*DeleteFile          `protobuf:"bytes,3,rep,name=deletes,proto3" json:"deletes,omitempty"` // those that may name rows of this file
-	Name          string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`       // its path as the delete files spell it; "": FileRange.path
-	Constants     []*FieldConstant       `protobuf:"bytes,5,rep,name=constants,proto3" json:"constants,omitempty"`
-	Commit        int64                  `protobuf:"varint,6,opt,name=commit,proto3" json:"commit,omitempty"` // the ID of the snapshot that added it; for caches, because a later table may reuse the path
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Format          string                 `protobuf:"bytes,1,opt,name=format,proto3" json:"format,omitempty"`   // the name of a columnar format
+	Rows            int64                  `protobuf:"varint,2,opt,name=rows,proto3" json:"rows,omitempty"`      // of the whole file, with the deleted ones
+	Deletes         []*DeleteFile          `protobuf:"bytes,3,rep,name=deletes,proto3" json:"deletes,omitempty"` // those that may name rows of this file
+	Name            string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`       // its path as the delete files spell it; "": FileRange.path
+	Constants       []*FieldConstant       `protobuf:"bytes,5,rep,name=constants,proto3" json:"constants,omitempty"`
+	Commit          int64                  `protobuf:"varint,6,opt,name=commit,proto3" json:"commit,omitempty"` // the ID of the snapshot that added it; for caches, because a later table may reuse the path
+	EqualityDeletes []*EqualityDeletes     `protobuf:"bytes,7,rep,name=equality_deletes,json=equalityDeletes,proto3" json:"equality_deletes,omitempty"`
+	Sequence        int64                  `protobuf:"varint,8,opt,name=sequence,proto3" json:"sequence,omitempty"` // only equality deletes with a higher number apply; set only with those
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ListedFile) Reset() {
@@ -2640,7 +2641,91 @@ func (x *ListedFile) GetCommit() int64 {
 	return 0
 }
 
-// DeleteFile is a columnar file whose rows name deleted rows, by the path of their file and their position in it.
+func (x *ListedFile) GetEqualityDeletes() []*EqualityDeletes {
+	if x != nil {
+		return x.EqualityDeletes
+	}
+	return nil
+}
+
+func (x *ListedFile) GetSequence() int64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
+// EqualityDeletes is some delete files whose rows are the keys of deleted rows. Many data files have the same one.
+type EqualityDeletes struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Digest        []byte                 `protobuf:"bytes,1,opt,name=digest,proto3" json:"digest,omitempty"`                     // of the other fields
+	Columns       []*Field               `protobuf:"bytes,2,rep,name=columns,proto3" json:"columns,omitempty"`                   // the key, which the table may no longer have; a struct has only its fields in the key
+	FieldIds      []*FieldID             `protobuf:"bytes,3,rep,name=field_ids,json=fieldIds,proto3" json:"field_ids,omitempty"` // of each column
+	Files         []*DeleteFile          `protobuf:"bytes,4,rep,name=files,proto3" json:"files,omitempty"`                       // in the order of their sequence numbers
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EqualityDeletes) Reset() {
+	*x = EqualityDeletes{}
+	mi := &file_plan_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EqualityDeletes) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EqualityDeletes) ProtoMessage() {}
+
+func (x *EqualityDeletes) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EqualityDeletes.ProtoReflect.Descriptor instead.
+func (*EqualityDeletes) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *EqualityDeletes) GetDigest() []byte {
+	if x != nil {
+		return x.Digest
+	}
+	return nil
+}
+
+func (x *EqualityDeletes) GetColumns() []*Field {
+	if x != nil {
+		return x.Columns
+	}
+	return nil
+}
+
+func (x *EqualityDeletes) GetFieldIds() []*FieldID {
+	if x != nil {
+		return x.FieldIds
+	}
+	return nil
+}
+
+func (x *EqualityDeletes) GetFiles() []*DeleteFile {
+	if x != nil {
+		return x.Files
+	}
+	return nil
+}
+
+// DeleteFile is a columnar file whose rows name deleted rows: by the path of their file and their position in it, or
+// in EqualityDeletes by their key. With vector_size, it is a Puffin file with a bitmap of the positions in one file.
 type DeleteFile struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Path          string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
@@ -2648,13 +2733,16 @@ type DeleteFile struct {
 	Format        string                 `protobuf:"bytes,3,opt,name=format,proto3" json:"format,omitempty"`
 	Rows          int64                  `protobuf:"varint,4,opt,name=rows,proto3" json:"rows,omitempty"`
 	Commit        int64                  `protobuf:"varint,5,opt,name=commit,proto3" json:"commit,omitempty"`
+	Sequence      int64                  `protobuf:"varint,6,opt,name=sequence,proto3" json:"sequence,omitempty"` // only in EqualityDeletes
+	VectorOffset  int64                  `protobuf:"varint,7,opt,name=vector_offset,json=vectorOffset,proto3" json:"vector_offset,omitempty"`
+	VectorSize    int64                  `protobuf:"varint,8,opt,name=vector_size,json=vectorSize,proto3" json:"vector_size,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DeleteFile) Reset() {
 	*x = DeleteFile{}
-	mi := &file_plan_proto_msgTypes[23]
+	mi := &file_plan_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2666,7 +2754,7 @@ func (x *DeleteFile) String() string {
 func (*DeleteFile) ProtoMessage() {}
 
 func (x *DeleteFile) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[23]
+	mi := &file_plan_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2679,7 +2767,7 @@ func (x *DeleteFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteFile.ProtoReflect.Descriptor instead.
 func (*DeleteFile) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{23}
+	return file_plan_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DeleteFile) GetPath() string {
@@ -2717,6 +2805,27 @@ func (x *DeleteFile) GetCommit() int64 {
 	return 0
 }
 
+func (x *DeleteFile) GetSequence() int64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
+func (x *DeleteFile) GetVectorOffset() int64 {
+	if x != nil {
+		return x.VectorOffset
+	}
+	return 0
+}
+
+func (x *DeleteFile) GetVectorSize() int64 {
+	if x != nil {
+		return x.VectorSize
+	}
+	return 0
+}
+
 // FieldConstant is the value of a column, or of a field of a struct, in all rows of a file that lacks it.
 type FieldConstant struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2728,7 +2837,7 @@ type FieldConstant struct {
 
 func (x *FieldConstant) Reset() {
 	*x = FieldConstant{}
-	mi := &file_plan_proto_msgTypes[24]
+	mi := &file_plan_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2740,7 +2849,7 @@ func (x *FieldConstant) String() string {
 func (*FieldConstant) ProtoMessage() {}
 
 func (x *FieldConstant) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[24]
+	mi := &file_plan_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2753,7 +2862,7 @@ func (x *FieldConstant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FieldConstant.ProtoReflect.Descriptor instead.
 func (*FieldConstant) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{24}
+	return file_plan_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *FieldConstant) GetId() int32 {
@@ -2781,7 +2890,7 @@ type FieldID struct {
 
 func (x *FieldID) Reset() {
 	*x = FieldID{}
-	mi := &file_plan_proto_msgTypes[25]
+	mi := &file_plan_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2793,7 +2902,7 @@ func (x *FieldID) String() string {
 func (*FieldID) ProtoMessage() {}
 
 func (x *FieldID) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[25]
+	mi := &file_plan_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2806,7 +2915,7 @@ func (x *FieldID) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FieldID.ProtoReflect.Descriptor instead.
 func (*FieldID) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{25}
+	return file_plan_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *FieldID) GetId() int32 {
@@ -2835,7 +2944,7 @@ type MappedName struct {
 
 func (x *MappedName) Reset() {
 	*x = MappedName{}
-	mi := &file_plan_proto_msgTypes[26]
+	mi := &file_plan_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2847,7 +2956,7 @@ func (x *MappedName) String() string {
 func (*MappedName) ProtoMessage() {}
 
 func (x *MappedName) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[26]
+	mi := &file_plan_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2860,7 +2969,7 @@ func (x *MappedName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MappedName.ProtoReflect.Descriptor instead.
 func (*MappedName) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{26}
+	return file_plan_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *MappedName) GetNames() []string {
@@ -2895,7 +3004,7 @@ type Excerpt struct {
 
 func (x *Excerpt) Reset() {
 	*x = Excerpt{}
-	mi := &file_plan_proto_msgTypes[27]
+	mi := &file_plan_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2907,7 +3016,7 @@ func (x *Excerpt) String() string {
 func (*Excerpt) ProtoMessage() {}
 
 func (x *Excerpt) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[27]
+	mi := &file_plan_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2920,7 +3029,7 @@ func (x *Excerpt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Excerpt.ProtoReflect.Descriptor instead.
 func (*Excerpt) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{27}
+	return file_plan_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Excerpt) GetStart() []byte {
@@ -2956,7 +3065,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_plan_proto_msgTypes[28]
+	mi := &file_plan_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2968,7 +3077,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[28]
+	mi := &file_plan_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2981,7 +3090,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{28}
+	return file_plan_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Task) GetQueryId() string {
@@ -3088,7 +3197,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_plan_proto_msgTypes[29]
+	mi := &file_plan_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3100,7 +3209,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[29]
+	mi := &file_plan_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3113,7 +3222,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{29}
+	return file_plan_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Node) GetInputs() []*Node {
@@ -3461,7 +3570,7 @@ type Scan struct {
 
 func (x *Scan) Reset() {
 	*x = Scan{}
-	mi := &file_plan_proto_msgTypes[30]
+	mi := &file_plan_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3473,7 +3582,7 @@ func (x *Scan) String() string {
 func (*Scan) ProtoMessage() {}
 
 func (x *Scan) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[30]
+	mi := &file_plan_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3486,7 +3595,7 @@ func (x *Scan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scan.ProtoReflect.Descriptor instead.
 func (*Scan) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{30}
+	return file_plan_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Scan) GetScanId() uint32 {
@@ -3616,7 +3725,7 @@ type ScanColumn struct {
 
 func (x *ScanColumn) Reset() {
 	*x = ScanColumn{}
-	mi := &file_plan_proto_msgTypes[31]
+	mi := &file_plan_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3628,7 +3737,7 @@ func (x *ScanColumn) String() string {
 func (*ScanColumn) ProtoMessage() {}
 
 func (x *ScanColumn) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[31]
+	mi := &file_plan_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3641,7 +3750,7 @@ func (x *ScanColumn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanColumn.ProtoReflect.Descriptor instead.
 func (*ScanColumn) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{31}
+	return file_plan_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ScanColumn) GetSource() ScanColumn_Source {
@@ -3677,7 +3786,7 @@ type HandlerScan struct {
 
 func (x *HandlerScan) Reset() {
 	*x = HandlerScan{}
-	mi := &file_plan_proto_msgTypes[32]
+	mi := &file_plan_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3689,7 +3798,7 @@ func (x *HandlerScan) String() string {
 func (*HandlerScan) ProtoMessage() {}
 
 func (x *HandlerScan) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[32]
+	mi := &file_plan_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3702,7 +3811,7 @@ func (x *HandlerScan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HandlerScan.ProtoReflect.Descriptor instead.
 func (*HandlerScan) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{32}
+	return file_plan_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *HandlerScan) GetHandler() string {
@@ -3736,7 +3845,7 @@ type Values struct {
 
 func (x *Values) Reset() {
 	*x = Values{}
-	mi := &file_plan_proto_msgTypes[33]
+	mi := &file_plan_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3748,7 +3857,7 @@ func (x *Values) String() string {
 func (*Values) ProtoMessage() {}
 
 func (x *Values) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[33]
+	mi := &file_plan_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3761,7 +3870,7 @@ func (x *Values) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Values.ProtoReflect.Descriptor instead.
 func (*Values) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{33}
+	return file_plan_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Values) GetRows() []*Row {
@@ -3780,7 +3889,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_plan_proto_msgTypes[34]
+	mi := &file_plan_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3792,7 +3901,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[34]
+	mi := &file_plan_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3805,7 +3914,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{34}
+	return file_plan_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Row) GetValues() []*Expr {
@@ -3824,7 +3933,7 @@ type Filter struct {
 
 func (x *Filter) Reset() {
 	*x = Filter{}
-	mi := &file_plan_proto_msgTypes[35]
+	mi := &file_plan_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3836,7 +3945,7 @@ func (x *Filter) String() string {
 func (*Filter) ProtoMessage() {}
 
 func (x *Filter) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[35]
+	mi := &file_plan_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3849,7 +3958,7 @@ func (x *Filter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Filter.ProtoReflect.Descriptor instead.
 func (*Filter) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{35}
+	return file_plan_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Filter) GetPredicate() *Expr {
@@ -3868,7 +3977,7 @@ type Project struct {
 
 func (x *Project) Reset() {
 	*x = Project{}
-	mi := &file_plan_proto_msgTypes[36]
+	mi := &file_plan_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3880,7 +3989,7 @@ func (x *Project) String() string {
 func (*Project) ProtoMessage() {}
 
 func (x *Project) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[36]
+	mi := &file_plan_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3893,7 +4002,7 @@ func (x *Project) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Project.ProtoReflect.Descriptor instead.
 func (*Project) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{36}
+	return file_plan_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Project) GetExprs() []*Expr {
@@ -3917,7 +4026,7 @@ type Aggregate struct {
 
 func (x *Aggregate) Reset() {
 	*x = Aggregate{}
-	mi := &file_plan_proto_msgTypes[37]
+	mi := &file_plan_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3929,7 +4038,7 @@ func (x *Aggregate) String() string {
 func (*Aggregate) ProtoMessage() {}
 
 func (x *Aggregate) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[37]
+	mi := &file_plan_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3942,7 +4051,7 @@ func (x *Aggregate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Aggregate.ProtoReflect.Descriptor instead.
 func (*Aggregate) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{37}
+	return file_plan_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Aggregate) GetPhase() Aggregate_Phase {
@@ -3995,7 +4104,7 @@ type AggCall struct {
 
 func (x *AggCall) Reset() {
 	*x = AggCall{}
-	mi := &file_plan_proto_msgTypes[38]
+	mi := &file_plan_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4007,7 +4116,7 @@ func (x *AggCall) String() string {
 func (*AggCall) ProtoMessage() {}
 
 func (x *AggCall) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[38]
+	mi := &file_plan_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4020,7 +4129,7 @@ func (x *AggCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggCall.ProtoReflect.Descriptor instead.
 func (*AggCall) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{38}
+	return file_plan_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *AggCall) GetName() string {
@@ -4085,7 +4194,7 @@ type GroupingSets struct {
 
 func (x *GroupingSets) Reset() {
 	*x = GroupingSets{}
-	mi := &file_plan_proto_msgTypes[39]
+	mi := &file_plan_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4097,7 +4206,7 @@ func (x *GroupingSets) String() string {
 func (*GroupingSets) ProtoMessage() {}
 
 func (x *GroupingSets) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[39]
+	mi := &file_plan_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4110,7 +4219,7 @@ func (x *GroupingSets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupingSets.ProtoReflect.Descriptor instead.
 func (*GroupingSets) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{39}
+	return file_plan_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *GroupingSets) GetKeys() []uint32 {
@@ -4151,7 +4260,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_plan_proto_msgTypes[40]
+	mi := &file_plan_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4163,7 +4272,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[40]
+	mi := &file_plan_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4176,7 +4285,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{40}
+	return file_plan_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Join) GetKind() Join_Kind {
@@ -4253,7 +4362,7 @@ type SortKey struct {
 
 func (x *SortKey) Reset() {
 	*x = SortKey{}
-	mi := &file_plan_proto_msgTypes[41]
+	mi := &file_plan_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4265,7 +4374,7 @@ func (x *SortKey) String() string {
 func (*SortKey) ProtoMessage() {}
 
 func (x *SortKey) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[41]
+	mi := &file_plan_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4278,7 +4387,7 @@ func (x *SortKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SortKey.ProtoReflect.Descriptor instead.
 func (*SortKey) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{41}
+	return file_plan_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *SortKey) GetExpr() *Expr {
@@ -4312,7 +4421,7 @@ type Sort struct {
 
 func (x *Sort) Reset() {
 	*x = Sort{}
-	mi := &file_plan_proto_msgTypes[42]
+	mi := &file_plan_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4324,7 +4433,7 @@ func (x *Sort) String() string {
 func (*Sort) ProtoMessage() {}
 
 func (x *Sort) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[42]
+	mi := &file_plan_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4337,7 +4446,7 @@ func (x *Sort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sort.ProtoReflect.Descriptor instead.
 func (*Sort) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{42}
+	return file_plan_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Sort) GetKeys() []*SortKey {
@@ -4364,7 +4473,7 @@ type Limit struct {
 
 func (x *Limit) Reset() {
 	*x = Limit{}
-	mi := &file_plan_proto_msgTypes[43]
+	mi := &file_plan_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4376,7 +4485,7 @@ func (x *Limit) String() string {
 func (*Limit) ProtoMessage() {}
 
 func (x *Limit) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[43]
+	mi := &file_plan_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4389,7 +4498,7 @@ func (x *Limit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Limit.ProtoReflect.Descriptor instead.
 func (*Limit) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{43}
+	return file_plan_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Limit) GetOffset() int64 {
@@ -4422,7 +4531,7 @@ type Window struct {
 
 func (x *Window) Reset() {
 	*x = Window{}
-	mi := &file_plan_proto_msgTypes[44]
+	mi := &file_plan_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4434,7 +4543,7 @@ func (x *Window) String() string {
 func (*Window) ProtoMessage() {}
 
 func (x *Window) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[44]
+	mi := &file_plan_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4447,7 +4556,7 @@ func (x *Window) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Window.ProtoReflect.Descriptor instead.
 func (*Window) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{44}
+	return file_plan_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Window) GetPartitionBy() []*Expr {
@@ -4510,7 +4619,7 @@ type RowPattern struct {
 
 func (x *RowPattern) Reset() {
 	*x = RowPattern{}
-	mi := &file_plan_proto_msgTypes[45]
+	mi := &file_plan_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4522,7 +4631,7 @@ func (x *RowPattern) String() string {
 func (*RowPattern) ProtoMessage() {}
 
 func (x *RowPattern) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[45]
+	mi := &file_plan_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4535,7 +4644,7 @@ func (x *RowPattern) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowPattern.ProtoReflect.Descriptor instead.
 func (*RowPattern) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{45}
+	return file_plan_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RowPattern) GetPattern() *PatternTerm {
@@ -4616,7 +4725,7 @@ type PatternTerm struct {
 
 func (x *PatternTerm) Reset() {
 	*x = PatternTerm{}
-	mi := &file_plan_proto_msgTypes[46]
+	mi := &file_plan_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4628,7 +4737,7 @@ func (x *PatternTerm) String() string {
 func (*PatternTerm) ProtoMessage() {}
 
 func (x *PatternTerm) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[46]
+	mi := &file_plan_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4641,7 +4750,7 @@ func (x *PatternTerm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatternTerm.ProtoReflect.Descriptor instead.
 func (*PatternTerm) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{46}
+	return file_plan_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *PatternTerm) GetKind() PatternTerm_Kind {
@@ -4702,7 +4811,7 @@ type MatchValue struct {
 
 func (x *MatchValue) Reset() {
 	*x = MatchValue{}
-	mi := &file_plan_proto_msgTypes[47]
+	mi := &file_plan_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4714,7 +4823,7 @@ func (x *MatchValue) String() string {
 func (*MatchValue) ProtoMessage() {}
 
 func (x *MatchValue) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[47]
+	mi := &file_plan_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4727,7 +4836,7 @@ func (x *MatchValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MatchValue.ProtoReflect.Descriptor instead.
 func (*MatchValue) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{47}
+	return file_plan_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *MatchValue) GetColumns() []int32 {
@@ -4794,7 +4903,7 @@ type WindowCall struct {
 
 func (x *WindowCall) Reset() {
 	*x = WindowCall{}
-	mi := &file_plan_proto_msgTypes[48]
+	mi := &file_plan_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4806,7 +4915,7 @@ func (x *WindowCall) String() string {
 func (*WindowCall) ProtoMessage() {}
 
 func (x *WindowCall) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[48]
+	mi := &file_plan_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4819,7 +4928,7 @@ func (x *WindowCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WindowCall.ProtoReflect.Descriptor instead.
 func (*WindowCall) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{48}
+	return file_plan_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *WindowCall) GetName() string {
@@ -4883,7 +4992,7 @@ type Frame struct {
 
 func (x *Frame) Reset() {
 	*x = Frame{}
-	mi := &file_plan_proto_msgTypes[49]
+	mi := &file_plan_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4895,7 +5004,7 @@ func (x *Frame) String() string {
 func (*Frame) ProtoMessage() {}
 
 func (x *Frame) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[49]
+	mi := &file_plan_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4908,7 +5017,7 @@ func (x *Frame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame.ProtoReflect.Descriptor instead.
 func (*Frame) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{49}
+	return file_plan_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Frame) GetUnit() Frame_Unit {
@@ -4948,7 +5057,7 @@ type Union struct {
 
 func (x *Union) Reset() {
 	*x = Union{}
-	mi := &file_plan_proto_msgTypes[50]
+	mi := &file_plan_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4960,7 +5069,7 @@ func (x *Union) String() string {
 func (*Union) ProtoMessage() {}
 
 func (x *Union) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[50]
+	mi := &file_plan_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4973,7 +5082,7 @@ func (x *Union) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Union.ProtoReflect.Descriptor instead.
 func (*Union) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{50}
+	return file_plan_proto_rawDescGZIP(), []int{51}
 }
 
 // SetOp is INTERSECT or EXCEPT of two inputs with equal schemas.
@@ -4987,7 +5096,7 @@ type SetOp struct {
 
 func (x *SetOp) Reset() {
 	*x = SetOp{}
-	mi := &file_plan_proto_msgTypes[51]
+	mi := &file_plan_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4999,7 +5108,7 @@ func (x *SetOp) String() string {
 func (*SetOp) ProtoMessage() {}
 
 func (x *SetOp) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[51]
+	mi := &file_plan_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5012,7 +5121,7 @@ func (x *SetOp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetOp.ProtoReflect.Descriptor instead.
 func (*SetOp) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{51}
+	return file_plan_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *SetOp) GetExcept() bool {
@@ -5039,7 +5148,7 @@ type EnforceSingleRow struct {
 
 func (x *EnforceSingleRow) Reset() {
 	*x = EnforceSingleRow{}
-	mi := &file_plan_proto_msgTypes[52]
+	mi := &file_plan_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5051,7 +5160,7 @@ func (x *EnforceSingleRow) String() string {
 func (*EnforceSingleRow) ProtoMessage() {}
 
 func (x *EnforceSingleRow) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[52]
+	mi := &file_plan_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5064,7 +5173,7 @@ func (x *EnforceSingleRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnforceSingleRow.ProtoReflect.Descriptor instead.
 func (*EnforceSingleRow) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{52}
+	return file_plan_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *EnforceSingleRow) GetWhat() string {
@@ -5086,7 +5195,7 @@ type Generate struct {
 
 func (x *Generate) Reset() {
 	*x = Generate{}
-	mi := &file_plan_proto_msgTypes[53]
+	mi := &file_plan_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5098,7 +5207,7 @@ func (x *Generate) String() string {
 func (*Generate) ProtoMessage() {}
 
 func (x *Generate) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[53]
+	mi := &file_plan_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5111,7 +5220,7 @@ func (x *Generate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Generate.ProtoReflect.Descriptor instead.
 func (*Generate) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{53}
+	return file_plan_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Generate) GetFunction() string {
@@ -5149,7 +5258,7 @@ type Sample struct {
 
 func (x *Sample) Reset() {
 	*x = Sample{}
-	mi := &file_plan_proto_msgTypes[54]
+	mi := &file_plan_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5161,7 +5270,7 @@ func (x *Sample) String() string {
 func (*Sample) ProtoMessage() {}
 
 func (x *Sample) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[54]
+	mi := &file_plan_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5174,7 +5283,7 @@ func (x *Sample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sample.ProtoReflect.Descriptor instead.
 func (*Sample) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{54}
+	return file_plan_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Sample) GetRowsPerTask() int64 {
@@ -5228,7 +5337,7 @@ type Transform struct {
 
 func (x *Transform) Reset() {
 	*x = Transform{}
-	mi := &file_plan_proto_msgTypes[55]
+	mi := &file_plan_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5240,7 +5349,7 @@ func (x *Transform) String() string {
 func (*Transform) ProtoMessage() {}
 
 func (x *Transform) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[55]
+	mi := &file_plan_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5253,7 +5362,7 @@ func (x *Transform) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transform.ProtoReflect.Descriptor instead.
 func (*Transform) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{55}
+	return file_plan_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Transform) GetCommand() []string {
@@ -5317,7 +5426,7 @@ type Exchange struct {
 
 func (x *Exchange) Reset() {
 	*x = Exchange{}
-	mi := &file_plan_proto_msgTypes[56]
+	mi := &file_plan_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5329,7 +5438,7 @@ func (x *Exchange) String() string {
 func (*Exchange) ProtoMessage() {}
 
 func (x *Exchange) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[56]
+	mi := &file_plan_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5342,7 +5451,7 @@ func (x *Exchange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Exchange.ProtoReflect.Descriptor instead.
 func (*Exchange) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{56}
+	return file_plan_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Exchange) GetStage() uint32 {
@@ -5390,7 +5499,7 @@ type Write struct {
 
 func (x *Write) Reset() {
 	*x = Write{}
-	mi := &file_plan_proto_msgTypes[57]
+	mi := &file_plan_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5402,7 +5511,7 @@ func (x *Write) String() string {
 func (*Write) ProtoMessage() {}
 
 func (x *Write) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[57]
+	mi := &file_plan_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5415,7 +5524,7 @@ func (x *Write) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Write.ProtoReflect.Descriptor instead.
 func (*Write) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{57}
+	return file_plan_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Write) GetFormat() string {
@@ -5528,7 +5637,7 @@ type Run struct {
 
 func (x *Run) Reset() {
 	*x = Run{}
-	mi := &file_plan_proto_msgTypes[58]
+	mi := &file_plan_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5540,7 +5649,7 @@ func (x *Run) String() string {
 func (*Run) ProtoMessage() {}
 
 func (x *Run) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[58]
+	mi := &file_plan_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5553,7 +5662,7 @@ func (x *Run) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Run.ProtoReflect.Descriptor instead.
 func (*Run) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{58}
+	return file_plan_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Run) GetId() string {
@@ -5615,7 +5724,7 @@ type Stats struct {
 
 func (x *Stats) Reset() {
 	*x = Stats{}
-	mi := &file_plan_proto_msgTypes[59]
+	mi := &file_plan_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5627,7 +5736,7 @@ func (x *Stats) String() string {
 func (*Stats) ProtoMessage() {}
 
 func (x *Stats) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[59]
+	mi := &file_plan_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5640,7 +5749,7 @@ func (x *Stats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stats.ProtoReflect.Descriptor instead.
 func (*Stats) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{59}
+	return file_plan_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Stats) GetFiles() int64 {
@@ -5866,7 +5975,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_plan_proto_msgTypes[60]
+	mi := &file_plan_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5878,7 +5987,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[60]
+	mi := &file_plan_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5891,7 +6000,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{60}
+	return file_plan_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Header) GetTable() string {
@@ -5988,7 +6097,7 @@ type Warning struct {
 
 func (x *Warning) Reset() {
 	*x = Warning{}
-	mi := &file_plan_proto_msgTypes[61]
+	mi := &file_plan_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6000,7 +6109,7 @@ func (x *Warning) String() string {
 func (*Warning) ProtoMessage() {}
 
 func (x *Warning) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[61]
+	mi := &file_plan_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6013,7 +6122,7 @@ func (x *Warning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Warning.ProtoReflect.Descriptor instead.
 func (*Warning) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{61}
+	return file_plan_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Warning) GetCode() string {
@@ -6088,7 +6197,7 @@ type Stray struct {
 
 func (x *Stray) Reset() {
 	*x = Stray{}
-	mi := &file_plan_proto_msgTypes[62]
+	mi := &file_plan_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6100,7 +6209,7 @@ func (x *Stray) String() string {
 func (*Stray) ProtoMessage() {}
 
 func (x *Stray) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[62]
+	mi := &file_plan_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6113,7 +6222,7 @@ func (x *Stray) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stray.ProtoReflect.Descriptor instead.
 func (*Stray) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{62}
+	return file_plan_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Stray) GetColumn() string {
@@ -6177,7 +6286,7 @@ type BadValues struct {
 
 func (x *BadValues) Reset() {
 	*x = BadValues{}
-	mi := &file_plan_proto_msgTypes[63]
+	mi := &file_plan_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6189,7 +6298,7 @@ func (x *BadValues) String() string {
 func (*BadValues) ProtoMessage() {}
 
 func (x *BadValues) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[63]
+	mi := &file_plan_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6202,7 +6311,7 @@ func (x *BadValues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BadValues.ProtoReflect.Descriptor instead.
 func (*BadValues) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{63}
+	return file_plan_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *BadValues) GetTable() string {
@@ -6248,7 +6357,7 @@ type NodeStats struct {
 
 func (x *NodeStats) Reset() {
 	*x = NodeStats{}
-	mi := &file_plan_proto_msgTypes[64]
+	mi := &file_plan_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6260,7 +6369,7 @@ func (x *NodeStats) String() string {
 func (*NodeStats) ProtoMessage() {}
 
 func (x *NodeStats) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[64]
+	mi := &file_plan_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6273,7 +6382,7 @@ func (x *NodeStats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStats.ProtoReflect.Descriptor instead.
 func (*NodeStats) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{64}
+	return file_plan_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *NodeStats) GetNode() uint32 {
@@ -6335,7 +6444,7 @@ type GroupingSets_Set struct {
 
 func (x *GroupingSets_Set) Reset() {
 	*x = GroupingSets_Set{}
-	mi := &file_plan_proto_msgTypes[68]
+	mi := &file_plan_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6347,7 +6456,7 @@ func (x *GroupingSets_Set) String() string {
 func (*GroupingSets_Set) ProtoMessage() {}
 
 func (x *GroupingSets_Set) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[68]
+	mi := &file_plan_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6360,7 +6469,7 @@ func (x *GroupingSets_Set) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupingSets_Set.ProtoReflect.Descriptor instead.
 func (*GroupingSets_Set) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{39, 0}
+	return file_plan_proto_rawDescGZIP(), []int{40, 0}
 }
 
 func (x *GroupingSets_Set) GetKeys() []uint32 {
@@ -6389,7 +6498,7 @@ type RowPattern_Variable struct {
 
 func (x *RowPattern_Variable) Reset() {
 	*x = RowPattern_Variable{}
-	mi := &file_plan_proto_msgTypes[69]
+	mi := &file_plan_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6401,7 +6510,7 @@ func (x *RowPattern_Variable) String() string {
 func (*RowPattern_Variable) ProtoMessage() {}
 
 func (x *RowPattern_Variable) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[69]
+	mi := &file_plan_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6414,7 +6523,7 @@ func (x *RowPattern_Variable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowPattern_Variable.ProtoReflect.Descriptor instead.
 func (*RowPattern_Variable) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{45, 0}
+	return file_plan_proto_rawDescGZIP(), []int{46, 0}
 }
 
 func (x *RowPattern_Variable) GetName() string {
@@ -6455,7 +6564,7 @@ type RowPattern_Condition struct {
 
 func (x *RowPattern_Condition) Reset() {
 	*x = RowPattern_Condition{}
-	mi := &file_plan_proto_msgTypes[70]
+	mi := &file_plan_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6467,7 +6576,7 @@ func (x *RowPattern_Condition) String() string {
 func (*RowPattern_Condition) ProtoMessage() {}
 
 func (x *RowPattern_Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[70]
+	mi := &file_plan_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6480,7 +6589,7 @@ func (x *RowPattern_Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowPattern_Condition.ProtoReflect.Descriptor instead.
 func (*RowPattern_Condition) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{45, 1}
+	return file_plan_proto_rawDescGZIP(), []int{46, 1}
 }
 
 func (x *RowPattern_Condition) GetExpr() *Expr {
@@ -6507,7 +6616,7 @@ type Frame_Bound struct {
 
 func (x *Frame_Bound) Reset() {
 	*x = Frame_Bound{}
-	mi := &file_plan_proto_msgTypes[71]
+	mi := &file_plan_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6519,7 +6628,7 @@ func (x *Frame_Bound) String() string {
 func (*Frame_Bound) ProtoMessage() {}
 
 func (x *Frame_Bound) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[71]
+	mi := &file_plan_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6532,7 +6641,7 @@ func (x *Frame_Bound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame_Bound.ProtoReflect.Descriptor instead.
 func (*Frame_Bound) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{49, 0}
+	return file_plan_proto_rawDescGZIP(), []int{50, 0}
 }
 
 func (x *Frame_Bound) GetKind() Frame_Bound_Kind {
@@ -6713,7 +6822,7 @@ const file_plan_proto_rawDesc = "" +
 	"\aexcerpt\x18\f \x01(\v2\x12.winnow.v1.ExcerptR\aexcerpt\x12-\n" +
 	"\x06listed\x18\r \x01(\v2\x15.winnow.v1.ListedFileR\x06listed\x12\x1f\n" +
 	"\vfilter_text\x18\x14 \x01(\bR\n" +
-	"filterText\"\xcd\x01\n" +
+	"filterText\"\xb0\x02\n" +
 	"\n" +
 	"ListedFile\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\tR\x06format\x12\x12\n" +
@@ -6721,14 +6830,25 @@ const file_plan_proto_rawDesc = "" +
 	"\adeletes\x18\x03 \x03(\v2\x15.winnow.v1.DeleteFileR\adeletes\x12\x12\n" +
 	"\x04name\x18\x04 \x01(\tR\x04name\x126\n" +
 	"\tconstants\x18\x05 \x03(\v2\x18.winnow.v1.FieldConstantR\tconstants\x12\x16\n" +
-	"\x06commit\x18\x06 \x01(\x03R\x06commit\"x\n" +
+	"\x06commit\x18\x06 \x01(\x03R\x06commit\x12E\n" +
+	"\x10equality_deletes\x18\a \x03(\v2\x1a.winnow.v1.EqualityDeletesR\x0fequalityDeletes\x12\x1a\n" +
+	"\bsequence\x18\b \x01(\x03R\bsequence\"\xb3\x01\n" +
+	"\x0fEqualityDeletes\x12\x16\n" +
+	"\x06digest\x18\x01 \x01(\fR\x06digest\x12*\n" +
+	"\acolumns\x18\x02 \x03(\v2\x10.winnow.v1.FieldR\acolumns\x12/\n" +
+	"\tfield_ids\x18\x03 \x03(\v2\x12.winnow.v1.FieldIDR\bfieldIds\x12+\n" +
+	"\x05files\x18\x04 \x03(\v2\x15.winnow.v1.DeleteFileR\x05files\"\xda\x01\n" +
 	"\n" +
 	"DeleteFile\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x16\n" +
 	"\x06format\x18\x03 \x01(\tR\x06format\x12\x12\n" +
 	"\x04rows\x18\x04 \x01(\x03R\x04rows\x12\x16\n" +
-	"\x06commit\x18\x05 \x01(\x03R\x06commit\"F\n" +
+	"\x06commit\x18\x05 \x01(\x03R\x06commit\x12\x1a\n" +
+	"\bsequence\x18\x06 \x01(\x03R\bsequence\x12#\n" +
+	"\rvector_offset\x18\a \x01(\x03R\fvectorOffset\x12\x1f\n" +
+	"\vvector_size\x18\b \x01(\x03R\n" +
+	"vectorSize\"F\n" +
 	"\rFieldConstant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12%\n" +
 	"\x05value\x18\x02 \x01(\v2\x0f.winnow.v1.ExprR\x05value\"C\n" +
@@ -7184,7 +7304,7 @@ func file_plan_proto_rawDescGZIP() []byte {
 }
 
 var file_plan_proto_enumTypes = make([]protoimpl.EnumInfo, 14)
-var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
+var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 80)
 var file_plan_proto_goTypes = []any{
 	(Call_Check)(0),              // 0: winnow.v1.Call.Check
 	(Output_Kind)(0),             // 1: winnow.v1.Output.Kind
@@ -7223,62 +7343,63 @@ var file_plan_proto_goTypes = []any{
 	(*FileSummary)(nil),          // 34: winnow.v1.FileSummary
 	(*FileRange)(nil),            // 35: winnow.v1.FileRange
 	(*ListedFile)(nil),           // 36: winnow.v1.ListedFile
-	(*DeleteFile)(nil),           // 37: winnow.v1.DeleteFile
-	(*FieldConstant)(nil),        // 38: winnow.v1.FieldConstant
-	(*FieldID)(nil),              // 39: winnow.v1.FieldID
-	(*MappedName)(nil),           // 40: winnow.v1.MappedName
-	(*Excerpt)(nil),              // 41: winnow.v1.Excerpt
-	(*Task)(nil),                 // 42: winnow.v1.Task
-	(*Node)(nil),                 // 43: winnow.v1.Node
-	(*Scan)(nil),                 // 44: winnow.v1.Scan
-	(*ScanColumn)(nil),           // 45: winnow.v1.ScanColumn
-	(*HandlerScan)(nil),          // 46: winnow.v1.HandlerScan
-	(*Values)(nil),               // 47: winnow.v1.Values
-	(*Row)(nil),                  // 48: winnow.v1.Row
-	(*Filter)(nil),               // 49: winnow.v1.Filter
-	(*Project)(nil),              // 50: winnow.v1.Project
-	(*Aggregate)(nil),            // 51: winnow.v1.Aggregate
-	(*AggCall)(nil),              // 52: winnow.v1.AggCall
-	(*GroupingSets)(nil),         // 53: winnow.v1.GroupingSets
-	(*Join)(nil),                 // 54: winnow.v1.Join
-	(*SortKey)(nil),              // 55: winnow.v1.SortKey
-	(*Sort)(nil),                 // 56: winnow.v1.Sort
-	(*Limit)(nil),                // 57: winnow.v1.Limit
-	(*Window)(nil),               // 58: winnow.v1.Window
-	(*RowPattern)(nil),           // 59: winnow.v1.RowPattern
-	(*PatternTerm)(nil),          // 60: winnow.v1.PatternTerm
-	(*MatchValue)(nil),           // 61: winnow.v1.MatchValue
-	(*WindowCall)(nil),           // 62: winnow.v1.WindowCall
-	(*Frame)(nil),                // 63: winnow.v1.Frame
-	(*Union)(nil),                // 64: winnow.v1.Union
-	(*SetOp)(nil),                // 65: winnow.v1.SetOp
-	(*EnforceSingleRow)(nil),     // 66: winnow.v1.EnforceSingleRow
-	(*Generate)(nil),             // 67: winnow.v1.Generate
-	(*Sample)(nil),               // 68: winnow.v1.Sample
-	(*Transform)(nil),            // 69: winnow.v1.Transform
-	(*Exchange)(nil),             // 70: winnow.v1.Exchange
-	(*Write)(nil),                // 71: winnow.v1.Write
-	(*Run)(nil),                  // 72: winnow.v1.Run
-	(*Stats)(nil),                // 73: winnow.v1.Stats
-	(*Header)(nil),               // 74: winnow.v1.Header
-	(*Warning)(nil),              // 75: winnow.v1.Warning
-	(*Stray)(nil),                // 76: winnow.v1.Stray
-	(*BadValues)(nil),            // 77: winnow.v1.BadValues
-	(*NodeStats)(nil),            // 78: winnow.v1.NodeStats
-	nil,                          // 79: winnow.v1.Session.SettingsEntry
-	nil,                          // 80: winnow.v1.Scan.PropertiesEntry
-	nil,                          // 81: winnow.v1.HandlerScan.PropertiesEntry
-	(*GroupingSets_Set)(nil),     // 82: winnow.v1.GroupingSets.Set
-	(*RowPattern_Variable)(nil),  // 83: winnow.v1.RowPattern.Variable
-	(*RowPattern_Condition)(nil), // 84: winnow.v1.RowPattern.Condition
-	(*Frame_Bound)(nil),          // 85: winnow.v1.Frame.Bound
-	nil,                          // 86: winnow.v1.Transform.InFormatEntry
-	nil,                          // 87: winnow.v1.Transform.OutFormatEntry
-	nil,                          // 88: winnow.v1.Write.PropertiesEntry
-	nil,                          // 89: winnow.v1.Write.HandlerPropertiesEntry
-	nil,                          // 90: winnow.v1.Stats.BadTextsEntry
-	nil,                          // 91: winnow.v1.Stats.FilesRuledOutEntry
-	nil,                          // 92: winnow.v1.Stray.FilesEntry
+	(*EqualityDeletes)(nil),      // 37: winnow.v1.EqualityDeletes
+	(*DeleteFile)(nil),           // 38: winnow.v1.DeleteFile
+	(*FieldConstant)(nil),        // 39: winnow.v1.FieldConstant
+	(*FieldID)(nil),              // 40: winnow.v1.FieldID
+	(*MappedName)(nil),           // 41: winnow.v1.MappedName
+	(*Excerpt)(nil),              // 42: winnow.v1.Excerpt
+	(*Task)(nil),                 // 43: winnow.v1.Task
+	(*Node)(nil),                 // 44: winnow.v1.Node
+	(*Scan)(nil),                 // 45: winnow.v1.Scan
+	(*ScanColumn)(nil),           // 46: winnow.v1.ScanColumn
+	(*HandlerScan)(nil),          // 47: winnow.v1.HandlerScan
+	(*Values)(nil),               // 48: winnow.v1.Values
+	(*Row)(nil),                  // 49: winnow.v1.Row
+	(*Filter)(nil),               // 50: winnow.v1.Filter
+	(*Project)(nil),              // 51: winnow.v1.Project
+	(*Aggregate)(nil),            // 52: winnow.v1.Aggregate
+	(*AggCall)(nil),              // 53: winnow.v1.AggCall
+	(*GroupingSets)(nil),         // 54: winnow.v1.GroupingSets
+	(*Join)(nil),                 // 55: winnow.v1.Join
+	(*SortKey)(nil),              // 56: winnow.v1.SortKey
+	(*Sort)(nil),                 // 57: winnow.v1.Sort
+	(*Limit)(nil),                // 58: winnow.v1.Limit
+	(*Window)(nil),               // 59: winnow.v1.Window
+	(*RowPattern)(nil),           // 60: winnow.v1.RowPattern
+	(*PatternTerm)(nil),          // 61: winnow.v1.PatternTerm
+	(*MatchValue)(nil),           // 62: winnow.v1.MatchValue
+	(*WindowCall)(nil),           // 63: winnow.v1.WindowCall
+	(*Frame)(nil),                // 64: winnow.v1.Frame
+	(*Union)(nil),                // 65: winnow.v1.Union
+	(*SetOp)(nil),                // 66: winnow.v1.SetOp
+	(*EnforceSingleRow)(nil),     // 67: winnow.v1.EnforceSingleRow
+	(*Generate)(nil),             // 68: winnow.v1.Generate
+	(*Sample)(nil),               // 69: winnow.v1.Sample
+	(*Transform)(nil),            // 70: winnow.v1.Transform
+	(*Exchange)(nil),             // 71: winnow.v1.Exchange
+	(*Write)(nil),                // 72: winnow.v1.Write
+	(*Run)(nil),                  // 73: winnow.v1.Run
+	(*Stats)(nil),                // 74: winnow.v1.Stats
+	(*Header)(nil),               // 75: winnow.v1.Header
+	(*Warning)(nil),              // 76: winnow.v1.Warning
+	(*Stray)(nil),                // 77: winnow.v1.Stray
+	(*BadValues)(nil),            // 78: winnow.v1.BadValues
+	(*NodeStats)(nil),            // 79: winnow.v1.NodeStats
+	nil,                          // 80: winnow.v1.Session.SettingsEntry
+	nil,                          // 81: winnow.v1.Scan.PropertiesEntry
+	nil,                          // 82: winnow.v1.HandlerScan.PropertiesEntry
+	(*GroupingSets_Set)(nil),     // 83: winnow.v1.GroupingSets.Set
+	(*RowPattern_Variable)(nil),  // 84: winnow.v1.RowPattern.Variable
+	(*RowPattern_Condition)(nil), // 85: winnow.v1.RowPattern.Condition
+	(*Frame_Bound)(nil),          // 86: winnow.v1.Frame.Bound
+	nil,                          // 87: winnow.v1.Transform.InFormatEntry
+	nil,                          // 88: winnow.v1.Transform.OutFormatEntry
+	nil,                          // 89: winnow.v1.Write.PropertiesEntry
+	nil,                          // 90: winnow.v1.Write.HandlerPropertiesEntry
+	nil,                          // 91: winnow.v1.Stats.BadTextsEntry
+	nil,                          // 92: winnow.v1.Stats.FilesRuledOutEntry
+	nil,                          // 93: winnow.v1.Stray.FilesEntry
 }
 var file_plan_proto_depIdxs = []int32{
 	16,  // 0: winnow.v1.Expr.literal:type_name -> winnow.v1.Literal
@@ -7293,10 +7414,10 @@ var file_plan_proto_depIdxs = []int32{
 	15,  // 9: winnow.v1.Case.else:type_name -> winnow.v1.Expr
 	15,  // 10: winnow.v1.When.cond:type_name -> winnow.v1.Expr
 	15,  // 11: winnow.v1.When.then:type_name -> winnow.v1.Expr
-	79,  // 12: winnow.v1.Session.settings:type_name -> winnow.v1.Session.SettingsEntry
+	80,  // 12: winnow.v1.Session.settings:type_name -> winnow.v1.Session.SettingsEntry
 	23,  // 13: winnow.v1.Plan.stages:type_name -> winnow.v1.Stage
 	21,  // 14: winnow.v1.Plan.session:type_name -> winnow.v1.Session
-	43,  // 15: winnow.v1.Stage.root:type_name -> winnow.v1.Node
+	44,  // 15: winnow.v1.Stage.root:type_name -> winnow.v1.Node
 	14,  // 16: winnow.v1.Stage.schema:type_name -> winnow.v1.Field
 	24,  // 17: winnow.v1.Stage.output:type_name -> winnow.v1.Output
 	25,  // 18: winnow.v1.Stage.scans:type_name -> winnow.v1.ScanSource
@@ -7311,123 +7432,127 @@ var file_plan_proto_depIdxs = []int32{
 	32,  // 27: winnow.v1.Split.caching:type_name -> winnow.v1.Caching
 	33,  // 28: winnow.v1.Caching.summaries:type_name -> winnow.v1.WantedSummary
 	33,  // 29: winnow.v1.FileSummary.of:type_name -> winnow.v1.WantedSummary
-	75,  // 30: winnow.v1.FileSummary.flaws:type_name -> winnow.v1.Warning
-	74,  // 31: winnow.v1.FileSummary.header:type_name -> winnow.v1.Header
+	76,  // 30: winnow.v1.FileSummary.flaws:type_name -> winnow.v1.Warning
+	75,  // 31: winnow.v1.FileSummary.header:type_name -> winnow.v1.Header
 	30,  // 32: winnow.v1.FileRange.values:type_name -> winnow.v1.PartitionValue
 	27,  // 33: winnow.v1.FileRange.time:type_name -> winnow.v1.TimeRange
-	41,  // 34: winnow.v1.FileRange.excerpt:type_name -> winnow.v1.Excerpt
+	42,  // 34: winnow.v1.FileRange.excerpt:type_name -> winnow.v1.Excerpt
 	36,  // 35: winnow.v1.FileRange.listed:type_name -> winnow.v1.ListedFile
-	37,  // 36: winnow.v1.ListedFile.deletes:type_name -> winnow.v1.DeleteFile
-	38,  // 37: winnow.v1.ListedFile.constants:type_name -> winnow.v1.FieldConstant
-	15,  // 38: winnow.v1.FieldConstant.value:type_name -> winnow.v1.Expr
-	39,  // 39: winnow.v1.FieldID.parts:type_name -> winnow.v1.FieldID
-	40,  // 40: winnow.v1.MappedName.parts:type_name -> winnow.v1.MappedName
-	23,  // 41: winnow.v1.Task.stage:type_name -> winnow.v1.Stage
-	31,  // 42: winnow.v1.Task.splits:type_name -> winnow.v1.Split
-	21,  // 43: winnow.v1.Task.session:type_name -> winnow.v1.Session
-	43,  // 44: winnow.v1.Node.inputs:type_name -> winnow.v1.Node
-	14,  // 45: winnow.v1.Node.schema:type_name -> winnow.v1.Field
-	44,  // 46: winnow.v1.Node.scan:type_name -> winnow.v1.Scan
-	47,  // 47: winnow.v1.Node.values:type_name -> winnow.v1.Values
-	49,  // 48: winnow.v1.Node.filter:type_name -> winnow.v1.Filter
-	50,  // 49: winnow.v1.Node.project:type_name -> winnow.v1.Project
-	51,  // 50: winnow.v1.Node.aggregate:type_name -> winnow.v1.Aggregate
-	54,  // 51: winnow.v1.Node.join:type_name -> winnow.v1.Join
-	56,  // 52: winnow.v1.Node.sort:type_name -> winnow.v1.Sort
-	57,  // 53: winnow.v1.Node.limit:type_name -> winnow.v1.Limit
-	58,  // 54: winnow.v1.Node.window:type_name -> winnow.v1.Window
-	64,  // 55: winnow.v1.Node.union:type_name -> winnow.v1.Union
-	67,  // 56: winnow.v1.Node.generate:type_name -> winnow.v1.Generate
-	69,  // 57: winnow.v1.Node.transform:type_name -> winnow.v1.Transform
-	70,  // 58: winnow.v1.Node.exchange:type_name -> winnow.v1.Exchange
-	71,  // 59: winnow.v1.Node.write:type_name -> winnow.v1.Write
-	53,  // 60: winnow.v1.Node.grouping_sets:type_name -> winnow.v1.GroupingSets
-	46,  // 61: winnow.v1.Node.handler_scan:type_name -> winnow.v1.HandlerScan
-	65,  // 62: winnow.v1.Node.set_op:type_name -> winnow.v1.SetOp
-	66,  // 63: winnow.v1.Node.enforce_single_row:type_name -> winnow.v1.EnforceSingleRow
-	68,  // 64: winnow.v1.Node.sample:type_name -> winnow.v1.Sample
-	80,  // 65: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
-	14,  // 66: winnow.v1.Scan.data_columns:type_name -> winnow.v1.Field
-	14,  // 67: winnow.v1.Scan.partition_columns:type_name -> winnow.v1.Field
-	45,  // 68: winnow.v1.Scan.columns:type_name -> winnow.v1.ScanColumn
-	15,  // 69: winnow.v1.Scan.filters:type_name -> winnow.v1.Expr
-	28,  // 70: winnow.v1.Scan.time:type_name -> winnow.v1.TimeColumn
-	39,  // 71: winnow.v1.Scan.field_ids:type_name -> winnow.v1.FieldID
-	40,  // 72: winnow.v1.Scan.name_mapping:type_name -> winnow.v1.MappedName
-	3,   // 73: winnow.v1.ScanColumn.source:type_name -> winnow.v1.ScanColumn.Source
-	81,  // 74: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
-	48,  // 75: winnow.v1.Values.rows:type_name -> winnow.v1.Row
-	15,  // 76: winnow.v1.Row.values:type_name -> winnow.v1.Expr
-	15,  // 77: winnow.v1.Filter.predicate:type_name -> winnow.v1.Expr
-	15,  // 78: winnow.v1.Project.exprs:type_name -> winnow.v1.Expr
-	4,   // 79: winnow.v1.Aggregate.phase:type_name -> winnow.v1.Aggregate.Phase
-	15,  // 80: winnow.v1.Aggregate.keys:type_name -> winnow.v1.Expr
-	52,  // 81: winnow.v1.Aggregate.calls:type_name -> winnow.v1.AggCall
-	15,  // 82: winnow.v1.Aggregate.always:type_name -> winnow.v1.Expr
-	15,  // 83: winnow.v1.AggCall.args:type_name -> winnow.v1.Expr
-	15,  // 84: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
-	15,  // 85: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
-	82,  // 86: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
-	51,  // 87: winnow.v1.GroupingSets.merge:type_name -> winnow.v1.Aggregate
-	5,   // 88: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
-	15,  // 89: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
-	15,  // 90: winnow.v1.Join.right_keys:type_name -> winnow.v1.Expr
-	15,  // 91: winnow.v1.Join.residual:type_name -> winnow.v1.Expr
-	15,  // 92: winnow.v1.SortKey.expr:type_name -> winnow.v1.Expr
-	55,  // 93: winnow.v1.Sort.keys:type_name -> winnow.v1.SortKey
-	15,  // 94: winnow.v1.Window.partition_by:type_name -> winnow.v1.Expr
-	55,  // 95: winnow.v1.Window.order_by:type_name -> winnow.v1.SortKey
-	62,  // 96: winnow.v1.Window.calls:type_name -> winnow.v1.WindowCall
-	6,   // 97: winnow.v1.Window.first_by:type_name -> winnow.v1.Window.Ranking
-	59,  // 98: winnow.v1.Window.pattern:type_name -> winnow.v1.RowPattern
-	60,  // 99: winnow.v1.RowPattern.pattern:type_name -> winnow.v1.PatternTerm
-	15,  // 100: winnow.v1.RowPattern.inputs:type_name -> winnow.v1.Expr
-	83,  // 101: winnow.v1.RowPattern.variables:type_name -> winnow.v1.RowPattern.Variable
-	61,  // 102: winnow.v1.RowPattern.measures:type_name -> winnow.v1.MatchValue
-	7,   // 103: winnow.v1.RowPattern.output:type_name -> winnow.v1.RowPattern.Output
-	8,   // 104: winnow.v1.RowPattern.skip:type_name -> winnow.v1.RowPattern.Skip
-	63,  // 105: winnow.v1.RowPattern.frame:type_name -> winnow.v1.Frame
-	9,   // 106: winnow.v1.PatternTerm.kind:type_name -> winnow.v1.PatternTerm.Kind
-	60,  // 107: winnow.v1.PatternTerm.terms:type_name -> winnow.v1.PatternTerm
-	62,  // 108: winnow.v1.MatchValue.call:type_name -> winnow.v1.WindowCall
-	15,  // 109: winnow.v1.WindowCall.args:type_name -> winnow.v1.Expr
-	63,  // 110: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
-	15,  // 111: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
-	11,  // 112: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
-	85,  // 113: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
-	85,  // 114: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
-	12,  // 115: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
-	15,  // 116: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
-	15,  // 117: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
-	15,  // 118: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
-	86,  // 119: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
-	87,  // 120: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
-	55,  // 121: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
-	88,  // 122: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
-	14,  // 123: winnow.v1.Write.columns:type_name -> winnow.v1.Field
-	89,  // 124: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
-	72,  // 125: winnow.v1.Write.run:type_name -> winnow.v1.Run
-	77,  // 126: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
-	78,  // 127: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
-	90,  // 128: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
-	34,  // 129: winnow.v1.Stats.summaries:type_name -> winnow.v1.FileSummary
-	76,  // 130: winnow.v1.Stats.strays:type_name -> winnow.v1.Stray
-	91,  // 131: winnow.v1.Stats.files_ruled_out:type_name -> winnow.v1.Stats.FilesRuledOutEntry
-	75,  // 132: winnow.v1.Stats.coded_warnings:type_name -> winnow.v1.Warning
-	74,  // 133: winnow.v1.Stats.headers:type_name -> winnow.v1.Header
-	92,  // 134: winnow.v1.Stray.files:type_name -> winnow.v1.Stray.FilesEntry
-	84,  // 135: winnow.v1.RowPattern.Variable.whole:type_name -> winnow.v1.RowPattern.Condition
-	84,  // 136: winnow.v1.RowPattern.Variable.fixed:type_name -> winnow.v1.RowPattern.Condition
-	15,  // 137: winnow.v1.RowPattern.Condition.expr:type_name -> winnow.v1.Expr
-	61,  // 138: winnow.v1.RowPattern.Condition.operands:type_name -> winnow.v1.MatchValue
-	13,  // 139: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
-	15,  // 140: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
-	27,  // 141: winnow.v1.Stray.FilesEntry.value:type_name -> winnow.v1.TimeRange
-	142, // [142:142] is the sub-list for method output_type
-	142, // [142:142] is the sub-list for method input_type
-	142, // [142:142] is the sub-list for extension type_name
-	142, // [142:142] is the sub-list for extension extendee
-	0,   // [0:142] is the sub-list for field type_name
+	38,  // 36: winnow.v1.ListedFile.deletes:type_name -> winnow.v1.DeleteFile
+	39,  // 37: winnow.v1.ListedFile.constants:type_name -> winnow.v1.FieldConstant
+	37,  // 38: winnow.v1.ListedFile.equality_deletes:type_name -> winnow.v1.EqualityDeletes
+	14,  // 39: winnow.v1.EqualityDeletes.columns:type_name -> winnow.v1.Field
+	40,  // 40: winnow.v1.EqualityDeletes.field_ids:type_name -> winnow.v1.FieldID
+	38,  // 41: winnow.v1.EqualityDeletes.files:type_name -> winnow.v1.DeleteFile
+	15,  // 42: winnow.v1.FieldConstant.value:type_name -> winnow.v1.Expr
+	40,  // 43: winnow.v1.FieldID.parts:type_name -> winnow.v1.FieldID
+	41,  // 44: winnow.v1.MappedName.parts:type_name -> winnow.v1.MappedName
+	23,  // 45: winnow.v1.Task.stage:type_name -> winnow.v1.Stage
+	31,  // 46: winnow.v1.Task.splits:type_name -> winnow.v1.Split
+	21,  // 47: winnow.v1.Task.session:type_name -> winnow.v1.Session
+	44,  // 48: winnow.v1.Node.inputs:type_name -> winnow.v1.Node
+	14,  // 49: winnow.v1.Node.schema:type_name -> winnow.v1.Field
+	45,  // 50: winnow.v1.Node.scan:type_name -> winnow.v1.Scan
+	48,  // 51: winnow.v1.Node.values:type_name -> winnow.v1.Values
+	50,  // 52: winnow.v1.Node.filter:type_name -> winnow.v1.Filter
+	51,  // 53: winnow.v1.Node.project:type_name -> winnow.v1.Project
+	52,  // 54: winnow.v1.Node.aggregate:type_name -> winnow.v1.Aggregate
+	55,  // 55: winnow.v1.Node.join:type_name -> winnow.v1.Join
+	57,  // 56: winnow.v1.Node.sort:type_name -> winnow.v1.Sort
+	58,  // 57: winnow.v1.Node.limit:type_name -> winnow.v1.Limit
+	59,  // 58: winnow.v1.Node.window:type_name -> winnow.v1.Window
+	65,  // 59: winnow.v1.Node.union:type_name -> winnow.v1.Union
+	68,  // 60: winnow.v1.Node.generate:type_name -> winnow.v1.Generate
+	70,  // 61: winnow.v1.Node.transform:type_name -> winnow.v1.Transform
+	71,  // 62: winnow.v1.Node.exchange:type_name -> winnow.v1.Exchange
+	72,  // 63: winnow.v1.Node.write:type_name -> winnow.v1.Write
+	54,  // 64: winnow.v1.Node.grouping_sets:type_name -> winnow.v1.GroupingSets
+	47,  // 65: winnow.v1.Node.handler_scan:type_name -> winnow.v1.HandlerScan
+	66,  // 66: winnow.v1.Node.set_op:type_name -> winnow.v1.SetOp
+	67,  // 67: winnow.v1.Node.enforce_single_row:type_name -> winnow.v1.EnforceSingleRow
+	69,  // 68: winnow.v1.Node.sample:type_name -> winnow.v1.Sample
+	81,  // 69: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
+	14,  // 70: winnow.v1.Scan.data_columns:type_name -> winnow.v1.Field
+	14,  // 71: winnow.v1.Scan.partition_columns:type_name -> winnow.v1.Field
+	46,  // 72: winnow.v1.Scan.columns:type_name -> winnow.v1.ScanColumn
+	15,  // 73: winnow.v1.Scan.filters:type_name -> winnow.v1.Expr
+	28,  // 74: winnow.v1.Scan.time:type_name -> winnow.v1.TimeColumn
+	40,  // 75: winnow.v1.Scan.field_ids:type_name -> winnow.v1.FieldID
+	41,  // 76: winnow.v1.Scan.name_mapping:type_name -> winnow.v1.MappedName
+	3,   // 77: winnow.v1.ScanColumn.source:type_name -> winnow.v1.ScanColumn.Source
+	82,  // 78: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
+	49,  // 79: winnow.v1.Values.rows:type_name -> winnow.v1.Row
+	15,  // 80: winnow.v1.Row.values:type_name -> winnow.v1.Expr
+	15,  // 81: winnow.v1.Filter.predicate:type_name -> winnow.v1.Expr
+	15,  // 82: winnow.v1.Project.exprs:type_name -> winnow.v1.Expr
+	4,   // 83: winnow.v1.Aggregate.phase:type_name -> winnow.v1.Aggregate.Phase
+	15,  // 84: winnow.v1.Aggregate.keys:type_name -> winnow.v1.Expr
+	53,  // 85: winnow.v1.Aggregate.calls:type_name -> winnow.v1.AggCall
+	15,  // 86: winnow.v1.Aggregate.always:type_name -> winnow.v1.Expr
+	15,  // 87: winnow.v1.AggCall.args:type_name -> winnow.v1.Expr
+	15,  // 88: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
+	15,  // 89: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
+	83,  // 90: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
+	52,  // 91: winnow.v1.GroupingSets.merge:type_name -> winnow.v1.Aggregate
+	5,   // 92: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
+	15,  // 93: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
+	15,  // 94: winnow.v1.Join.right_keys:type_name -> winnow.v1.Expr
+	15,  // 95: winnow.v1.Join.residual:type_name -> winnow.v1.Expr
+	15,  // 96: winnow.v1.SortKey.expr:type_name -> winnow.v1.Expr
+	56,  // 97: winnow.v1.Sort.keys:type_name -> winnow.v1.SortKey
+	15,  // 98: winnow.v1.Window.partition_by:type_name -> winnow.v1.Expr
+	56,  // 99: winnow.v1.Window.order_by:type_name -> winnow.v1.SortKey
+	63,  // 100: winnow.v1.Window.calls:type_name -> winnow.v1.WindowCall
+	6,   // 101: winnow.v1.Window.first_by:type_name -> winnow.v1.Window.Ranking
+	60,  // 102: winnow.v1.Window.pattern:type_name -> winnow.v1.RowPattern
+	61,  // 103: winnow.v1.RowPattern.pattern:type_name -> winnow.v1.PatternTerm
+	15,  // 104: winnow.v1.RowPattern.inputs:type_name -> winnow.v1.Expr
+	84,  // 105: winnow.v1.RowPattern.variables:type_name -> winnow.v1.RowPattern.Variable
+	62,  // 106: winnow.v1.RowPattern.measures:type_name -> winnow.v1.MatchValue
+	7,   // 107: winnow.v1.RowPattern.output:type_name -> winnow.v1.RowPattern.Output
+	8,   // 108: winnow.v1.RowPattern.skip:type_name -> winnow.v1.RowPattern.Skip
+	64,  // 109: winnow.v1.RowPattern.frame:type_name -> winnow.v1.Frame
+	9,   // 110: winnow.v1.PatternTerm.kind:type_name -> winnow.v1.PatternTerm.Kind
+	61,  // 111: winnow.v1.PatternTerm.terms:type_name -> winnow.v1.PatternTerm
+	63,  // 112: winnow.v1.MatchValue.call:type_name -> winnow.v1.WindowCall
+	15,  // 113: winnow.v1.WindowCall.args:type_name -> winnow.v1.Expr
+	64,  // 114: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
+	15,  // 115: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
+	11,  // 116: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
+	86,  // 117: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
+	86,  // 118: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
+	12,  // 119: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
+	15,  // 120: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
+	15,  // 121: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
+	15,  // 122: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
+	87,  // 123: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
+	88,  // 124: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
+	56,  // 125: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
+	89,  // 126: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
+	14,  // 127: winnow.v1.Write.columns:type_name -> winnow.v1.Field
+	90,  // 128: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
+	73,  // 129: winnow.v1.Write.run:type_name -> winnow.v1.Run
+	78,  // 130: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
+	79,  // 131: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
+	91,  // 132: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
+	34,  // 133: winnow.v1.Stats.summaries:type_name -> winnow.v1.FileSummary
+	77,  // 134: winnow.v1.Stats.strays:type_name -> winnow.v1.Stray
+	92,  // 135: winnow.v1.Stats.files_ruled_out:type_name -> winnow.v1.Stats.FilesRuledOutEntry
+	76,  // 136: winnow.v1.Stats.coded_warnings:type_name -> winnow.v1.Warning
+	75,  // 137: winnow.v1.Stats.headers:type_name -> winnow.v1.Header
+	93,  // 138: winnow.v1.Stray.files:type_name -> winnow.v1.Stray.FilesEntry
+	85,  // 139: winnow.v1.RowPattern.Variable.whole:type_name -> winnow.v1.RowPattern.Condition
+	85,  // 140: winnow.v1.RowPattern.Variable.fixed:type_name -> winnow.v1.RowPattern.Condition
+	15,  // 141: winnow.v1.RowPattern.Condition.expr:type_name -> winnow.v1.Expr
+	62,  // 142: winnow.v1.RowPattern.Condition.operands:type_name -> winnow.v1.MatchValue
+	13,  // 143: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
+	15,  // 144: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
+	27,  // 145: winnow.v1.Stray.FilesEntry.value:type_name -> winnow.v1.TimeRange
+	146, // [146:146] is the sub-list for method output_type
+	146, // [146:146] is the sub-list for method input_type
+	146, // [146:146] is the sub-list for extension type_name
+	146, // [146:146] is the sub-list for extension extendee
+	0,   // [0:146] is the sub-list for field type_name
 }
 
 func init() { file_plan_proto_init() }
@@ -7449,7 +7574,7 @@ func file_plan_proto_init() {
 		(*Literal_Bytes)(nil),
 		(*Literal_Ipc)(nil),
 	}
-	file_plan_proto_msgTypes[29].OneofWrappers = []any{
+	file_plan_proto_msgTypes[30].OneofWrappers = []any{
 		(*Node_Scan)(nil),
 		(*Node_Values)(nil),
 		(*Node_Filter)(nil),
@@ -7476,7 +7601,7 @@ func file_plan_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_plan_proto_rawDesc), len(file_plan_proto_rawDesc)),
 			NumEnums:      14,
-			NumMessages:   79,
+			NumMessages:   80,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

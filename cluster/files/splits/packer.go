@@ -18,6 +18,8 @@ const (
 	familyPart = 32
 	// packBytes is the size at or above which a range or a partition does not share its pack with its neighbours.
 	packBytes = 4 << 20
+	// splitDeletes is about how many delete files a split may name. Its message repeats them for each data file.
+	splitDeletes = 32 << 10
 )
 
 // packer groups files into splits. It chooses split boundaries based on names, not on how many bytes the query has listed so far. Two queries that start
@@ -96,7 +98,8 @@ func (p *packer) add(next part) error {
 			}
 			continue
 		}
-		if dir.Group != 0 && p.scan.Limit > 0 && len(p.files) >= p.cfg.MaxFiles { // such a group need not stay together
+		isFullGroup := dir.Group != 0 && p.scan.Limit > 0 && len(p.files) >= p.cfg.MaxFiles // it need not stay together
+		if isFullGroup || len(p.files)*equalityDeletes(o) > splitDeletes {
 			if err := p.flush(); err != nil {
 				return err
 			}
@@ -110,6 +113,13 @@ func (p *packer) add(next part) error {
 		}
 	}
 	return nil
+}
+
+func equalityDeletes(o connectors.Object) (files int) {
+	for _, deletes := range o.Listed.GetEqualityDeletes() {
+		files += len(deletes.Files)
+	}
+	return files
 }
 
 func (p *packer) splittable(o connectors.Object) bool {

@@ -36,8 +36,11 @@ type Schema struct {
 }
 
 // View returns f with the names of s. What has no ID of s is hidden, whatever its name. A field that f lacks has the
-// value that constants holds for its ID, or else NULL.
+// value that constants holds for its ID, or else NULL. f may be the view of another schema.
 func (s *Schema) View(path string, f File, constants map[int32]arrow.Array) (File, error) {
+	if filled, ok := f.(*filledFile); ok {
+		f = filled.File
+	}
 	file, ok := f.(Identified)
 	if !ok {
 		return nil, Unsupported(path, "its format has no field IDs")

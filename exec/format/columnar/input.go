@@ -52,7 +52,7 @@ func (in *Input) RequestTail(n int64) {
 	}
 }
 
-// Adopt makes an earlier request for the whole file the tail.
+// Adopt makes an earlier request the tail. It must have all bytes that will be read.
 func (in *Input) Adopt(whole connectors.Part) {
 	p := in.extendTail(0)
 	p.part, p.requested = whole, true

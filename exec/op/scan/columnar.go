@@ -307,6 +307,11 @@ func (p *columnarScan) nextGroup(ctx context.Context) error {
 		}
 		r.group = g
 		p.planFrom(ctx, g)
+		if r.deleted != nil && r.deleted.lacksKeys {
+			if err := p.markDeletedKeys(ctx); err != nil {
+				return err
+			}
+		}
 		return r.rows.Begin(g)
 	}
 	return io.EOF

@@ -28,11 +28,11 @@ func (p *columnarScan) takeRange(ctx context.Context) (*columnarRange, error) {
 		if rng == nil {
 			break
 		}
-		store, err := p.env.Set.Store(rng.Path)
+		src, err := p.newInput(ctx, rng)
 		if err != nil {
 			return nil, err
 		}
-		r := &columnarRange{rng: rng, src: columnar.NewInput(ctx, store, object(rng), p.env.Slot)}
+		r := &columnarRange{rng: rng, src: src}
 		p.requestTail(r)
 		a.ranges = append(a.ranges, r)
 	}
@@ -46,9 +46,10 @@ func (p *columnarScan) takeRange(ctx context.Context) (*columnarRange, error) {
 }
 
 func (p *columnarScan) requestTail(r *columnarRange) {
+	readsColumns := len(p.want) > 0 || len(r.rng.Listed.GetEqualityDeletes()) > 0
 	switch {
 	case r.rng.Length < r.rng.Size || r.file != nil: // the footer of a divided file is read by one of its tasks
-	case r.rng.Size <= smallFile && len(p.want) > 0:
+	case r.rng.Size <= smallFile && readsColumns:
 		r.src.RequestTail(r.rng.Size)
 	default:
 		r.src.RequestTail(max(columnar.TailBytes, p.ahead.tailBytes))
@@ -90,6 +91,14 @@ func (p *columnarScan) leaveRange(r *columnarRange) {
 	p.ahead.leave(r, math.MaxInt)
 	p.ahead.filesDone++
 	p.closeInput(r.src)
+}
+
+func (p *columnarScan) newInput(ctx context.Context, rng *winnowpb.FileRange) (*columnar.Input, error) {
+	store, err := p.env.Set.Store(rng.Path)
+	if err != nil {
+		return nil, err
+	}
+	return columnar.NewInput(ctx, store, object(rng), p.env.Slot), nil
 }
 
 // closeInput ends the requests for a file and reports its bytes.

@@ -54,7 +54,7 @@ func (p *columnarScan) outline(r *columnarRange, group int) *standIn {
 	}
 	allPass := len(p.filters) == 0 && (len(p.written) == 0 || r.verdicts[group] == bounds.All)
 	rows := r.file.GroupRows(group)
-	if !allPass || len(r.rng.Listed.GetDeletes()) > 0 || rows <= 0 {
+	if !allPass || hasDeletes(r.rng) || rows <= 0 {
 		return nil
 	}
 	s := &standIn{columns: make([]standInColumn, len(p.all)), rows: rows}

@@ -13,47 +13,54 @@ import (
 
 // deletedRows marks the rows of a range that delete files name.
 type deletedRows struct {
-	starts []int64 // see groupStarts
-	first  int64   // the position of the row of bit 0
-	bits   []byte
+	rowSpan           // the rows that have a bit
+	starts    []int64 // see groupStarts
+	bits      []byte
+	lacksKeys bool // the equality deletes wait until a row group is read
 }
 
-// findDeleted returns the deleted rows in some row groups of f, or nil if there are none.
+// add marks a row, unless it belongs to another range.
+func (d *deletedRows) add(position int64) {
+	if d.first <= position && position < d.end {
+		bitutil.SetBit(d.bits, int(position-d.first))
+	}
+}
+
+// positionDeletes is the content of a position delete file or of a deletion vector.
+type positionDeletes interface {
+	// mark adds the positions in the named data file to rows.
+	mark(name string, rows *deletedRows)
+}
+
+func hasDeletes(rng *winnowpb.FileRange) bool {
+	return len(rng.Listed.GetDeletes()) > 0 || len(rng.Listed.GetEqualityDeletes()) > 0
+}
+
+// findDeleted returns the deleted rows in some row groups of f, or nil if there can be none.
 func (p *columnarScan) findDeleted(
 	ctx context.Context, rng *winnowpb.FileRange, f columnar.File, groups []int,
 ) (*deletedRows, error) {
-	files := rng.Listed.GetDeletes()
-	if len(files) == 0 || len(groups) == 0 {
+	if !hasDeletes(rng) || len(groups) == 0 {
 		return nil, nil
 	}
-	starts := groupStarts(f)
-	first, end := starts[groups[0]], starts[groups[len(groups)-1]+1]
-	size := (end-first)/8 + 1
+	out := &deletedRows{starts: groupStarts(f), lacksKeys: len(rng.Listed.EqualityDeletes) > 0}
+	out.first, out.end = out.starts[groups[0]], out.starts[groups[len(groups)-1]+1]
+	size := (out.end-out.first)/8 + 1
 	if err := p.memory.Need("deleted rows", size); err != nil {
 		return nil, err
 	}
-	var out *deletedRows
-	for _, file := range files {
-		d, err := p.share(ctx, deleteKey{file.Path}, func() (sized, error) { return p.readDeleteFile(ctx, wholeRange(file)) })
+	out.bits = make([]byte, size)
+	for _, file := range rng.Listed.Deletes {
+		d, err := p.share(ctx, deleteKeyOf(file), func() (sized, error) {
+			if file.VectorSize > 0 {
+				return p.readVector(ctx, file)
+			}
+			return p.readDeleteFile(ctx, file)
+		})
 		if err != nil {
 			return nil, p.listedError(wholeRange(file), err)
 		}
-		list := d.(*deleteFile).byName[cmp.Or(rng.Listed.Name, rng.Path)]
-		if list == nil {
-			continue
-		}
-		for position := range list.all {
-			if position < 0 {
-				return nil, columnar.Damaged(file.Path, "the delete file has the position %d", position)
-			}
-			if position < first || position >= end {
-				continue
-			}
-			if out == nil {
-				out = &deletedRows{starts: starts, first: first, bits: make([]byte, size)}
-			}
-			bitutil.SetBit(out.bits, int(position-first))
-		}
+		d.(positionDeletes).mark(cmp.Or(rng.Listed.Name, rng.Path), out)
 	}
 	return out, nil
 }

@@ -3,20 +3,24 @@ package scan
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"math"
 	"strings"
 
+	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/exec/format/columnar"
-	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// deleteKey is the key of a deleteFile in Env.Shared.
-type deleteKey struct{ path string }
+// deleteKey is the key of positionDeletes in Env.Shared. One file can hold many deletion vectors.
+type deleteKey struct {
+	path   string
+	offset int64
+}
+
+func deleteKeyOf(file *winnowpb.DeleteFile) deleteKey { return deleteKey{file.Path, file.VectorOffset} }
 
 // deleteFile is the content of a position delete file.
 type deleteFile struct {
@@ -26,6 +30,15 @@ type deleteFile struct {
 
 // Memory implements sized.
 func (d *deleteFile) Memory() int64 { return d.bytes }
+
+// mark implements positionDeletes.
+func (d *deleteFile) mark(name string, rows *deletedRows) {
+	if list := d.byName[name]; list != nil {
+		for position := range list.all {
+			rows.add(position)
+		}
+	}
+}
 
 // positions is a list of row numbers, stored as differences. Writers sort them, so most take one byte.
 type positions struct {
@@ -48,10 +61,8 @@ func (l *positions) all(yield func(int64) bool) {
 	}
 }
 
-const (
-	deleteBatch   = 4096 // rows
-	entryOverhead = 256  // about the bytes of an empty deleteFile, or of an entry in it
-)
+// entryOverhead is about the bytes of an empty deleteFile, or of an entry in it.
+const entryOverhead = 256
 
 // deleteSchema returns the columns of a delete file, with their reserved IDs.
 func deleteSchema() *columnar.Schema {
@@ -70,75 +81,27 @@ func wholeRange(d *winnowpb.DeleteFile) *winnowpb.FileRange {
 }
 
 // readDeleteFile reads all of a delete file, which may be about many data files.
-func (p *columnarScan) readDeleteFile(ctx context.Context, rng *winnowpb.FileRange) (*deleteFile, error) {
-	store, err := p.env.Set.Store(rng.Path)
-	if err != nil {
-		return nil, err
-	}
-	src := columnar.NewInput(ctx, store, object(rng), p.env.Slot)
-	defer p.closeInput(src)
-	if whole := p.deleteRequests().take(rng.Path); whole != nil {
-		src.Adopt(whole)
-	}
-	src.RequestTail(rng.Size)
-	schema := deleteSchema()
-	f, err := p.openListed(ctx, src, rng, schema)
-	if err != nil {
-		return nil, err
-	}
-	r, err := f.NewReader(src, schema.Columns, columnar.Options{
-		Cast: funcs.CastStored,
-		Rows: deleteBatch, Bytes: largeBatch, Piece: farPiece, Mem: p.env.Mem, Memory: p.memory,
-	})
-	if err != nil {
-		return nil, err
-	}
-	d := &deleteFile{byName: map[string]*positions{}, bytes: entryOverhead + int64(len(rng.Path))}
-	for _, g := range f.Groups(0, math.MaxInt64) {
-		if err = p.readDeleteGroup(ctx, d, rng.Path, r, g); err != nil {
-			break
-		}
-	}
-	return d, errors.Join(err, r.Close())
-}
-
-func (p *columnarScan) readDeleteGroup(ctx context.Context, d *deleteFile, path string, r columnar.Reader, g int) error {
-	if err := r.Begin(g); err != nil {
-		return err
-	}
-	for n := r.Next(); n > 0; n = r.Next() {
-		p.memory.Advance()
-		p.env.Slot.Yield()
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
+func (p *columnarScan) readDeleteFile(ctx context.Context, file *winnowpb.DeleteFile) (*deleteFile, error) {
+	d := &deleteFile{byName: map[string]*positions{}, bytes: entryOverhead + int64(len(file.Path))}
+	err := p.readDeletes(ctx, file, deleteSchema(), rowSpan{0, file.Rows}, func(columns []arrow.Array, _ rowSpan) error {
 		if err := p.memory.Need("delete file", 2*d.bytes); err != nil { // a list that grows is copied
 			return err
 		}
-		if err := d.addBatch(path, r, p.firstRows(n)); err != nil && !errors.Is(err, columnar.ErrTooLong) {
-			return err
-		}
-	}
-	return nil
+		return d.addBatch(file.Path, columns[0], columns[1])
+	})
+	return d, err
 }
 
-func (d *deleteFile) addBatch(path string, r columnar.Reader, rows []int32) error {
-	names, err := r.Values(0, rows)
-	if err != nil {
-		return err
-	}
-	defer names.Release()
-	numbers, err := r.Values(1, rows)
-	if err != nil {
-		return err
-	}
-	defer numbers.Release()
+func (d *deleteFile) addBatch(path string, names, numbers arrow.Array) error {
 	if names.NullN() > 0 || numbers.NullN() > 0 {
 		return columnar.Damaged(path, "a row of the delete file has no file_path or no pos")
 	}
 	var list *positions
 	texts := names.(*array.String)
 	for i, position := range numbers.(*array.Int64).Int64Values() {
+		if position < 0 {
+			return columnar.Damaged(path, "the delete file has the position %d", position)
+		}
 		if i == 0 || texts.Value(i) != texts.Value(i-1) {
 			list = d.listOf(texts.Value(i))
 		}

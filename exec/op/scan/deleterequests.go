@@ -1,6 +1,7 @@
 package scan
 
 import (
+	"cmp"
 	"context"
 	"sync"
 
@@ -12,8 +13,8 @@ import (
 // deleteRequests holds the delete files that have been requested and not yet read. The tasks of a query share it,
 // because the first that needs a file reads it for all.
 type deleteRequests struct {
-	mu     sync.Mutex
-	byPath map[string]connectors.Part
+	mu    sync.Mutex
+	parts map[deleteKey]connectors.Part
 }
 
 type deleteRequestsKey struct{}
@@ -24,7 +25,7 @@ func (p *columnarScan) deleteRequests() *deleteRequests {
 		return nil
 	}
 	value, _ := p.env.Shared.Do(p.env.Slot, deleteRequestsKey{}, func() (any, error) { // cannot fail
-		d := &deleteRequests{byPath: map[string]connectors.Part{}}
+		d := &deleteRequests{parts: map[deleteKey]connectors.Part{}}
 		p.env.Shared.Own(d)
 		return d, nil
 	})
@@ -41,31 +42,44 @@ func (p *columnarScan) requestDeleteFiles(ctx context.Context, files []*winnowpb
 	defer d.mu.Unlock()
 	for _, f := range files {
 		store, remote := p.env.Set.Stores[connectors.Scheme(f.Path)].(connectors.Expecter)
-		small := 0 < f.Size && f.Size <= columnar.LargestRequest
-		if !remote || !small || d.byPath[f.Path] != nil || p.env.Shared.Has(deleteKey{f.Path}) {
+		key, size := deleteKeyOf(f), cmp.Or(f.VectorSize, f.Size)
+		small := 0 < size && size <= columnar.LargestRequest
+		if !remote || !small || d.parts[key] != nil || p.env.Shared.Has(key) {
 			continue
 		}
-		if part := store.Fetch(ctx, connectors.Range{Object: object(wholeRange(f)), Len: f.Size}); part != nil {
-			d.byPath[f.Path] = part
+		if part := store.Fetch(ctx, connectors.Range{Object: object(wholeRange(f)), Off: f.VectorOffset, Len: size}); part != nil {
+			d.parts[key] = part
 		}
 	}
 }
 
+// deleteInput returns the input of a delete file, with what has been requested of it. The caller closes it.
+func (p *columnarScan) deleteInput(ctx context.Context, file *winnowpb.DeleteFile) (*columnar.Input, error) {
+	src, err := p.newInput(ctx, wholeRange(file))
+	if err != nil {
+		return nil, err
+	}
+	if requested := p.deleteRequests().take(deleteKeyOf(file)); requested != nil {
+		src.Adopt(requested)
+	}
+	return src, nil
+}
+
 // take hands over the request for a file, or returns nil.
-func (d *deleteRequests) take(path string) connectors.Part {
+func (d *deleteRequests) take(key deleteKey) connectors.Part {
 	if d == nil {
 		return nil
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	part := d.byPath[path]
-	delete(d.byPath, path)
+	part := d.parts[key]
+	delete(d.parts, key)
 	return part
 }
 
 // Close ends the requests that no task has needed.
 func (d *deleteRequests) Close() error {
-	for _, part := range d.byPath {
+	for _, part := range d.parts {
 		part.Release()
 	}
 	return nil

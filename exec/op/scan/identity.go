@@ -10,6 +10,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/format/serde"
@@ -143,6 +144,18 @@ func Member(f *winnowpb.FileRange) diskcache.Member {
 func AppendListed(b []byte, l *winnowpb.ListedFile) []byte {
 	if l == nil {
 		return b
+	}
+	if deletes := l.EqualityDeletes; len(deletes) > 0 { // many files have the same long lists
+		brief := &winnowpb.ListedFile{}
+		l.ProtoReflect().Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
+			brief.ProtoReflect().Set(field, value)
+			return true
+		})
+		brief.EqualityDeletes = nil
+		for _, d := range deletes {
+			brief.EqualityDeletes = append(brief.EqualityDeletes, &winnowpb.EqualityDeletes{Digest: d.Digest})
+		}
+		l = brief
 	}
 	encoded, err := proto.MarshalOptions{Deterministic: true}.Marshal(l)
 	if err != nil { // a path is not UTF-8

@@ -49,6 +49,11 @@ func (p *columnarScan) openListed(
 	if starts := groupStarts(f); starts == nil || starts[len(starts)-1] != rng.Listed.Rows {
 		return nil, columnar.Damaged(rng.Path, "it does not have the %d rows that the table's metadata states", rng.Listed.Rows)
 	}
+	return listedView(f, rng, schema)
+}
+
+// listedView gives the file of rng the columns of schema.
+func listedView(f columnar.File, rng *winnowpb.FileRange, schema *columnar.Schema) (columnar.File, error) {
 	constants := map[int32]arrow.Array{}
 	for _, c := range rng.Listed.Constants {
 		e, err := expr.FromProto(c.Value)
