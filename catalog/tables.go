@@ -51,13 +51,28 @@ func (t *Tables) List() error {
 }
 
 // Names returns the names in order.
-func (t *Tables) Names() []string {
+func (t *Tables) Names() []string { return t.names(Stored.Names) }
+
+// Filtered is a Stored that has to read each definition to know whether it has the table.
+type Filtered interface{ Candidates() []string }
+
+// Candidates is like Names, but reads no definitions. Table returns nil for the names that are hidden from the user.
+func (t *Tables) Candidates() []string {
+	return t.names(func(s Stored) []string {
+		if f, ok := s.(Filtered); ok {
+			return f.Candidates()
+		}
+		return s.Names()
+	})
+}
+
+func (t *Tables) names(of func(Stored) []string) []string {
 	if t == nil {
 		return nil
 	}
 	var names []string
 	if t.stored != nil {
-		names = t.stored.Names()
+		names = of(t.stored)
 	}
 	if len(t.changed) == 0 {
 		return names

@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/exec/op/row"
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/exec/op/sorting"
+	"github.com/winnowdb/winnow/exec/op/supplied"
 	"github.com/winnowdb/winnow/exec/op/window"
 	"github.com/winnowdb/winnow/exec/op/write"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -113,6 +114,9 @@ func newOperator(env *op.Env, n *winnowpb.Node, in []op.Operator) (op.Operator, 
 	case *winnowpb.Node_Scan:
 		return scan.New(env, n)
 	case *winnowpb.Node_HandlerScan:
+		if n.GetHandlerScan().GetHandler() == supplied.Handler {
+			return supplied.New(env, n)
+		}
 		return scan.NewHandler(env, n)
 	case *winnowpb.Node_Values:
 		return row.NewValues(env, n)

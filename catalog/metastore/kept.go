@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/proto/diag"
 )
 
 const (
@@ -124,6 +125,13 @@ func (k *kept[T]) getUnlessHung(ctx context.Context, now func() time.Time, ask f
 		return k.value, cmp.Or(k.hung, why)
 	}
 	return k.value, nil
+}
+
+// isThrottled reports whether the last call was throttled for as long as it was retried.
+func (k *kept[T]) isThrottled() bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return diag.KindOf(k.hung) == diag.Throttled
 }
 
 // begin returns the call in progress, or starts one. The caller holds k.mu.

@@ -208,6 +208,7 @@ type tables struct {
 	mu   sync.Mutex
 	seen map[string]*catalog.Table // nil: there is none
 	last int                       // index of the name that was requested last
+	run  int                       // how many names up to that were requested in ascending order
 }
 
 // List fetches the table names of the database.
@@ -266,12 +267,17 @@ func (t *tables) ahead(name string) []string {
 	if !ok {
 		return nil
 	}
-	if i := t.last + 1; i < len(names) && names[i] == name {
-		t.last = i
-		return names[i:min(i+tablesPage, len(names))]
+	const longRun = 8 // a listing with a filter skips names
+	i, found := slices.BinarySearch(names, name)
+	if i <= t.last {
+		t.run = 0
 	}
-	t.last, _ = slices.BinarySearch(names, name)
-	return nil
+	inSequence := (t.run > 0 && i == t.last+1) || t.run >= longRun
+	t.last, t.run = i, t.run+1
+	if !found || !inSequence {
+		return nil
+	}
+	return names[i:min(i+tablesPage, len(names))]
 }
 
 func (s *Source) namesOf(db string) *kept[[]string] {
@@ -285,7 +291,12 @@ func (s *Source) namesOf(db string) *kept[[]string] {
 
 // tableNames returns the names of the tables and views in a database, sorted.
 func (s *Source) tableNames(ctx context.Context, db string) ([]string, error) {
-	return s.namesOf(db).get(ctx, s.cfg.Machine.Now, func(ctx context.Context) ([]string, error) {
+	cached := s.namesOf(db)
+	get := cached.get
+	if cached.isThrottled() { // or each listing of all databases would wait through the retries
+		get = cached.getUnlessHung
+	}
+	return get(ctx, s.cfg.Machine.Now, func(ctx context.Context) ([]string, error) {
 		name, _ := s.within(db)
 		names, err := s.service.TableNames(ctx, name)
 		return sortedNames(names), err

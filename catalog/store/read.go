@@ -195,9 +195,10 @@ type stored struct {
 	seen     state
 	database string
 
-	mu    sync.Mutex
-	read  map[string]*catalog.Table // nil: there is no such table
-	names []string                  // nil: not read yet; otherwise read has all tables
+	mu      sync.Mutex
+	read    map[string]*catalog.Table // nil: there is no such table
+	names   []string                  // nil: not read yet; otherwise each table is in read or in entries
+	entries map[string][]byte         // listed, but not decoded yet
 }
 
 // Names implements catalog.Stored.
@@ -221,6 +222,7 @@ func (t *stored) list() error {
 		return nil
 	}
 	names := []string{}
+	t.entries = map[string][]byte{}
 	err := t.look(func(b *bbolt.Bucket) {
 		prefix := tableKey(t.database, "")
 		cur := b.Cursor()
@@ -228,7 +230,7 @@ func (t *stored) list() error {
 			name := string(k[len(prefix):])
 			names = append(names, name)
 			if _, ok := t.read[name]; !ok {
-				t.read[name] = t.decode(name, v)
+				t.entries[name] = bytes.Clone(v)
 			}
 		}
 	})
@@ -242,6 +244,10 @@ func (t *stored) list() error {
 func (t *stored) Table(name string) *catalog.Table {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if entry, ok := t.entries[name]; ok {
+		t.read[name] = t.decode(name, entry)
+		delete(t.entries, name)
+	}
 	tab, ok := t.read[name]
 	if !ok && t.names == nil {
 		if err := t.look(func(b *bbolt.Bucket) {

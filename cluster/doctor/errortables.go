@@ -2,27 +2,14 @@ package doctor
 
 import (
 	"context"
-	"crypto/rand"
-	"iter"
-	"sync"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/values/datatype"
-	"github.com/winnowdb/winnow/proto/diag"
 )
-
-// ErrorsHandler is the name of ErrorTables among the storage handlers. Users cannot create a table with it.
-const ErrorsHandler = "$errors"
-
-// ErrorTables is the storage handler of the tables "t$errors". It streams their rows, so there may be any number.
-type ErrorTables struct {
-	open sync.Map // Table by key
-}
 
 var errorsSchema = arrow.NewSchema([]arrow.Field{
 	{Name: "path", Type: datatype.String}, {Name: "line", Type: datatype.BigInt}, {Name: "offset", Type: datatype.BigInt},
@@ -30,46 +17,16 @@ var errorsSchema = arrow.NewSchema([]arrow.Field{
 	{Name: "text", Type: datatype.String}, {Name: "code", Type: datatype.String},
 }, nil)
 
-// Of returns the table with the errors of t. It can be read until ctx ends.
-func (e *ErrorTables) Of(ctx context.Context, t Table) *catalog.Table {
-	key := rand.Text()
-	if canRun := ctx.Done() != nil; canRun {
-		e.open.Store(key, t)
-		context.AfterFunc(ctx, func() { e.open.Delete(key) })
-	}
-	out := &catalog.Table{
-		Database: t.Database, Name: t.Name + "$errors", Handler: ErrorsHandler, Props: map[string]string{"key": key},
-	}
+// ErrorColumns returns the columns of the tables "t$errors".
+func ErrorColumns() (columns []catalog.Column) {
 	for _, f := range errorsSchema.Fields() {
-		out.Columns = append(out.Columns, catalog.Column{Name: f.Name, Type: f.Type})
+		columns = append(columns, catalog.Column{Name: f.Name, Type: f.Type})
 	}
-	return out
+	return columns
 }
 
-// Schema implements connectors.Handler.
-func (*ErrorTables) Schema(context.Context, map[string]string) (*arrow.Schema, error) {
-	return errorsSchema, nil
-}
-
-// Append implements connectors.Handler.
-func (*ErrorTables) Append(context.Context, map[string]string, connectors.Run, array.RecordReader,
-) (connectors.Added, error) {
-	return connectors.Added{}, diag.Errorf(diag.Unsupported, "the errors of a table cannot be written")
-}
-
-// Read implements connectors.Handler.
-func (e *ErrorTables) Read(ctx context.Context, props map[string]string) (array.RecordReader, error) {
-	t, ok := e.open.Load(props["key"])
-	if !ok {
-		return nil, diag.Errorf(diag.Cancelled, "the statement has ended")
-	}
-	r := &errorRows{}
-	r.next, r.stop = iter.Pull(func(yield func(arrow.Record) bool) { r.err = t.(Table).errorBatches(ctx, yield) })
-	return r, nil
-}
-
-// errorBatches yields the faults of all files. A batch is valid until yield returns.
-func (t Table) errorBatches(ctx context.Context, yield func(arrow.Record) bool) error {
+// ErrorBatches yields the faults of all files. A batch is valid until yield returns.
+func (t Table) ErrorBatches(ctx context.Context, yield func(arrow.Record) bool) error {
 	const batchRows = 1024
 	files, err := t.Files(ctx)
 	if err != nil {
@@ -118,23 +75,4 @@ func appendFault(b *array.RecordBuilder, path string, e Fault) {
 	text(4, e.Reason)
 	text(5, e.Text)
 	text(6, string(e.Code))
-}
-
-// errorRows is an array.RecordReader with one owner.
-type errorRows struct {
-	next func() (arrow.Record, bool)
-	stop func()
-	rec  arrow.Record
-	err  error
-}
-
-func (r *errorRows) Retain()               {}
-func (r *errorRows) Release()              { r.stop() }
-func (r *errorRows) Schema() *arrow.Schema { return errorsSchema }
-func (r *errorRows) Record() arrow.Record  { return r.rec }
-func (r *errorRows) Err() error            { return r.err }
-
-func (r *errorRows) Next() (ok bool) {
-	r.rec, ok = r.next()
-	return ok
 }

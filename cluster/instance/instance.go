@@ -16,7 +16,6 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/metastore"
 	"github.com/winnowdb/winnow/catalog/store"
-	"github.com/winnowdb/winnow/cluster/doctor"
 	"github.com/winnowdb/winnow/cluster/files/rotation"
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/node/dispatch"
@@ -67,7 +66,7 @@ func (c Config) connectorSet(m *sys.Machine, copies *diskcache.Cache, guard *egr
 	}}
 	set.Handlers = map[string]connectors.Handler{
 		"xlsx": xlsx.New(set, m), "csv": textsheet.CSV(set, m), "html": textsheet.HTML(set, m), "gsheet": sheets, "sheets": sheets,
-		"saved": saved.Handler{Fault: m.Fault}, doctor.ErrorsHandler: &doctor.ErrorTables{}, execution.StepsHandler: execution.StepRows{},
+		"saved": saved.Handler{Fault: m.Fault},
 		"com.bizo.hive.gdata.gdatastoragehandler": sheets,
 	}
 	return set

@@ -40,6 +40,7 @@ import (
 var ofSomeClients = []warning.Code{
 	warning.Unclassified,  // needs a node of 0.1.0
 	warning.LostNanos,     // only Arrow results
+	warning.NotListed,     // needs a metastore
 	warning.NotSearched,   // only grep and tail
 	warning.ShadowedTable, // needs a temporary table, which no report has
 }

@@ -92,7 +92,7 @@ func (s *scope) resolve(name []ast.Ident) (col *expr.Column, fields []ast.Ident,
 			}
 		}
 	}
-	if len(name) > 3 && ast.OwnCatalog(name[0].Name) {
+	if len(name) > 3 && (ast.OwnCatalog(name[0].Name) || name[0].Name == "system") {
 		return inner.resolve(name[1:])
 	}
 	return nil, nil, false, nil

@@ -74,7 +74,11 @@ func (b *binder) named(t *ast.Table, c fromCtx) (rel relation, isScan bool, err 
 		}
 		if v != nil {
 			b.noteRead(t.Name, nil)
-			return b.virtual(v, alias), false, nil
+			if scan, ok := v.(*logical.Scan); ok {
+				scan.At = t.Name.Span()
+			}
+			schema := db[strings.IndexByte(db, '.')+1:] // without its catalog
+			return b.virtual(v, alias).inDatabase(t, schema), false, nil
 		}
 	}
 	tab, err := b.lookup(t.Name)
@@ -114,12 +118,17 @@ func (b *binder) named(t *ast.Table, c fromCtx) (rel relation, isScan bool, err 
 	} else if tab, err = b.pin(tab, t.Span()); err == nil {
 		rel, isScan = b.scan(tab, alias, t.Span()), true
 	}
+	return rel.inDatabase(t, tab.DatabaseThere()), isScan, err
+}
+
+// inDatabase lets the name of a database qualify the columns of t, unless t has an alias.
+func (r relation) inDatabase(t *ast.Table, database string) relation {
 	if t.Alias.Name == "" {
-		for i := range rel.cols {
-			rel.cols[i].db = tab.DatabaseThere()
+		for i := range r.cols {
+			r.cols[i].db = database
 		}
 	}
-	return rel, isScan, err
+	return r
 }
 
 func (b *binder) noteRead(name ast.QName, t *catalog.Table) {

@@ -134,13 +134,7 @@ func (e *Env) showDatabase(st *ast.Show) (*catalog.Database, error) {
 	return nil, err
 }
 
-// schemaTables are the tables of information_schema that SHOW TABLES lists. They are in no catalog.
-var schemaTables = []string{"columns", "schemata", "tables", "views"}
-
 func (e *Env) showTables(st *ast.Show) (*Rows, error) {
-	if st.Database.Name == "information_schema" && st.Kind != ast.ShowViews {
-		return e.named("tab_name", slices.Clone(schemaTables), st.Pattern)
-	}
 	db, err := e.showDatabase(st)
 	if err != nil {
 		return nil, err
@@ -170,12 +164,17 @@ func whereKind(where ast.Expr, kind catalog.Kind) bool {
 	return !ok || strings.EqualFold(lit.Text, string(kind))
 }
 
-func (e *Env) showColumns(st *ast.Show) (*Rows, error) {
+// ShownTable returns the table of SHOW COLUMNS.
+func (e *Env) ShownTable(st *ast.Show) (*catalog.Table, error) {
 	name := *st.Table
 	if st.Database.Given() && name.Database() == "" {
 		name.Parts = []ast.Ident{st.Database, name.Parts[0]}
 	}
-	t, err := e.described(name)
+	return e.described(name)
+}
+
+func (e *Env) showColumns(st *ast.Show) (*Rows, error) {
+	t, err := e.ShownTable(st)
 	if err != nil {
 		return nil, err
 	}

@@ -74,10 +74,14 @@ func (e *Env) ShowRights(st *ast.ShowRights) (*Rows, error) {
 		if st.Database.Given() {
 			return out, nil
 		}
-		if err := db.Tables.List(); err != nil {
+		tables, lacks, err := catalog.Select(e.Bind.Context, []catalog.Selection{{Database: db}})
+		if err != nil {
 			return nil, err
 		}
-		for t := range db.Tables.All() {
+		for _, w := range lacks {
+			e.Bind.Warn(w)
+		}
+		for _, t := range tables {
 			add(t.Database, t.Name, r.Grants(t), r.Owns(t))
 		}
 	}

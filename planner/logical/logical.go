@@ -123,6 +123,8 @@ type Scan struct {
 	Columns []ScanColumn
 	// Filters are conjuncts over the columns. Conditions that read only partition columns are not here: pruning has applied them.
 	Filters []expr.Expr
+	// Source is set for a system table, until the plan is optimized.
+	Source Source
 	// Pruned holds the partitions to read. It is nil until partition pruning has run.
 	Pruned *Pruned
 	// Narrowed is set if the plan was built without reading data, whereas a real run would first compute some values and use them to prune partitions

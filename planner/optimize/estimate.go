@@ -134,7 +134,7 @@ func (s *estimator) stored(n *logical.Scan) estimate { return remembered(s.table
 
 func (s *estimator) computeStored(n *logical.Scan) estimate {
 	if n.Table.Handler != "" && s.env.IsSheet != nil {
-		return estimate{unknownRows, s.env.IsSheet(n)}
+		return estimate{unknownRows, n.Source != nil || s.env.IsSheet(n)}
 	}
 	if n.Table.Handler != "" || s.env.Size == nil {
 		return estimate{unknownRows, false}

@@ -148,7 +148,7 @@ func Run(ctx context.Context, env *Env, n logical.Node, off []string, each func(
 			each(Step{r.Name, n})
 		}
 	}
-	return n, nil
+	return openSources(ctx, env, n)
 }
 
 // rewrite applies f to every node, inputs first. A shared subtree is rewritten once, so that all its uses stay the same.

@@ -324,13 +324,23 @@ func (k *keyFilter) asked(ctx context.Context, t *catalog.Table) (*catalog.Table
 	if t.Catalog == "" {
 		return t, nil
 	}
-	var list []catalog.KeyCondition
+	list, err := k.keyConditions(ctx)
+	if list == nil {
+		return t, err
+	}
+	out := *t
+	out.Asked = list
+	return &out, nil
+}
+
+// keyConditions returns the comparisons of partition columns with constants.
+func (k *keyFilter) keyConditions(ctx context.Context) (list []catalog.KeyCondition, err error) {
 	for _, cond := range expr.Conjuncts(k.conds...) {
 		call, ok := cond.(*expr.Call)
 		if !ok || flipped[call.Name] == "" || comparesTextAsNumber(call) {
 			continue
 		}
-		for i, column := range t.Partition {
+		for i, column := range k.scan.Table.Partition {
 			values, err := k.constants(ctx, call, column.Name)
 			if err != nil {
 				return nil, err
@@ -345,12 +355,7 @@ func (k *keyFilter) asked(ctx context.Context, t *catalog.Table) (*catalog.Table
 			list = append(list, catalog.KeyCondition{Column: i, Op: op, Values: values})
 		}
 	}
-	if list == nil {
-		return t, nil
-	}
-	out := *t
-	out.Asked = list
-	return &out, nil
+	return list, nil
 }
 
 // constants returns the constant operands of call if it is a comparison or IN between the named partition column and constants. Otherwise it returns

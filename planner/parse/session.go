@@ -85,7 +85,7 @@ func (p *parser) restOfStatement() diag.Span {
 	return p.from(start).Span()
 }
 
-// usedDatabase parses the database name after USE. It also accepts a schema of Trino's "system" catalog.
+// usedDatabase parses the database name after USE or SHOW … IN. It also accepts a schema of Trino's "system" catalog.
 func (p *parser) usedDatabase() ast.Ident {
 	start := p.here()
 	if p.peek().text != "system" || !p.ahead(1).is(".") {

@@ -18,7 +18,7 @@ func (p *parser) show() ast.Statement {
 	case p.showOfTrino(s):
 	case p.acceptAny("databases", "schemas") != "":
 		s.Kind = ast.ShowDatabases
-		p.inCatalog()
+		s.Database = p.inCatalog()
 		s.Pattern = p.pattern()
 	case p.accept("extended", "tables"):
 		s.Extended = true
@@ -78,17 +78,23 @@ func (p *parser) inDatabase() ast.Ident {
 	if p.acceptAny("in", "from") == "" {
 		return ast.Ident{}
 	}
-	return p.databaseName()
+	return p.usedDatabase()
 }
 
 // inCatalog parses an optional FROM catalog. Clients see a single catalog, which also contains the databases of an attached catalog.
-func (p *parser) inCatalog() {
+// Only Trino's catalog "system" is returned.
+func (p *parser) inCatalog() ast.Ident {
 	if p.acceptAny("in", "from") == "" {
-		return
+		return ast.Ident{}
 	}
-	if c := p.ident("a catalog"); !ast.OwnCatalog(c.Name) && !p.isAttached(c.Name) {
+	c := p.ident("a catalog")
+	if c.Name == "system" {
+		return c
+	}
+	if !ast.OwnCatalog(c.Name) && !p.isAttached(c.Name) {
 		p.noCatalog(c.Name, c.Span())
 	}
+	return ast.Ident{}
 }
 
 func (p *parser) showTables(s *ast.Show, k ast.ShowKind) {

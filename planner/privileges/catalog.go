@@ -55,6 +55,9 @@ func (v *visible) Names() []string {
 	return slices.DeleteFunc(slices.Clone(v.of.Names()), func(n string) bool { return v.Table(n) == nil })
 }
 
+// Candidates implements catalog.Filtered.
+func (v *visible) Candidates() []string { return v.of.Candidates() }
+
 // any reports whether there is any visible table.
 func (v *visible) any() bool {
 	return slices.ContainsFunc(v.of.Names(), func(n string) bool { return v.Table(n) != nil })

@@ -46,8 +46,8 @@ var Compatibility = Enum("winnow.compatibility", "0.2", []string{"0.1", "0.2"},
 const AthenaCatalog = "awsdatacatalog"
 
 // CatalogName is what queries get as the name of the catalog. Statements accept every name regardless.
-var CatalogName = Enum("winnow.catalog.name", "winnow", []string{"winnow", AthenaCatalog},
-	"the catalog's name in information_schema, and current_catalog in the Athena dialect; Athena's API uses awsdatacatalog")
+var CatalogName = Enum("winnow.catalog.name", "winnow", []string{"winnow", "hive", AthenaCatalog},
+	"the catalog's name in metadata, and current_catalog in the Athena dialect; Trino and Athena clients start with theirs")
 
 // The settings of S3. Read them with OfBucket or ReadOfBucket.
 var (

@@ -16,6 +16,7 @@ var (
 	FolderMissing      = missing("FOLDER_MISSING", "the folder of a table does not exist")
 	MergedLines        = missing("MERGED_LINES", "lines that begin no record were read as one row")
 	NoPartitions       = missing("NO_PARTITIONS", "the folders of a table are not named after its partition column")
+	NotListed          = missing("NOT_LISTED", "a listing lacks databases, tables or columns that could not be read")
 	NotProjected       = missing("NOT_PROJECTED", "rows were written to a partition that the table's projection excludes")
 	NotSearched        = missing("NOT_SEARCHED", "a time range excluded rows without a time, or grep or tail skipped a table or file")
 	OtherKinds         = missing("OTHER_KINDS", "files of other kinds than the table's were not read")

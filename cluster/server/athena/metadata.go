@@ -127,30 +127,40 @@ func (s *Server) listTableMetadata(c *call) (any, error) {
 	if err := db.Tables.List(); err != nil {
 		return nil, err
 	}
-	matching := slices.DeleteFunc(slices.Clone(db.Tables.Names()), func(name string) bool { return !wanted.MatchString(name) })
-	names, token, err := c.page(matching)
-	list := []object{}
-	for _, name := range names {
-		t := db.Tables.Table(name)
-		if t == nil { // dropped since it was listed
+	limit, err := c.limit(maxListed)
+	if err != nil {
+		return nil, err
+	}
+	list, last := []object{}, ""
+	for _, name := range db.Tables.Candidates() {
+		if name <= c.NextToken || !wanted(name) {
 			continue
 		}
-		if connectors.IsOutage(t.Damaged) {
+		switch t := db.Tables.Table(name); {
+		case t == nil: // hidden, or dropped since it was listed
+		case connectors.IsOutage(t.Damaged):
 			return nil, t.Damaged
+		case len(list) == limit:
+			return withToken(object{"TableMetadataList": list}, last), nil
+		default:
+			list, last = append(list, tableMetadata(t)), name
 		}
-		list = append(list, tableMetadata(t))
 	}
-	return withToken(object{"TableMetadataList": list}, token), err
+	return object{"TableMetadataList": list}, nil
 }
 
 // namePattern compiles a pattern of Glue: a regular expression in which a star without a dot also matches any text.
-func namePattern(expression string) (*regexp.Regexp, error) {
+func namePattern(expression string) (matches func(name string) bool, err error) {
+	if isName := expression != "" && regexp.QuoteMeta(expression) == expression; isName {
+		lower := strings.ToLower(expression)
+		return func(name string) bool { return name == lower }, nil
+	}
 	text := strings.NewReplacer(".*", ".*", "*", ".*").Replace(cmp.Or(expression, "*"))
 	pattern, err := regexp.Compile("^(?i:" + text + ")$")
 	if err != nil {
 		return nil, invalidInput("Expression is not a valid pattern: %v", err)
 	}
-	return pattern, nil
+	return pattern.MatchString, nil
 }
 
 func (s *Server) getTableMetadata(c *call) (any, error) {

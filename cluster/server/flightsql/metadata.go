@@ -2,7 +2,6 @@ package flightsql
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"strings"
 
@@ -16,13 +15,36 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/server/metadata"
+	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/values/stdarrow"
 	"github.com/winnowdb/winnow/proto/diag/redact"
+	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/warning"
+	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// catalogName is the one catalog that clients see.
+// catalogName is the name by which every session finds the one catalog.
 const catalogName = "winnow"
+
+// catalog returns the name of the catalog in the answer to a client that has asked for one, or for any with nil.
+// It returns "" if there is no such catalog.
+func (ss *session) catalog(asked *string) string {
+	switch name := settings.CatalogName.Get(ss.conn.Session.State().Settings); {
+	case asked == nil || *asked == "" || *asked == name:
+		return name
+	case *asked == catalogName:
+		return catalogName
+	}
+	return ""
+}
+
+// warnOfListing tells the client what a listing lacks.
+func warnOfListing(ctx context.Context, lacks warning.List) {
+	stats := &winnowpb.Stats{}
+	stats.SetWarnings(lacks)
+	warn(ctx, coord.Summary{Stats: stats})
+}
 
 // describe returns the FlightInfo of a metadata command.
 func describe(desc *flight.FlightDescriptor, schema *arrow.Schema) (*flight.FlightInfo, error) {
@@ -49,9 +71,9 @@ func (s *server) GetFlightInfoCatalogs(_ context.Context, desc *flight.FlightDes
 }
 
 // DoGetCatalogs lists the one catalog.
-func (s *server) DoGetCatalogs(context.Context) (*arrow.Schema, <-chan flight.StreamChunk, error) {
+func (s *server) DoGetCatalogs(ctx context.Context) (*arrow.Schema, <-chan flight.StreamChunk, error) {
 	b := array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.Catalogs)
-	metadata.AddRow(b, catalogName)
+	metadata.AddRow(b, s.session(ctx).catalog(nil))
 	return sendRows(b)
 }
 
@@ -67,9 +89,11 @@ func (s *server) DoGetDBSchemas(ctx context.Context, cmd flightsql.GetDBSchemas)
 		return nil, nil, wire.Status(err)
 	}
 	b := array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.DBSchemas)
-	for _, name := range slices.Sorted(maps.Keys(snap.Databases)) {
-		if inCatalog(cmd.GetCatalog()) && metadata.Matches(cmd.GetDBSchemaFilterPattern(), name) {
-			metadata.AddRow(b, catalogName, name)
+	if in := s.session(ctx).catalog(cmd.GetCatalog()); in != "" {
+		names, lacks := metadata.Databases(snap, metadata.PatternOf(cmd.GetDBSchemaFilterPattern()))
+		warnOfListing(ctx, lacks)
+		for _, name := range names {
+			metadata.AddRow(b, in, name)
 		}
 	}
 	return sendRows(b)
@@ -89,35 +113,75 @@ func (s *server) DoGetTables(ctx context.Context, cmd flightsql.GetTables) (*arr
 	if err != nil {
 		return nil, nil, wire.Status(err)
 	}
-	if err := snap.List(); err != nil {
-		return nil, nil, wire.Status(err)
-	}
 	schema := schema_ref.Tables
 	if cmd.GetIncludeSchema() {
 		schema = schema_ref.TablesWithIncludedSchema
 	}
-	names := !cmd.GetIncludeSchema() && byADBC(ctx)
 	b := array.NewRecordBuilder(memory.DefaultAllocator, schema)
-	for _, db := range slices.Sorted(maps.Keys(snap.Databases)) {
-		if !inCatalog(cmd.GetCatalog()) || !metadata.Matches(cmd.GetDBSchemaFilterPattern(), db) {
-			continue
+	in := s.session(ctx).catalog(cmd.GetCatalog())
+	if in == "" {
+		return sendRows(b)
+	}
+	database, table := metadata.PatternOf(cmd.GetDBSchemaFilterPattern()), metadata.PatternOf(cmd.GetTableNameFilterPattern())
+	tables, lacks, err := metadata.Tables(ctx, snap, database, table)
+	if err != nil {
+		return nil, nil, wire.Status(err)
+	}
+	warnOfListing(ctx, lacks)
+	tables = slices.DeleteFunc(tables, func(t *catalog.Table) bool {
+		return !metadata.WantedType(cmd.GetTableTypes(), metadata.TableType(t))
+	})
+	if len(tables) == 0 {
+		return sendRows(b)
+	}
+	out := make(chan flight.StreamChunk, 1)
+	go func() {
+		defer close(out)
+		if err := sendTables(ctx, out, b, in, tables); err != nil {
+			sendChunk(ctx, out, flight.StreamChunk{Err: wire.Status(err)})
 		}
-		for t := range snap.Databases[db].Tables.All() {
-			name, kind := strings.ToLower(t.Name), metadata.TableType(t)
-			if !metadata.Matches(cmd.GetTableNameFilterPattern(), name) || !metadata.WantedType(cmd.GetTableTypes(), kind) {
-				continue
-			}
-			if names {
+	}()
+	return schema, out, nil
+}
+
+// sendTables sends a row for each table in small batches, because a schema takes about 500 bytes for each column.
+func sendTables(
+	ctx context.Context, out chan<- flight.StreamChunk, b *array.RecordBuilder, in string, tables []*catalog.Table,
+) (err error) {
+	const batchTables = 64
+	defer wire.Recovered(&err)
+	defer b.Release()
+	withSchema := b.Schema() == schema_ref.TablesWithIncludedSchema
+	lowerKinds := !withSchema && byADBC(ctx)
+	for batch := range slices.Chunk(tables, batchTables) {
+		for _, t := range batch {
+			kind := metadata.TableType(t)
+			if lowerKinds {
 				kind = strings.ToLower(kind)
 			}
-			row := []any{catalogName, db, name, kind}
-			if cmd.GetIncludeSchema() {
-				row = append(row, flight.SerializeSchema(tableSchema(t), memory.DefaultAllocator))
+			row := []any{in, t.Database, strings.ToLower(t.Name), kind}
+			if withSchema {
+				row = append(row, flight.SerializeSchema(tableSchema(in, t), memory.DefaultAllocator))
 			}
 			metadata.AddRow(b, row...)
 		}
+		for _, part := range splitRecord(b.NewRecord()) {
+			if !sendChunk(ctx, out, flight.StreamChunk{Data: part}) {
+				return context.Cause(ctx)
+			}
+		}
 	}
-	return sendRows(b)
+	return nil
+}
+
+// sendChunk reports false if the client is gone.
+func sendChunk(ctx context.Context, out chan<- flight.StreamChunk, chunk flight.StreamChunk) bool {
+	select {
+	case out <- chunk:
+		return true
+	case <-ctx.Value(callKey{}).(*call).gone:
+		return false
+	}
 }
 
 // byADBC reports whether the caller is the ADBC driver. SQLAlchemy uses that driver to list tables without their columns and expects the table type
@@ -131,10 +195,10 @@ func byADBC(ctx context.Context) bool {
 const remarksKey = "ARROW:FLIGHT:SQL:REMARKS"
 
 // tableSchema returns a table's columns with the metadata that JDBC and ODBC read.
-func tableSchema(t *catalog.Table) *arrow.Schema {
+func tableSchema(in string, t *catalog.Table) *arrow.Schema {
 	var fields []arrow.Field
 	for _, c := range t.AllColumns() {
-		more := []string{flightsql.CatalogNameKey, catalogName, flightsql.SchemaNameKey, t.Database, flightsql.TableNameKey, t.Name}
+		more := []string{flightsql.CatalogNameKey, in, flightsql.SchemaNameKey, t.Database, flightsql.TableNameKey, t.Name}
 		if c.Comment != "" {
 			more = append(more, remarksKey, redact.Text(c.Comment))
 		}
@@ -197,5 +261,3 @@ func (s *server) GetFlightInfoCrossReference(_ context.Context, _ flightsql.Cros
 func (s *server) DoGetCrossReference(context.Context, flightsql.CrossTableRef) (*arrow.Schema, <-chan flight.StreamChunk, error) {
 	return sendRows(array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.CrossReference))
 }
-
-func inCatalog(c *string) bool { return c == nil || *c == "" || *c == catalogName }

@@ -23,7 +23,7 @@ func (ss *session) options() *flightpb.GetSessionOptionsResult {
 		return &flightpb.SessionOptionValue{OptionValue: &flightpb.SessionOptionValue_StringValue{StringValue: s}}
 	}
 	out := map[string]*flightpb.SessionOptionValue{
-		optionCatalog: text(catalogName), optionSchema: text(ss.conn.Session.Database()), optionZone: text(ss.conn.Session.Zone().String()),
+		optionCatalog: text(ss.catalog(nil)), optionSchema: text(ss.conn.Session.Database()), optionZone: text(ss.conn.Session.Zone().String()),
 	}
 	for key, value := range ss.conn.Session.State().Settings {
 		out[key] = text(value)
@@ -63,7 +63,7 @@ func (ss *session) setOption(ctx context.Context, name string, value *flightpb.S
 	switch key := strings.ToLower(name); key {
 	case optionCatalog:
 		// There is one catalog. Tools for databases that have no schemas name a schema here.
-		if text == "" || strings.EqualFold(text, catalogName) {
+		if ss.catalog(new(strings.ToLower(text))) != "" {
 			return flightpb.SetSessionOptionsResult_UNSPECIFIED
 		}
 		st = &ast.Use{Database: ast.Ident{Name: strings.ToLower(text)}}

@@ -2,9 +2,7 @@ package hiveserver2
 
 import (
 	"context"
-	"maps"
 	"math"
-	"slices"
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -23,7 +21,7 @@ import (
 
 // list starts a metadata operation, and calls fill to add its rows. The argument columns is a space-separated list of column names. A column has type
 // string, unless its name ends with # (int), % (smallint) or ? (boolean).
-func (c *client) list(h *hiveserver2pb.TSessionHandle, kind hiveserver2pb.TOperationType, columns string, fill func(context.Context, *session, *array.RecordBuilder) error) *hiveserver2pb.TOperationResp {
+func (c *client) list(h *hiveserver2pb.TSessionHandle, kind hiveserver2pb.TOperationType, columns string, fill func(*operation, *array.RecordBuilder) error) *hiveserver2pb.TOperationResp {
 	ss, err := c.session(h)
 	if err != nil {
 		return &hiveserver2pb.TOperationResp{Status: errorStatus(err, "")}
@@ -45,7 +43,7 @@ func (c *client) list(h *hiveserver2pb.TSessionHandle, kind hiveserver2pb.TOpera
 		o.schema, o.last = arrow.NewSchema(fields, nil), true
 		b := array.NewRecordBuilder(memory.DefaultAllocator, o.schema)
 		defer b.Release()
-		if err := fill(o.ctx, ss, b); err != nil {
+		if err := fill(o, b); err != nil {
 			return err
 		}
 		if rec := b.NewRecord(); rec.NumRows() > 0 {
@@ -65,64 +63,57 @@ func (c *client) list(h *hiveserver2pb.TSessionHandle, kind hiveserver2pb.TOpera
 }
 
 // noRows is the fill function for metadata lists that are always empty in winnow.
-func noRows(context.Context, *session, *array.RecordBuilder) error { return nil }
+func noRows(*operation, *array.RecordBuilder) error { return nil }
 
 func (c *client) getCatalogs(_ context.Context, req *hiveserver2pb.TSessionReq) *hiveserver2pb.TOperationResp {
 	return c.list(req.SessionHandle, hiveserver2pb.TOperationType_GET_CATALOGS, "TABLE_CAT", noRows)
 }
 
-// matches reports whether name matches a JDBC pattern. It also accepts impyla's patterns, which use .* or * in place of %.
+// patternOf returns a JDBC pattern. It also accepts impyla's patterns, which use .* or * in place of %.
+func patternOf(text *string) metadata.Pattern {
+	pattern := string(metadata.PatternOf(text))
+	return metadata.Pattern(strings.ReplaceAll(strings.ReplaceAll(pattern, ".*", "%"), "*", "%"))
+}
+
 func matches(pattern *string, name string) bool {
-	if pattern == nil {
-		return true
-	}
-	text := strings.ReplaceAll(strings.ReplaceAll(*pattern, ".*", "%"), "*", "%")
-	return metadata.Matches(&text, strings.ToLower(name))
+	return patternOf(pattern).Matches(strings.ToLower(name))
 }
 
 func (c *client) getSchemas(_ context.Context, req *hiveserver2pb.TPatternReq) *hiveserver2pb.TOperationResp {
 	return c.list(req.SessionHandle, hiveserver2pb.TOperationType_GET_SCHEMAS, "TABLE_SCHEM TABLE_CATALOG",
-		func(ctx context.Context, ss *session, b *array.RecordBuilder) error {
-			snap, err := ss.conn.Snapshot(ctx)
+		func(o *operation, b *array.RecordBuilder) error {
+			snap, err := o.session.conn.Snapshot(o.ctx)
 			if err != nil {
 				return err
 			}
-			for _, name := range slices.Sorted(maps.Keys(snap.Databases)) {
-				if matches(req.SchemaName, name) {
-					metadata.AddRow(b, name, "")
-				}
+			names, lacks := metadata.Databases(snap, patternOf(req.SchemaName))
+			o.warn(lacks)
+			for _, name := range names {
+				metadata.AddRow(b, name, "")
 			}
 			return nil
 		})
 }
 
-// eachTable calls f for the tables of ss whose names match.
-func (ss *session) eachTable(ctx context.Context, schema, table *string, f func(*catalog.Table)) error {
-	snap, err := ss.conn.Snapshot(ctx)
+// eachTable calls f for the tables whose names match.
+func (o *operation) eachTable(schema, table *string, f func(*catalog.Table)) error {
+	snap, err := o.session.conn.Snapshot(o.ctx)
 	if err != nil {
 		return err
 	}
-	if err := snap.List(); err != nil {
-		return err
+	tables, lacks, err := metadata.Tables(o.ctx, snap, patternOf(schema), patternOf(table))
+	o.warn(lacks)
+	for _, t := range tables {
+		f(t)
 	}
-	for _, db := range slices.Sorted(maps.Keys(snap.Databases)) {
-		if !matches(schema, db) {
-			continue
-		}
-		for t := range snap.Databases[db].Tables.All() {
-			if matches(table, t.Name) {
-				f(t)
-			}
-		}
-	}
-	return nil
+	return err
 }
 
 func (c *client) getTables(_ context.Context, req *hiveserver2pb.TGetTablesReq) *hiveserver2pb.TOperationResp {
 	return c.list(req.SessionHandle, hiveserver2pb.TOperationType_GET_TABLES,
 		"TABLE_CAT TABLE_SCHEM TABLE_NAME TABLE_TYPE REMARKS TYPE_CAT TYPE_SCHEM TYPE_NAME SELF_REFERENCING_COL_NAME REF_GENERATION",
-		func(ctx context.Context, ss *session, b *array.RecordBuilder) error {
-			return ss.eachTable(ctx, req.SchemaName, req.TableName, func(t *catalog.Table) {
+		func(o *operation, b *array.RecordBuilder) error {
+			return o.eachTable(req.SchemaName, req.TableName, func(t *catalog.Table) {
 				if kind := metadata.TableType(t); metadata.WantedType(req.TableTypes, kind) {
 					metadata.AddRow(b, "", t.Database, strings.ToLower(t.Name), kind, redact.Text(t.Comment), nil, nil, nil, nil, nil)
 				}
@@ -132,7 +123,7 @@ func (c *client) getTables(_ context.Context, req *hiveserver2pb.TGetTablesReq) 
 
 func (c *client) getTableTypes(_ context.Context, req *hiveserver2pb.TSessionReq) *hiveserver2pb.TOperationResp {
 	return c.list(req.SessionHandle, hiveserver2pb.TOperationType_GET_TABLE_TYPES, "TABLE_TYPE",
-		func(_ context.Context, _ *session, b *array.RecordBuilder) error {
+		func(_ *operation, b *array.RecordBuilder) error {
 			metadata.AddRow(b, metadata.Table)
 			metadata.AddRow(b, metadata.View)
 			return nil
@@ -175,8 +166,8 @@ func (c *client) getColumns(_ context.Context, req *hiveserver2pb.TPatternReq) *
 		"TABLE_CAT TABLE_SCHEM TABLE_NAME COLUMN_NAME DATA_TYPE# TYPE_NAME COLUMN_SIZE# BUFFER_LENGTH# DECIMAL_DIGITS# NUM_PREC_RADIX# NULLABLE# REMARKS "+
 			"COLUMN_DEF SQL_DATA_TYPE# SQL_DATETIME_SUB# CHAR_OCTET_LENGTH# ORDINAL_POSITION# IS_NULLABLE SCOPE_CATALOG SCOPE_SCHEMA SCOPE_TABLE "+
 			"SOURCE_DATA_TYPE% IS_AUTO_INCREMENT",
-		func(ctx context.Context, ss *session, b *array.RecordBuilder) error {
-			return ss.eachTable(ctx, req.SchemaName, req.Name, func(t *catalog.Table) {
+		func(o *operation, b *array.RecordBuilder) error {
+			return o.eachTable(req.SchemaName, req.Name, func(t *catalog.Table) {
 				for i, column := range t.AllColumns() {
 					if !matches(req.ColumnName, column.Name) {
 						continue
@@ -193,7 +184,7 @@ func (c *client) getTypeInfo(_ context.Context, req *hiveserver2pb.TSessionReq) 
 	return c.list(req.SessionHandle, hiveserver2pb.TOperationType_GET_TYPE_INFO,
 		"TYPE_NAME DATA_TYPE# PRECISION# LITERAL_PREFIX LITERAL_SUFFIX CREATE_PARAMS NULLABLE% CASE_SENSITIVE? SEARCHABLE% UNSIGNED_ATTRIBUTE? "+
 			"FIXED_PREC_SCALE? AUTO_INCREMENT? LOCAL_TYPE_NAME MINIMUM_SCALE% MAXIMUM_SCALE% SQL_DATA_TYPE# SQL_DATETIME_SUB# NUM_PREC_RADIX#",
-		func(_ context.Context, _ *session, b *array.RecordBuilder) error {
+		func(_ *operation, b *array.RecordBuilder) error {
 			for _, known := range metadata.Types() {
 				t := known.Type
 				size, _, radix := sizes(t)
@@ -220,7 +211,7 @@ func (c *client) getTypeInfo(_ context.Context, req *hiveserver2pb.TSessionReq) 
 
 func (c *client) getFunctions(_ context.Context, req *hiveserver2pb.TPatternReq) *hiveserver2pb.TOperationResp {
 	return c.list(req.SessionHandle, hiveserver2pb.TOperationType_GET_FUNCTIONS, "FUNCTION_CAT FUNCTION_SCHEM FUNCTION_NAME REMARKS FUNCTION_TYPE# SPECIFIC_NAME",
-		func(_ context.Context, _ *session, b *array.RecordBuilder) error {
+		func(_ *operation, b *array.RecordBuilder) error {
 			for f := range funcs.Docs() {
 				for _, name := range append([]string{f.Name}, f.Aliases...) {
 					kind := int32(1) // gives no table

@@ -19,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/hiveserver2pb"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 const (
@@ -132,14 +133,14 @@ func (o *operation) query(timeout time.Duration) error {
 		}
 	}
 	if !o.last { // beeline reads the log before the rows
-		o.warn(res.Summary())
+		o.warn(res.Summary().Stats.WarningList())
 	}
 	return nil
 }
 
 // warn appends to the operation's log the warnings that are not in it yet. The caller holds o.mu.
-func (o *operation) warn(sum coord.Summary) {
-	for _, w := range sum.Stats.WarningList().Grouped() {
+func (o *operation) warn(all warning.List) {
+	for _, w := range all.Grouped() {
 		if text := fmt.Sprintf("%s [%s]", render.OneLine(w.Text), w.Code); !slices.Contains(o.warned, text) {
 			o.warned, o.log = append(o.warned, text), append(o.log, "WARN  : "+text)
 		}
@@ -156,7 +157,7 @@ func (o *operation) read(ctx context.Context) (arrow.Record, error) {
 	o.complete.Store(true)
 	sum := o.result.Summary()
 	o.changed = sum.Changed
-	o.warn(sum)
+	o.warn(sum.Stats.WarningList())
 	if closing := o.result.Close(); errors.Is(err, io.EOF) {
 		return nil, closing
 	}

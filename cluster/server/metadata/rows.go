@@ -61,37 +61,3 @@ func WantedType(kinds []string, kind string) bool {
 		return strings.EqualFold(k, kind) || kind == Table && strings.EqualFold(k, "BASE TABLE")
 	})
 }
-
-// Matches reports whether name matches an SQL pattern with % and _. nil and "" match every name.
-func Matches(pattern *string, name string) bool {
-	return pattern == nil || *pattern == "" || like(strings.ToLower(*pattern), name)
-}
-
-func like(p, s string) bool {
-	for p != "" {
-		switch p[0] {
-		case '%':
-			for i := range len(s) + 1 {
-				if like(p[1:], s[i:]) {
-					return true
-				}
-			}
-			return false
-		case '\\':
-			if len(p) > 1 {
-				p = p[1:]
-			}
-		case '_':
-			if s == "" {
-				return false
-			}
-			p, s = p[1:], s[1:]
-			continue
-		}
-		if s == "" || s[0] != p[0] {
-			return false
-		}
-		p, s = p[1:], s[1:]
-	}
-	return s == ""
-}

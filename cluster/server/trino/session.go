@@ -28,6 +28,7 @@ type session struct {
 	user           string
 	source         string // the client program
 	catalog        string
+	home           string // the client's name for the catalog that has all databases
 	schema         string
 	zone           string
 	parametric     bool // see style
@@ -112,10 +113,12 @@ func keyOf(name string) string {
 func (s *session) connect(ctx context.Context, c *coord.Coordinator) (n *coord.Conn, base map[string]string) {
 	n = c.Connect(s.user)
 	n.SetClient(s.source)
+	n.SetForTrino()
 	n.Session.SetScope(sessions.OwnVariables)
 	n.Session.Option(settings.Dialect.Key, "athena")
 	n.Session.Option(settings.DecimalLiterals.Key, settings.AsDecimal)
 	n.Session.Option(settings.TimeZone.Key, s.zone)
+	s.nameCatalog(n.Session)
 	base = n.Session.State().Settings
 	keys, inserts := map[string]string{}, 0
 	for _, name := range slices.Sorted(maps.Keys(s.properties)) {
@@ -150,6 +153,20 @@ func (s *session) connect(ctx context.Context, c *coord.Coordinator) (n *coord.C
 	return n, base
 }
 
+// nameCatalog makes metadata use the client's name for the catalog.
+func (s *session) nameCatalog(in *sessions.Session) {
+	s.home = systables.CatalogName
+	attached := in.Dialect().Catalog
+	switch {
+	case s.catalog == s.home || !ast.OwnCatalog(s.catalog):
+	case attached == "":
+		s.home = s.catalog
+		in.Option(settings.CatalogName.Key, s.catalog)
+	case attached == s.catalog:
+		in.Option(settings.CatalogName.Key, s.catalog)
+	}
+}
+
 // database returns the database that corresponds to the catalog and schema in the request headers. The database need not exist, because tools connect to
 // a schema in order to create it.
 func (s *session) database(ctx context.Context, n *coord.Conn) string {
@@ -181,7 +198,7 @@ func (s *session) headers(c change) http.Header {
 	h := http.Header{}
 	add := func(name, value string) { h.Add(s.family+name, value) }
 	if _, used := c.statement.(*ast.Use); used || c.after.Database != c.before.Database {
-		add("Set-Catalog", systables.CatalogName)
+		add("Set-Catalog", s.home)
 		add("Set-Schema", cmp.Or(c.after.Database, "default"))
 	}
 	set, cleared := s.changedProperties(c)

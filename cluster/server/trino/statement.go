@@ -1,14 +1,11 @@
 package trino
 
 import (
-	"cmp"
 	"context"
 	"strings"
 
 	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/cluster/statement/sessions"
-	"github.com/winnowdb/winnow/cluster/statement/systables"
-	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/settings"
@@ -41,12 +38,7 @@ func start(ctx context.Context, conn *coord.Conn, id, sql string) (a submitted, 
 		st = &ast.Reset{Key: settings.TimeZone.Key}
 		a.statement = st
 	}
-	if res, err = conn.Run(ctx, text, st); err != nil {
-		return a, nil, err
-	}
-	if table := describedTable(a.statement); table != nil {
-		res, err = columnsOf(ctx, conn, res, *table)
-	}
+	res, err = conn.Run(ctx, text, st)
 	return a, res, err
 }
 
@@ -57,36 +49,6 @@ func warnOfLostState(conn *coord.Conn, st ast.Statement) {
 		conn.Session.Warn(warning.IgnoredOption.Newf(
 			"%s is lost after this statement, because over Trino's protocol the server keeps no session: %s", what, hint))
 	}
-}
-
-// describedTable returns the table of a plain DESCRIBE or SHOW COLUMNS, or nil.
-func describedTable(st ast.Statement) *ast.QName {
-	switch st := st.(type) {
-	case *ast.Describe:
-		if st.Kind == ast.DescribeTable && st.Mode == "" && st.Partition == nil && st.Column == nil && len(st.Name.Parts) > 0 {
-			return &st.Name
-		}
-	case *ast.Show:
-		if st.Kind == ast.ShowColumns && !st.Sorted && !st.Database.Given() && st.Pattern == nil {
-			return st.Table
-		}
-	}
-	return nil
-}
-
-// columnsOf returns the columns of a table in Trino's format. Its result replaces the Hive-style description in the argument described, which columnsOf
-// closes.
-func columnsOf(ctx context.Context, conn *coord.Conn, described *coord.Result, table ast.QName) (*coord.Result, error) {
-	conn.Session.Warn(described.Summary().Stats.WarningList()...)
-	if err := described.Close(); err != nil {
-		return nil, err
-	}
-	sql := systables.ShowColumns(cmp.Or(table.Database(), conn.Session.Database()), table.Name())
-	list, err := parse.Parse(dialect.Athena, sql)
-	if err != nil {
-		return nil, err
-	}
-	return conn.Run(ctx, sql, list[0])
 }
 
 // showColumnNames holds Trino's names for the column of SHOW TABLES and similar statements. Superset looks for them.

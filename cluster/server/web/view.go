@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"io"
+	"maps"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -196,19 +198,21 @@ func catalogOf(ctx context.Context, conn *coord.Conn) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := snap.List(); err != nil {
+	tables, lacks, err := catalog.Select(ctx, snap.Everything())
+	if err != nil {
 		return nil, err
 	}
 	out := struct {
 		Databases []string     `json:"databases"`
 		Tables    []knownTable `json:"tables"`
 		Zone      string       `json:"zone"`
-	}{Tables: []knownTable{}, Zone: conn.Session.Zone().String()}
-	for name, db := range snap.Databases {
-		out.Databases = append(out.Databases, name)
-		for t := range db.Tables.All() {
-			out.Tables = append(out.Tables, knownTable{t.Database, t.Name, string(t.Kind), redact.Text(t.Comment), redact.Text(t.Location), pairs(t.Columns), pairs(t.Partition)})
-		}
+		Warnings  []string     `json:"warnings,omitempty"`
+	}{Databases: slices.Sorted(maps.Keys(snap.Databases)), Tables: []knownTable{}, Zone: conn.Session.Zone().String()}
+	for _, w := range append(snap.Unlisted(nil), lacks...) {
+		out.Warnings = append(out.Warnings, w.Text)
+	}
+	for _, t := range tables {
+		out.Tables = append(out.Tables, knownTable{t.Database, t.Name, string(t.Kind), redact.Text(t.Comment), redact.Text(t.Location), pairs(t.Columns), pairs(t.Partition)})
 	}
 	return out, nil
 }

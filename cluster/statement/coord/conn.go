@@ -16,10 +16,11 @@ type Conn struct {
 	// Session has the current database, settings, variables and prepared statements.
 	Session *sessions.Session
 
-	coord   *Coordinator
-	source  *catalog.Layered
-	origin  tracker.Origin // of the next statement
-	changed bool
+	coord    *Coordinator
+	source   *catalog.Layered
+	origin   tracker.Origin // of the next statement
+	changed  bool
+	forTrino bool
 }
 
 // Connect opens a connection for user in the default database.
@@ -38,6 +39,9 @@ func (c *Coordinator) Connect(user string) *Conn {
 
 // SetClient sets the name of the client program. It is called before the first statement.
 func (n *Conn) SetClient(name string) { n.origin.Client = name }
+
+// SetForTrino gives DESCRIBE, SHOW COLUMNS and the lists of databases the rows that they have in Trino.
+func (n *Conn) SetForTrino() { n.forTrino = true }
 
 // SetNextID sets the ID of the next statement. The ID must be unique, as those of Tracker.NewID are. Front ends use this to send the ID to the
 // client before the statement runs.

@@ -30,7 +30,7 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 	s.PinVersions(ctx, env, s.checker().FilesOf)
 	user := *env // these two always use the privileges of the user, also inside a view
 	env.Virtual = func(db, table string) (logical.Node, error) {
-		rows, err := s.systemTables().Table(ctx, &user, db, table)
+		rows, err := s.systemTables().Table(&user, db, table)
 		if rows != nil {
 			s.LocalOnly = db + "." + table
 			err = cmp.Or(err, s.NeedAll(ctx))
@@ -82,7 +82,7 @@ func (s *statement) checker() *access.Checker {
 func (s *statement) systemTables() systables.Reader {
 	c := s.conn.coord
 	return systables.Reader{
-		Host: s, Statement: s.syntax, Session: s.conn.Session, Values: s.Session, Source: s.Source, Tracker: c.Tracker, Policy: c.cfg.Rights,
+		Host: s, ForTrino: s.conn.forTrino, Session: s.conn.Session, Values: s.Session, Source: s.Source, Tracker: c.Tracker, Policy: c.cfg.Rights,
 		Schedules: c.cfg.Schedules, Machine: c.cfg.Machine, Members: c.cfg.Members, Remote: c.cfg.Remote, Memory: c.cfg.Memory,
 	}
 }

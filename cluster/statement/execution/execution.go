@@ -26,6 +26,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/op/supplied"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/privileges"
@@ -131,9 +132,9 @@ type Statement struct {
 	archives map[string]archive // the tables of a TAIL, by archiveKey
 
 	// The context of the statement refers to these.
-	stepTables *stepTables
-	judge      *tableformat.Judge
-	logs       *rotation.Scope // nil before KeepLogs, and if it uses that of a search
+	supplied *supplied.Tables
+	judge    *tableformat.Judge
+	logs     *rotation.Scope // nil before KeepLogs, and if it uses that of a search
 
 	spooled    *budget.Budget // of its spools; nil before the first
 	planMemory *budget.Budget // what the last plan itself takes
@@ -151,7 +152,7 @@ type Statement struct {
 func (e *Executor) NewStatement(r Request) *Statement {
 	return &Statement{
 		Request: r, attempt: newAttempt(nil), fileFacts: e.newFileFacts(),
-		executor: e, stepTables: &stepTables{}, judge: &tableformat.Judge{},
+		executor: e, supplied: &supplied.Tables{}, judge: &tableformat.Judge{},
 	}
 }
 
@@ -186,7 +187,7 @@ func (s *Statement) BindEnv(ctx context.Context) (*bind.Env, error) {
 // refuse backups and omit other users' results, unless the user is an administrator.
 func (s *Statement) Context(ctx context.Context) context.Context {
 	ctx = settings.NewContext(ctx, s.Session.Settings)
-	ctx = context.WithValue(ctx, stepTablesKey{}, s.stepTables)
+	ctx = s.supplied.Context(ctx)
 	ctx = tableformat.NewContext(ctx, s.judge)
 	if s.Policy == nil {
 		return ctx

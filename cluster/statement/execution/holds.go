@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/cluster/doctor"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/op/supplied"
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
@@ -163,7 +163,10 @@ func (r *reads) noteScan(scan *logical.Scan) (known bool) {
 }
 
 // isAnywhere reports whether the files of t can be in any folder.
-func isAnywhere(t *catalog.Table) bool { return t.Format.Links() || t.Handler == doctor.ErrorsHandler }
+func isAnywhere(t *catalog.Table) bool {
+	isAboutFiles := t.Handler == supplied.Handler && strings.Contains(t.Name, "$") // such as t$errors
+	return t.Format.Links() || isAboutFiles
+}
 
 func (r *reads) addTable(t *catalog.Table) {
 	for _, o := range t.Owners() {

@@ -50,6 +50,27 @@ func (p *spool) at(list, i int) (arrow.Record, error) {
 	return p.read(func() (arrow.Record, error) { return p.lists.Record(uint32(list), i) })
 }
 
+// each yields the batches of the lists from first to before end. A batch is valid until yield returns.
+func (p *spool) each(first, end int, yield func(arrow.Record) bool) error {
+	for list, i := first, 0; list < end; {
+		rec, err := p.at(list, i)
+		if err != nil {
+			return err
+		}
+		if rec == nil {
+			list, i = list+1, 0
+			continue
+		}
+		more := yield(rec)
+		rec.Release()
+		if !more {
+			break
+		}
+		i++
+	}
+	return nil
+}
+
 // pop is like at for the first batch, and removes it.
 func (p *spool) pop(list int) (arrow.Record, error) {
 	return p.read(func() (arrow.Record, error) { return p.lists.Pop(uint32(list)) })

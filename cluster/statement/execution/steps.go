@@ -127,13 +127,13 @@ func (t *steps) Inline(first int) (*array.Struct, error) {
 	}
 	var all []arrow.Record
 	defer func() { vec.ReleaseRecords(all) }()
-	in := t.from(first)
-	for in.Next() {
-		in.rec.Retain()
-		all = append(all, in.rec)
-	}
-	if in.err != nil {
-		return nil, in.err
+	err := t.rows.each(first, len(t.bytes), func(rec arrow.Record) bool {
+		rec.Retain()
+		all = append(all, rec)
+		return true
+	})
+	if err != nil {
+		return nil, err
 	}
 	return structsOf(t.rows.schema, all), nil
 }
@@ -156,9 +156,11 @@ func structsOf(schema *arrow.Schema, batches []arrow.Record) *array.Struct {
 // Table implements bind.Steps.
 func (t *steps) Table(first int) *catalog.Table {
 	t.s.LocalOnly = "the rows of WITH RECURSIVE"
-	return t.s.stepTables.add(t.from(first))
-}
-
-func (t *steps) from(first int) stepReader {
-	return stepReader{rows: t.rows, step: first, end: len(t.bytes)}
+	table, end := catalog.Table{Database: "recursive", Name: "steps"}, len(t.bytes)
+	for _, f := range t.rows.schema.Fields() {
+		table.Columns = append(table.Columns, catalog.Column{Name: f.Name, Type: f.Type})
+	}
+	return t.s.Supply(table, func(_ context.Context, yield func(arrow.Record) bool) error {
+		return t.rows.each(first, end, yield)
+	})
 }

@@ -36,12 +36,6 @@ func whereLike(column string, st *ast.Show) string {
 	return where
 }
 
-// ShowColumns returns the query that implements SHOW COLUMNS and DESCRIBE for Trino's clients.
-func ShowColumns(database, table string) string {
-	return `select column_name as "Column", data_type as "Type", extra_info as "Extra", comment as "Comment" from information_schema.columns ` +
-		"where table_schema = " + ast.StandardText(database) + " and table_name = " + ast.StandardText(table) + " order by ordinal_position"
-}
-
 // DescribeOutput returns the query that implements DESCRIBE OUTPUT for a statement with these columns.
 func DescribeOutput(columns []arrow.Field) string {
 	rows := make([]string, len(columns))

@@ -30,9 +30,9 @@ type Cost struct {
 }
 
 // Add adds the bytes that are read from a table, whose name is qualified with its database.
-func (c *Cost) Add(table string, bytes int64) {
+func (c *Cost) Add(catalogName, table string, bytes int64) {
 	t := inputTable{Constraints: []any{}, Estimate: estimate{bytes, bytes}}
-	t.Table.Catalog = CatalogName
+	t.Table.Catalog = catalogName
 	t.Table.Name.Schema, t.Table.Name.Table, _ = strings.Cut(table, ".")
 	c.Tables = append(c.Tables, t)
 	c.Estimate.Bytes += bytes

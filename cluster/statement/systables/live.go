@@ -9,96 +9,88 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/node/member"
-	"github.com/winnowdb/winnow/planner/logical"
-	"github.com/winnowdb/winnow/planner/privileges"
+	"github.com/winnowdb/winnow/exec/op/supplied"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag/redact"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
-// liveSys returns the rows of a table in sys that shows live server state, such as statements, tasks, nodes or settings. It returns nil if there is no
-// such table.
-func (r Reader) liveSys(ctx context.Context, who *privileges.Set, table string) (*logical.Values, error) {
-	switch strings.ToLower(table) {
-	case "queries":
-		return r.queriesTable(who)
-	case "tasks":
-		return r.tasksTable()
-	case "nodes":
-		return r.nodesTable(ctx), nil
-	case "breakers":
-		return r.breakersTable(), nil
-	case "settings":
-		return r.settingsTable(), nil
-	case "users":
-		return r.usersTable(who), nil
-	case "quotas":
-		return r.quotasTable(who), nil
-	case "time_quotas":
-		return r.timeQuotasTable(who), nil
+// liveTables returns the tables of Sys that show the state of the server.
+func liveTables() []definition {
+	return []definition{
+		{"queries", `id user client state query started:timestamp wall_seconds:double cpu_seconds:double
+			rows_returned:bigint rows_read:bigint bytes:bigint files:bigint partitions:bigint spilled_bytes:bigint
+			peak_memory_bytes:bigint bad_rows:bigint bad_values:bigint bad_texts:bigint warnings error_kind error plan
+			engine engine_id files_skipped:bigint bytes_skipped:bigint files_cached:bigint bytes_cached:bigint
+			files_reused:bigint bytes_reused:bigint listed:bigint partitions_sent:bigint progress:double
+			incomplete:boolean warning_codes error_reason`, (*scan).openQueries},
+		{"tasks", `query_id stage:bigint task:bigint attempt:bigint node state started:timestamp wall_seconds:double
+			rows_read:bigint bytes:bigint error`, (*scan).openTasks},
+		{"nodes", `name role state slots:bigint tasks:bigint memory_bytes:bigint memory_used_bytes:bigint rpc flight
+			version started:timestamp trouble`, atOnce((*scan).addNodes)},
+		{"breakers", `kind name state requests:bigint retries:bigint errors:bigint last_failure:timestamp reason
+			next_try:timestamp`, small((*scan).addBreakers)},
+		{"settings", "name value default_value type effect", small((*scan).addSettings)},
 	}
-	return nil, nil
 }
 
-func (r Reader) queriesTable(who *privileges.Set) (*logical.Values, error) {
-	read := columnsRead(r.Statement, Sys, "queries")
-	all, err := r.Tracker.View(who).All(read.parts(), r.held)
+// historyParts returns the large fields of the query history that the scan reads.
+func (s *scan) historyParts() (parts history.Parts) {
+	if s.reads("query") {
+		parts |= history.SQL
+	}
+	if s.reads("plan") {
+		parts |= history.Plan
+	}
+	return parts
+}
+
+func (s *scan) openQueries(ctx context.Context) (supplied.Batches, error) {
+	all, err := s.Tracker.View(s.who).All(s.historyParts(), budget.FromContext(ctx))
 	if err != nil {
 		return nil, err
 	}
-	t := newTyped("id", "", "user", "", "client", "", "state", "", "query", "", "started", time.Time{}, "wall_seconds", 0.0, "cpu_seconds", 0.0,
-		"rows_returned", int64(0), "rows_read", int64(0), "bytes", int64(0), "files", int64(0), "partitions", int64(0),
-		"spilled_bytes", int64(0), "peak_memory_bytes", int64(0), "bad_rows", int64(0), "bad_values", int64(0), "bad_texts", int64(0),
-		"warnings", "", "error_kind", "", "error", "", "plan", "", "engine", "", "engine_id", "",
-		"files_skipped", int64(0), "bytes_skipped", int64(0), "files_cached", int64(0), "bytes_cached", int64(0),
-		"files_reused", int64(0), "bytes_reused", int64(0), "listed", int64(0), "partitions_sent", int64(0), "progress", 0.0,
-		"incomplete", false, "warning_codes", "", "error_reason", "").only(read)
-	for _, q := range all {
+	return streamed(s, all, func(out *batcher, q *history.Statement) {
 		fraction := q.Fraction
 		if q.State == history.Finished { // also if its metrics are hidden, or an earlier version has recorded it
 			fraction = 1
 		}
-		t.add(q.ID, q.User, q.Client, q.State, q.SQL, r.local(q.Started), q.Wall.Seconds(), q.CPU.Seconds(),
+		out.addOptional(q.ID, q.User, q.Client, q.State, q.SQL, s.local(q.Started), q.Wall.Seconds(), q.CPU.Seconds(),
 			q.Rows, q.RowsRead, q.Bytes, q.Files, int64(q.Partitions), q.Spilled, q.Peak,
 			q.BadRows, q.BadValues, q.BadTexts, strings.Join(q.Warnings, "\n"), string(q.Kind), q.Error, q.Plan, cmp.Or(q.Engine, "winnow"), q.EngineID,
 			q.FilesSkipped, q.BytesSkipped, q.FilesCached, q.BytesCached, q.FilesReused, q.BytesReused, q.Listed, q.PartitionsSent, fraction,
 			q.Incomplete, warning.Join(q.Codes), string(q.Reason))
-	}
-	return t.rows, nil
+	}), nil
 }
 
-func (r Reader) tasksTable() (*logical.Values, error) {
-	all, err := r.Tracker.View(nil).All(history.Tasks, r.held)
+func (s *scan) openTasks(ctx context.Context) (supplied.Batches, error) {
+	all, err := s.Tracker.View(nil).All(history.Tasks, budget.FromContext(ctx))
 	if err != nil {
 		return nil, err
 	}
-	t := newTyped("query_id", "", "stage", int64(0), "task", int64(0), "attempt", int64(0), "node", "", "state", "", "started", time.Time{},
-		"wall_seconds", 0.0, "rows_read", int64(0), "bytes", int64(0), "error", "").only(columnsRead(r.Statement, Sys, "tasks"))
-	for _, q := range all {
+	return streamed(s, all, func(out *batcher, q *history.Statement) {
 		for _, task := range q.Tasks {
 			if task.State == history.Running {
-				task.Wall = r.Machine.Now().Sub(task.Started)
+				task.Wall = s.Machine.Now().Sub(task.Started)
 			}
-			t.add(q.ID, int64(task.Stage), int64(task.Index), int64(task.Attempt), task.Worker, task.State, r.local(task.Started), task.Wall.Seconds(),
+			out.addOptional(q.ID, int64(task.Stage), int64(task.Index), int64(task.Attempt), task.Worker, task.State, s.local(task.Started), task.Wall.Seconds(),
 				task.Rows, task.Bytes, task.Error)
 		}
-	}
-	return t.rows, nil
+	}), nil
 }
 
-func (r Reader) nodesTable(ctx context.Context) *logical.Values {
+func (s *scan) addNodes(ctx context.Context, out *batcher) error {
 	running := map[string]int64{}
-	for _, q := range r.Tracker.View(nil).Running() {
+	for _, q := range s.Tracker.View(nil).Running() {
 		for _, task := range q.Tasks {
 			if task.State == history.Running {
 				running[task.Worker]++
 			}
 		}
 	}
-	t := newTyped("name", "", "role", "", "state", "", "slots", int64(0), "tasks", int64(0), "memory_bytes", int64(0), "memory_used_bytes", int64(0),
-		"rpc", "", "flight", "", "version", "", "started", time.Time{}, "trouble", "")
-	nodes := r.Members.Status()
-	used := r.memoryUsed(ctx, nodes)
+	nodes := s.Members.Status()
+	used := s.memoryUsed(ctx, nodes)
 	for i, n := range nodes {
 		state := "alive"
 		if n.Draining {
@@ -106,29 +98,29 @@ func (r Reader) nodesTable(ctx context.Context) *logical.Values {
 		}
 		var born time.Time
 		if n.Born != 0 {
-			born = r.local(time.UnixMilli(n.Born))
+			born = s.local(time.UnixMilli(n.Born))
 		}
 		var memory any // that queries may hold
 		if n.Memory > 0 {
 			memory = n.Memory
 		}
-		t.add(n.Name, n.Role, state, int64(n.Slots), running[n.Name], memory, used[i], n.RPC, n.Flight, n.Version, born, n.Trouble)
+		out.addOptional(n.Name, n.Role, state, int64(n.Slots), running[n.Name], memory, used[i], n.RPC, n.Flight, n.Version, born, n.Trouble)
 	}
-	return t.rows
+	return nil
 }
 
 // memoryUsed returns the bytes of memory that queries use on each node. An element is nil if that node does not report it.
-func (r Reader) memoryUsed(ctx context.Context, nodes []member.Node) []any {
+func (s *scan) memoryUsed(ctx context.Context, nodes []member.Node) []any {
 	ctx, cancel := context.WithTimeout(ctx, memoryTimeout)
 	defer cancel()
 	out := make([]any, len(nodes))
 	var calls sync.WaitGroup
 	for i, n := range nodes {
-		if n.RPC == "" && r.Memory != nil { // it is this process
-			out[i] = r.Memory.Used()
-		} else if n.RPC != "" && r.Remote != nil {
+		if n.RPC == "" && s.Memory != nil { // it is this process
+			out[i] = s.Memory.Used()
+		} else if n.RPC != "" && s.Remote != nil {
 			calls.Go(func() {
-				if used, ok := r.Remote.MemoryUsed(ctx, n.RPC); ok {
+				if used, ok := s.Remote.MemoryUsed(ctx, n.RPC); ok {
 					out[i] = used
 				}
 			})
@@ -141,32 +133,27 @@ func (r Reader) memoryUsed(ctx context.Context, nodes []member.Node) []any {
 // memoryTimeout is how long nodes have to report how much memory they use. A node that hangs must not hold up the list of nodes.
 const memoryTimeout = time.Second
 
-// breakersTable returns a row for each external service that this process has called.
-func (r Reader) breakersTable() *logical.Values {
-	t := newTyped("kind", "", "name", "", "state", "", "requests", int64(0), "retries", int64(0), "errors", int64(0),
-		"last_failure", time.Time{}, "reason", "", "next_try", time.Time{})
-	for _, service := range r.Machine.Outside.All() {
+// addBreakers adds a row for each external service that this process has called.
+func (s *scan) addBreakers(out *batcher) {
+	for _, service := range s.Machine.Outside.All() {
 		st := service.Status()
 		var errors int64
 		for _, n := range st.Errors {
 			errors += n
 		}
-		t.add(service.Kind, redact.Text(service.Name), st.State, st.Requests, st.Retries, errors, r.local(st.Failed), redact.Text(st.Reason), r.local(st.Next))
+		out.addOptional(service.Kind, redact.Text(service.Name), st.State, st.Requests, st.Retries, errors, s.local(st.Failed), redact.Text(st.Reason), s.local(st.Next))
 	}
-	return t.rows
 }
 
-// settingsTable returns the rows of sys.settings: one for each setting that has an effect.
-func (r Reader) settingsTable() *logical.Values {
-	t := newTyped("name", "", "value", "", "default_value", "", "type", "", "effect", "")
-	values := r.Session.Settings()
+// addSettings adds the rows of sys.settings: one for each setting that has an effect.
+func (s *scan) addSettings(out *batcher) {
+	values := s.Session.Settings()
 	for _, d := range settings.All {
 		for _, key := range d.Keys() {
-			t.add(key, redact.Setting(key, values[key]), d.Default, d.Type, d.Doc)
+			out.addOptional(key, redact.Setting(key, values[key]), d.Default, d.Type, d.Doc)
 		}
 	}
-	return t.rows
 }
 
 // local returns t in the session's time zone.
-func (r Reader) local(t time.Time) time.Time { return t.In(r.Values.Zone) }
+func (s *scan) local(t time.Time) time.Time { return t.In(s.Values.Zone) }

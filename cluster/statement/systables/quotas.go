@@ -7,12 +7,21 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/statement/admission"
-	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/privileges"
 )
 
-// usersTable returns a row for each user who has read data today, has running queries or has an individual quota. Only an administrator sees all users.
-func (r Reader) usersTable(who *privileges.Set) *logical.Values {
+// quotaTables returns the tables of Sys about users and their quotas.
+func quotaTables() []definition {
+	return []definition{
+		{"users", `user queries:bigint max_queries:bigint bytes_today:bigint max_bytes:bigint max_run_seconds:double`,
+			small((*scan).addUsers)},
+		{"quotas", "principal_name principal_type max_queries:bigint max_bytes:bigint", small((*scan).addQuotas)},
+		{"time_quotas", "principal_name principal_type max_run_seconds:double", small((*scan).addTimeQuotas)},
+	}
+}
+
+// addUsers adds a row for each user who has read data today, has running queries or has an individual quota. Only an administrator sees all users.
+func (s *scan) addUsers(out *batcher) {
 	type user struct{ queries, bytes int64 }
 	all := map[string]*user{}
 	of := func(name string) *user {
@@ -21,64 +30,58 @@ func (r Reader) usersTable(who *privileges.Set) *logical.Values {
 		}
 		return all[name]
 	}
-	for _, s := range r.Tracker.Running() {
-		of(s.User).queries++
+	for _, q := range s.Tracker.Running() {
+		of(q.User).queries++
 	}
-	for name, n := range r.Tracker.BytesToday() {
+	for name, n := range s.Tracker.BytesToday() {
 		if name != "" {
 			of(name).bytes = n
 		}
 	}
-	quota := func(string) admission.Quota { return r.Tracker.DefaultQuota() }
-	if who != nil {
-		for key := range who.Whole().Quotas {
+	quota := func(string) admission.Quota { return s.Tracker.DefaultQuota() }
+	if s.who != nil {
+		for key := range s.who.Whole().Quotas {
 			if p := catalog.PrincipalOf(key); !p.Role {
 				of(p.Name)
 			}
 		}
 		quota = func(name string) admission.Quota {
-			return r.Tracker.DefaultQuota().Of(r.Policy().Of(name, who.Whole()))
+			return s.Tracker.DefaultQuota().Of(s.Policy().Of(name, s.who.Whole()))
 		}
 	}
-	t := newTyped("user", "", "queries", int64(0), "max_queries", int64(0), "bytes_today", int64(0), "max_bytes", int64(0), "max_run_seconds", 0.0)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		if !r.Tracker.View(who).Sees(name) {
+		if !s.Tracker.View(s.who).Sees(name) {
 			continue
 		}
 		q := quota(name)
-		t.add(name, all[name].queries, int64(q.Queries), all[name].bytes, q.Bytes, q.RunTime.Seconds())
+		out.addOptional(name, all[name].queries, int64(q.Queries), all[name].bytes, q.Bytes, q.RunTime.Seconds())
 	}
-	return t.rows
 }
 
-// quotasTable returns a row for each user and role whose quota of queries or bytes has been set with an SQL statement. A limit that has not been set is
+// addQuotas adds a row for each user and role whose quota of queries or bytes has been set with an SQL statement. A limit that has not been set is
 // NULL.
-func (r Reader) quotasTable(who *privileges.Set) *logical.Values {
-	t := newTyped("principal_name", "", "principal_type", "", "max_queries", int64(0), "max_bytes", int64(0))
+func (s *scan) addQuotas(out *batcher) {
 	limit := func(n *int64) any {
 		if n == nil {
 			return nil
 		}
 		return *n
 	}
-	eachQuota(who, func(name, kind string, q *catalog.Quota) {
+	eachQuota(s.who, func(name, kind string, q *catalog.Quota) {
 		if q.Queries != nil || q.Bytes != nil {
-			t.add(name, kind, limit(q.Queries), limit(q.Bytes))
+			out.addOptional(name, kind, limit(q.Queries), limit(q.Bytes))
 		}
 	})
-	return t.rows
 }
 
-// timeQuotasTable returns a row for each user and role whose run time quota has been set with an SQL statement. It is a separate table so that the
+// addTimeQuotas adds a row for each user and role whose run time quota has been set with an SQL statement. It is a separate table so that the
 // columns of sys.quotas stay the same for scripts that select all of them.
-func (r Reader) timeQuotasTable(who *privileges.Set) *logical.Values {
-	t := newTyped("principal_name", "", "principal_type", "", "max_run_seconds", 0.0)
-	eachQuota(who, func(name, kind string, q *catalog.Quota) {
+func (s *scan) addTimeQuotas(out *batcher) {
+	eachQuota(s.who, func(name, kind string, q *catalog.Quota) {
 		if q.RunTime != nil {
-			t.add(name, kind, time.Duration(*q.RunTime).Seconds())
+			out.addOptional(name, kind, time.Duration(*q.RunTime).Seconds())
 		}
 	})
-	return t.rows
 }
 
 // eachQuota calls f with the quotas that a user may see: their own and those of their roles, or all for an administrator.

@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/statement/tracker"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/op/supplied"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/ddl"
@@ -39,6 +40,8 @@ type Host interface {
 	Inspect(t *catalog.Table) doctor.Table
 	// Describe returns the types of the parameters of a prepared statement, and the schema of its rows.
 	Describe(ctx context.Context, text string, st ast.Statement) ([]arrow.DataType, *arrow.Schema, error)
+	// Supply returns a copy of t whose rows the plans of the statement get from this process.
+	Supply(t catalog.Table, rows supplied.Batches) *catalog.Table
 	// Warn adds a warning for the user.
 	Warn(w warning.Warning)
 }
@@ -46,7 +49,7 @@ type Host interface {
 // Reader produces the rows of system tables, SHOW and DESCRIBE for one statement.
 type Reader struct {
 	Host      Host
-	Statement ast.Statement // that is being run; nil: it is not known
+	ForTrino  bool // the client speaks Trino's protocol
 	Session   *sessions.Session
 	Values    *funcs.Session // of the session when the statement began
 	Source    catalog.Warehouse
@@ -57,67 +60,43 @@ type Reader struct {
 	Members   member.Members
 	Remote    *dispatch.Remote // nil: there are no other nodes
 	Memory    *budget.Process  // of the queries in this process; nil: no limit
-
-	held *budget.Budget // of the statement, while Table runs
 }
 
-// Table returns the rows of a system table, or nil if there is no such table. env is the environment of the calling binder.
-func (r Reader) Table(ctx context.Context, env *bind.Env, db, table string) (logical.Node, error) {
-	r.held = budget.FromContext(ctx)
+// Table returns a scan of a system table, or nil if there is no such table. env is the environment of the calling binder.
+func (r Reader) Table(env *bind.Env, db, table string) (logical.Node, error) {
 	snap, who := env.Snapshot, env.Rights
 	if err := checkVisible(who, snap, db, table); err != nil {
 		return nil, err
 	}
-	if name, what, ok := strings.Cut(table, "$"); ok && snap.Table(db, name) != nil {
-		if err := env.Files(who, snap.Table(db, name)); err != nil {
+	if name, what, ok := cutSuffix(table); ok && snap.Table(db, name) != nil {
+		t := snap.Table(db, name)
+		if err := env.Files(who, t); err != nil {
 			return nil, err
 		}
-		if f := tableformat.Of(snap.Table(db, name)); f.Readable() && what != "files" && snap.Table(db, table) == nil {
+		if f := tableformat.Of(t); f.Readable() && what != "files" && snap.Table(db, table) == nil {
 			return nil, diag.Errorf(diag.Unsupported, "the metadata table $%s is not supported for %s", what, f.ATable()).
 				WithHint("$files lists its data files, and EXPLAIN shows its snapshot")
 		}
+		return r.aboutTable(env, t, what)
 	}
-	if name, ok := strings.CutSuffix(table, "$errors"); ok && snap.Table(db, name) != nil {
-		return r.errorsTable(ctx, snap.Table(db, name))
+	for _, d := range r.definitions(db) {
+		if d.name == table {
+			return r.scanOf(env, d.table(db), d.open), nil
+		}
 	}
-	rows, err := r.rowsOf(ctx, env, db, table)
-	if rows == nil {
-		return nil, err
-	}
-	return rows, err
+	return nil, nil
 }
 
-// rowsOf is Table for the tables whose rows are held in memory.
-func (r Reader) rowsOf(ctx context.Context, env *bind.Env, db, table string) (*logical.Values, error) {
-	snap, who := env.Snapshot, env.Rights
-	if name, ok := strings.CutSuffix(table, "$partitions"); ok && snap.Table(db, name) != nil {
-		return r.partitionsTable(ctx, snap.Table(db, name))
+// cutSuffix splits a name such as t$files at its last $.
+func cutSuffix(table string) (name, what string, ok bool) {
+	at := strings.LastIndexByte(table, '$')
+	return table[:max(at, 0)], table[at+1:], at >= 0
+}
+
+func (r Reader) warn(all warning.List) {
+	for _, w := range all {
+		r.Host.Warn(w)
 	}
-	if name, ok := strings.CutSuffix(table, "$files"); ok && snap.Table(db, name) != nil {
-		t, err := env.WithFiles(snap.Table(db, name))
-		if err != nil {
-			return nil, err
-		}
-		return r.filesTable(ctx, t)
-	}
-	if db == Sys {
-		if rows, err := r.liveSys(ctx, who, table); rows != nil || err != nil {
-			return rows, err
-		}
-	}
-	if db == InformationSchema && table == "table_privileges" {
-		return TablePrivileges(snap, who)
-	}
-	if db == trinoRuntime {
-		return r.liveRuntime(who, table)
-	}
-	if db == InformationSchema && r.Schedules != nil {
-		scheduled := Schedules{Read: r.Schedules.Schedules, Now: r.Values.Now}
-		if rows, err := scheduled.Rows(ctx, table); rows != nil || err != nil {
-			return rows, err
-		}
-	}
-	return Rows(snap, db, table, r.Values.Settings, func(t *catalog.Table) bool { return who == nil || who.SeesAll(t) })
 }
 
 // checkVisible returns an error for system tables that would reveal hidden data to the user. These are "t$partitions", "t$files" and "t$errors" if the
@@ -126,7 +105,7 @@ func checkVisible(r *privileges.Set, snap *catalog.Snapshot, database, table str
 	if r == nil || r.Admin() {
 		return nil
 	}
-	if name, what, ok := strings.Cut(table, "$"); ok && slices.Contains([]string{"partitions", "files", "errors"}, what) {
+	if name, what, ok := cutSuffix(table); ok && slices.Contains([]string{"partitions", "files", "errors"}, what) {
 		if t := snap.Table(database, name); t != nil && !r.SeesAll(t) {
 			return diag.Errorf(diag.Denied, "access denied: %s may not see all of %s", r.User(), t.FullName())
 		}
@@ -139,9 +118,6 @@ func checkVisible(r *privileges.Set, snap *catalog.Snapshot, database, table str
 	}
 	return nil
 }
-
-// builtinDatabases lists the databases that contain the system tables. They are not stored in any catalog.
-var builtinDatabases = []string{InformationSchema, Sys, trinoRuntime, "system.jdbc", "system.metadata"}
 
 // CheckDatabase returns an error unless the database exists in the catalog or is built in.
 func CheckDatabase(ctx context.Context, source catalog.Source, database ast.Ident) error {

@@ -3,7 +3,11 @@ package systables
 import (
 	"cmp"
 	"context"
+	"maps"
+	"slices"
+	"strings"
 
+	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
@@ -11,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
 // Show runs SHOW and DESCRIBE. It returns their rows or, for some of Trino's forms, a query that the caller runs instead.
@@ -34,8 +39,16 @@ func (r Reader) Show(ctx context.Context, st ast.Statement) (rows *ddl.Rows, que
 	if err != nil {
 		return nil, nil, err
 	}
+	if show := asShowColumns(st); show != nil && r.ForTrino {
+		rows, err = r.trinoColumns(env, show)
+		return rows, nil, err
+	}
 	switch st := st.(type) {
 	case *ast.Show:
+		env.Bind.Snapshot = r.shownIn(env.Bind.Snapshot, st)
+		if st.Kind == ast.ShowDatabases && !st.Database.Given() {
+			r.warn(env.Bind.Snapshot.Unlisted(nil))
+		}
 		rows, err = env.Show(ctx, st)
 	case *ast.Describe:
 		rows, err = env.Describe(ctx, ofTable(st))
@@ -43,6 +56,67 @@ func (r Reader) Show(ctx context.Context, st ast.Statement) (rows *ddl.Rows, que
 		rows, err = env.ShowRights(st)
 	}
 	return rows, nil, err
+}
+
+// shownIn returns snap with the built-in databases that st lists, or whose tables it lists.
+func (r Reader) shownIn(snap *catalog.Snapshot, st *ast.Show) *catalog.Snapshot {
+	out := *snap
+	out.Databases = map[string]*catalog.Database{}
+	in := cmp.Or(st.Database.Name, r.Values.Database)
+	listsTables := st.Kind == ast.ShowTables || st.Kind == ast.ShowViews || st.Kind == ast.ShowTableExtended
+	switch {
+	case st.Kind == ast.ShowDatabases && st.Database.Name == systemCatalog:
+		for _, name := range builtinDatabases {
+			if within, ok := strings.CutPrefix(name, systemCatalog+"."); ok {
+				out.Databases[within] = r.builtin(name)
+			}
+		}
+		return &out
+	case st.Kind == ast.ShowDatabases && r.ForTrino:
+		out.Databases[InformationSchema] = r.builtin(InformationSchema)
+	case listsTables && slices.Contains(builtinDatabases, in):
+		out.Databases[in] = r.builtin(in)
+	default:
+		return snap
+	}
+	maps.Copy(out.Databases, snap.Databases)
+	return &out
+}
+
+// asShowColumns returns a DESCRIBE or SHOW COLUMNS that Trino has too as the latter, and otherwise nil.
+func asShowColumns(st ast.Statement) *ast.Show {
+	switch st := st.(type) {
+	case *ast.Describe:
+		isPlain := st.Mode == "" && st.Partition == nil && st.Column == nil
+		if st.Kind == ast.DescribeTable && isPlain {
+			return &ast.Show{Kind: ast.ShowColumns, Table: &st.Name}
+		}
+	case *ast.Show:
+		if st.Kind == ast.ShowColumns && !st.Sorted && !st.Database.Given() {
+			return st
+		}
+	}
+	return nil
+}
+
+// trinoColumns runs SHOW COLUMNS with Trino's result.
+func (r Reader) trinoColumns(env *ddl.Env, st *ast.Show) (*ddl.Rows, error) {
+	t, err := env.ShownTable(st)
+	if err != nil {
+		return nil, err
+	}
+	matches, err := ddl.Pattern(st.Pattern)
+	if err != nil {
+		return nil, err
+	}
+	rows, typeName := &ddl.Rows{Columns: []string{"Column", "Type", "Extra", "Comment"}}, r.typeNames()
+	for i, c := range t.AllColumns() {
+		if matches(c.Name) {
+			row := []*string{&c.Name, new(typeName(c.Type)), new(extraInfo(t, i)), new(redact.Text(c.Comment))}
+			rows.Cells = append(rows.Cells, row)
+		}
+	}
+	return rows, nil
 }
 
 func (r Reader) showQueries(ctx context.Context) (*ddl.Rows, error) {

@@ -20,7 +20,7 @@ func NewEnv(b *bind.Env, set *connectors.Set, source catalog.Warehouse, warehous
 		Bind: b, Source: source, Warehouse: warehouse, Now: b.Session.Now, Check: doctor.Check, Allow: allow,
 		Handler: func(name string) error {
 			internal := []string{SavedHandler, offload.Handler}
-			if slices.Contains(internal, strings.ToLower(name)) || strings.HasPrefix(name, "$") { // such as $errors
+			if slices.Contains(internal, strings.ToLower(name)) {
 				name = ""
 			}
 			_, err := set.Handler(name)

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/logsearch"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -73,7 +72,7 @@ func (p Planner) sourceOrFirst(ctx context.Context, name string) (*source, error
 	if name != "" {
 		return p.source(ctx, name)
 	}
-	list, err := p.tables(ctx, func(*catalog.Table) bool { return true })
+	list, err := p.tables(ctx, "")
 	if err != nil {
 		return nil, err
 	}

@@ -74,21 +74,29 @@ func nameOf(database, table string) string {
 	return database + "." + table
 }
 
-// tables returns the tables that are visible to the user and for which match returns true. Tables of the default database come first.
-func (p Planner) tables(ctx context.Context, match func(*catalog.Table) bool) (list []*catalog.Table, err error) {
+// tables returns the visible tables that a name in a Search denotes, or all for "". Tables of the default database come first.
+func (p Planner) tables(ctx context.Context, name string) ([]*catalog.Table, error) {
 	snap, err := p.Conn.Snapshot(ctx)
-	if err == nil {
-		err = snap.List()
-	}
 	if err != nil {
 		return nil, err
 	}
-	for _, db := range snap.Databases {
-		for t := range db.Tables.All() {
-			if match(t) {
-				list = append(list, t)
+	var wanted []catalog.Selection
+	for _, in := range snap.Everything() {
+		table, isWithin := strings.CutPrefix(name, nameOf(in.Database.Name, ""))
+		if name == "" || (isWithin && table == "*") {
+			wanted = append(wanted, in)
+		} else if isWithin && !strings.Contains(table, ".") {
+			if t := in.Database.Tables.Table(table); t != nil {
+				return []*catalog.Table{t}, nil
 			}
 		}
+	}
+	list, lacks, err := catalog.Select(ctx, wanted)
+	if err != nil {
+		return nil, err
+	}
+	if name != "" && len(lacks) > 0 {
+		return nil, diag.Errorf(diag.Unavailable, "%s", lacks[0].Text)
 	}
 	slices.SortFunc(list, func(a, b *catalog.Table) int {
 		return cmp.Or(strings.Compare(qualifier(a.Database), qualifier(b.Database)), strings.Compare(a.Name, b.Name))
@@ -113,20 +121,18 @@ func (p Planner) open(ctx context.Context, t *catalog.Table) (*source, error) {
 func (p Planner) source(ctx context.Context, name string) (*source, error) {
 	all := name == "*" || strings.HasSuffix(name, ".*")
 	var views []string
-	list, err := p.tables(ctx, func(t *catalog.Table) bool {
-		if all && nameOf(t.Database, "*") == name && t.Kind == catalog.View { // it would repeat the records of its tables
+	list, err := p.tables(ctx, name)
+	list = slices.DeleteFunc(list, func(t *catalog.Table) bool {
+		repeats := all && t.Kind == catalog.View // the records of its tables
+		if repeats {
 			views = append(views, t.Name)
-			return false
 		}
-		if all {
-			return nameOf(t.Database, "*") == name
-		}
-		return nameOf(t.Database, t.Name) == name
+		return repeats
 	})
 	switch {
 	case err != nil:
 		return nil, err
-	case len(list) == 0:
+	case name == "" || len(list) == 0:
 		return nil, diag.Errorf(diag.NotFound, "no table %s", name)
 	case !all:
 		return p.open(ctx, list[0])

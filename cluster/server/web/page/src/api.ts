@@ -104,6 +104,7 @@ export interface Catalog {
   databases: string[];
   tables: KnownTable[];
   zone: string;
+  warnings?: string[]; // what the list lacks
 }
 
 /** Estimate is roughly what is stored of a table, or of its partitions in a folder. */

@@ -22,6 +22,7 @@ export function Tree({ catalog, shown, onPick }: { catalog: Catalog; shown: bool
   return (
     <nav class={shown ? "tree" : "tree shut"} aria-label="Tables" ref={list} onKeyDown={move} onFocusIn={(e) => turnTo((e.target as HTMLElement).closest("summary"))}>
       <input type="search" placeholder="Find a table or column" aria-label="Find a table or column" onInput={(e) => setWord(e.currentTarget.value)} />
+      {catalog.warnings?.map((w) => <p key={w} class="warn">{w}</p>)}
       {catalog.tables.length === 0 && <p class="soft">No tables yet. Use CREATE EXTERNAL TABLE … LOCATION to define one over your files.</p>}
       {found.slice(0, mostTables).map((t) => <Branch key={`${t.database}.${t.name}`} t={t} open={found.length <= 2} zone={catalog.zone} onPick={onPick} />)}
       {found.length > mostTables && <p class="soft">and {count(found.length - mostTables)} more</p>}

@@ -1,0 +1,121 @@
+// Package supplied scans rows that the coordinator computes itself, such as those of system tables. A task finds them
+// in the context of its statement, so it must run in the coordinator's process.
+//
+// Read Tables first.
+package supplied
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"iter"
+	"strconv"
+	"sync"
+	"sync/atomic"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/exec/values/vec"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// Handler takes the place of a storage handler in the scan. Users cannot create a table with it.
+const Handler = "$supplied"
+
+const keyProperty = "key"
+
+// Batches yields the rows of a table, once for each attempt of a task. A batch is valid until yield returns.
+type Batches func(ctx context.Context, yield func(arrow.Record) bool) error
+
+// Tables holds the tables of one statement.
+type Tables struct {
+	count   atomic.Int64
+	batches sync.Map // by key
+}
+
+type tablesKey struct{}
+
+// Context returns a copy of ctx in which tasks find the tables.
+func (t *Tables) Context(ctx context.Context) context.Context {
+	return context.WithValue(ctx, tablesKey{}, t)
+}
+
+// Add adds a table, and returns the properties by which a scan names it.
+func (t *Tables) Add(rows Batches) map[string]string {
+	key := strconv.FormatInt(t.count.Add(1), 10)
+	t.batches.Store(key, rows)
+	return map[string]string{keyProperty: key}
+}
+
+func find(ctx context.Context, key string) (Batches, error) {
+	if t, ok := ctx.Value(tablesKey{}).(*Tables); ok {
+		if rows, ok := t.batches.Load(key); ok {
+			return rows.(Batches), nil
+		}
+	}
+	return nil, diag.Errorf(diag.Internal, "the rows of a scan are not in this process")
+}
+
+type scan struct {
+	env    *op.Env
+	spec   *winnowpb.HandlerScan
+	schema *arrow.Schema
+
+	next func() (arrow.Record, bool) // nil before the first batch
+	stop func()
+	err  error
+}
+
+// New returns the operator of a HandlerScan node with Handler.
+func New(env *op.Env, n *winnowpb.Node) (op.Operator, error) {
+	schema, err := op.SchemaOf(n.Schema)
+	if err != nil {
+		return nil, err
+	}
+	return &scan{env: env, spec: n.GetHandlerScan(), schema: schema, stop: func() {}}, nil
+}
+
+// Schema implements Operator.
+func (s *scan) Schema() *arrow.Schema { return s.schema }
+
+// Close implements Operator.
+func (s *scan) Close() error {
+	s.stop()
+	return nil
+}
+
+// Next implements Operator.
+func (s *scan) Next(ctx context.Context) (arrow.Record, error) {
+	if s.next == nil {
+		rows, err := find(ctx, s.spec.Properties[keyProperty])
+		if err != nil {
+			return nil, err
+		}
+		s.next, s.stop = iter.Pull(func(yield func(arrow.Record) bool) { s.err = rows(ctx, yield) })
+	}
+	for ctx.Err() == nil {
+		var rec arrow.Record
+		s.env.Slot.Without(func() { rec, _ = s.next() })
+		if rec == nil {
+			return nil, cmp.Or(s.err, io.EOF)
+		}
+		if rec.NumRows() > 0 {
+			s.env.Counters.Add(&winnowpb.Stats{RowsRead: rec.NumRows()})
+			return s.project(rec), nil
+		}
+	}
+	return nil, context.Cause(ctx)
+}
+
+func (s *scan) project(rec arrow.Record) arrow.Record {
+	columns := make([]arrow.Array, len(s.spec.Columns))
+	defer vec.ReleaseAll(columns)
+	for i, c := range s.spec.Columns {
+		columns[i] = datatype.Relabel(rec.Column(int(c)), s.schema.Field(i).Type)
+	}
+	return array.NewRecord(s.schema, columns, rec.NumRows())
+}
