@@ -117,6 +117,16 @@ func constantValue(t *testing.T, folder, name string) int64 {
 func systemTablesList(t *testing.T) string {
 	warehouse := t.TempDir()
 	output(t, "sql", "-q", "--warehouse", warehouse, "-e", "create table t (a int) partitioned by (day string)")
+	rowsOf := func(query string) []string {
+		file := filepath.Join(t.TempDir(), "rows.tsv")
+		output(t, "sql", "-q", "--warehouse", warehouse, "--format", "tsv", "--output", file, "-e", query)
+		text, err := os.ReadFile(file)
+		rows := strings.Split(strings.TrimSpace(string(text)), "\n")[1:]
+		if err != nil || len(rows) == 0 {
+			t.Fatalf("%s returned no rows: %v", query, err)
+		}
+		return rows
+	}
 	rows := descriptions(t, "system-tables.tsv")
 	var b strings.Builder
 	for i, row := range rows {
@@ -130,20 +140,13 @@ func systemTablesList(t *testing.T) string {
 			}
 			meaning[column[1]] = column[2]
 		}
-		query := "describe select * from " + strings.ReplaceAll(row[0], `"`, "`")
-		file := filepath.Join(t.TempDir(), "columns.tsv")
-		output(t, "sql", "-q", "--warehouse", warehouse, "--format", "tsv", "--output", file, "-e", query)
-		described, err := os.ReadFile(file)
-		columns := strings.Split(strings.TrimSpace(string(described)), "\n")[1:]
-		if err != nil || len(columns) == 0 {
-			t.Fatalf("%s returned no columns: %v", query, err)
-		}
+		columns := rowsOf("describe select * from " + strings.ReplaceAll(row[0], `"`, "`"))
 		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n%s", code(row[0]), row[1], columnsList(t, row[0], columns, meaning))
 	}
-	for _, file := range []string{"live.go", "runtime.go", "schedules.go", "sys.go", "systables.go"} {
-		for _, m := range regexp.MustCompile(`(?m)^\tcase "(\w+)"`).FindAllStringSubmatch(readTree(t, "cluster/statement/systables/"+file), -1) {
-			if !strings.Contains(b.String(), "."+m[1]+"`\n") {
-				t.Errorf("testdata/manual/system-tables.tsv does not describe the table %s of %s", m[1], file)
+	for _, database := range []string{"information_schema", "sys", "system.runtime"} {
+		for _, table := range rowsOf("show tables in " + database) {
+			if !strings.Contains(b.String(), database+"."+table+"`\n") {
+				t.Errorf("testdata/manual/system-tables.tsv does not describe %s.%s", database, table)
 			}
 		}
 	}

@@ -118,7 +118,10 @@ func (b *binder) named(t *ast.Table, c fromCtx) (rel relation, isScan bool, err 
 	} else if tab, err = b.pin(tab, t.Span()); err == nil {
 		rel, isScan = b.scan(tab, alias, t.Span()), true
 	}
-	return rel.inDatabase(t, tab.DatabaseThere()), isScan, err
+	if err != nil {
+		return relation{}, false, err
+	}
+	return rel.inDatabase(t, tab.DatabaseThere()), isScan, nil
 }
 
 // inDatabase lets the name of a database qualify the columns of t, unless t has an alias.

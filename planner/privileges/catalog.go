@@ -23,9 +23,8 @@ func (r *Set) Catalog() *catalog.Snapshot {
 			continue
 		}
 		seen := *db
-		tables := &visible{r: r, of: db.Tables}
-		seen.Tables = catalog.NewTables(tables)
-		if db.Name == catalog.DefaultDatabase || r.ownsDatabase(db) || slices.ContainsFunc(r.live(db.Grants, nil), func(g catalog.Grant) bool { return r.is(g.To) }) || tables.any() {
+		seen.Tables = catalog.NewTables(&visible{r: r, of: db.Tables})
+		if db.Name == catalog.DefaultDatabase || r.ownsDatabase(db) || slices.ContainsFunc(r.live(db.Grants, nil), func(g catalog.Grant) bool { return r.is(g.To) }) || r.seesTableIn(db) {
 			out.Databases[name] = &seen
 		}
 	}
@@ -58,16 +57,50 @@ func (v *visible) Names() []string {
 // Candidates implements catalog.Filtered.
 func (v *visible) Candidates() []string { return v.of.Candidates() }
 
-// any reports whether there is any visible table.
-func (v *visible) any() bool {
-	return slices.ContainsFunc(v.of.Names(), func(n string) bool { return v.Table(n) != nil })
+// seesTableIn reports whether r may see a table of db, given that it has no privilege on db itself. Every connection
+// asks this of every database, so it avoids calls to an attached catalog.
+func (r *Set) seesTableIn(db *catalog.Database) bool {
+	rule := r.firstRuleIn(db)
+	onlyByTable := rule == nil && !r.admin
+	if db.Catalog == "" {
+		return slices.ContainsFunc(db.Tables.Names(), func(name string) bool {
+			t := db.Tables.Table(name)
+			isClosed := t == nil || (onlyByTable && len(t.Grants) == 0 && t.Owner != r.user)
+			return !isClosed && r.to(t).shows()
+		})
+	}
+	sees := func(name string) bool { // its tables have neither grants nor owners
+		return r.to(&catalog.Table{Catalog: db.Catalog, Database: db.Name, Name: name}).shows()
+	}
+	if rule == nil || rule.table == nil { // all names are alike
+		return sees("")
+	}
+	return slices.ContainsFunc(db.Tables.Names(), sees)
 }
+
+// firstRuleIn returns the first rule that can apply to a table of db, or nil.
+func (r *Set) firstRuleIn(db *catalog.Database) *tableRule {
+	if r.policy.Rules == nil {
+		return nil
+	}
+	for _, rule := range r.policy.Rules.tables {
+		anyTable := rule.match
+		anyTable.table = nil
+		if anyTable.fits(r, db.Catalog, db.Name, "") {
+			return rule
+		}
+	}
+	return nil
+}
+
+func (a access) writes() bool { return a.owner || a.has[Insert].any() || a.has[Delete].any() }
+func (a access) shows() bool  { return a.writes() || a.has[Select].any() }
 
 // Shown returns the part of t's definition that r may see, or nil if r has no privilege on t.
 func (r *Set) Shown(t *catalog.Table) *catalog.Table {
 	a := r.to(t)
-	writes := a.owner || a.has[Insert].any() || a.has[Delete].any()
-	if !writes && !a.has[Select].any() {
+	writes := a.writes()
+	if !a.shows() {
 		return nil
 	}
 	if a.owner && !a.rule.limits() || t.Damaged != nil {

@@ -119,7 +119,7 @@ func (s *server) ingestRows(ctx context.Context, cmd *flightpb.CommandStatementI
 
 // target sets w.table to the destination table of cmd, and reports whether that table exists.
 func (w *ingestion) target(ctx context.Context, cmd *flightpb.CommandStatementIngest) (exists bool, err error) {
-	if ctx.Value(callKey{}).(*call).session.catalog(cmd.Catalog) == "" {
+	if w.catalog(cmd.Catalog) == "" {
 		return false, diag.Errorf(diag.Unknown, "no catalog %q", cmd.GetCatalog()).WithHint("the only one is %s", catalogName)
 	}
 	database := strings.ToLower(cmd.GetSchema())

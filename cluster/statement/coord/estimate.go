@@ -9,7 +9,6 @@ import (
 	"github.com/winnowdb/winnow/cluster/statement/systables"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/ast"
-	"github.com/winnowdb/winnow/proto/settings"
 )
 
 // EstimateScans validates a statement and returns an estimate of the files that it would read. It is called while a user types, so it only lists files
@@ -70,7 +69,7 @@ func (s *statement) explainCost(ctx context.Context, st *ast.Explain) (*Result, 
 	}
 	var cost systables.Cost
 	for _, e := range estimates {
-		cost.Add(settings.CatalogName.Get(s.Session.Settings), e.Table, e.Bytes)
+		cost.Add(s.Session.Settings, e.Table, e.Bytes)
 	}
 	text, err := cost.JSON()
 	return s.lines(costColumn, []string{text}), err

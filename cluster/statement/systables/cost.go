@@ -3,6 +3,8 @@ package systables
 import (
 	"encoding/json"
 	"strings"
+
+	"github.com/winnowdb/winnow/proto/settings"
 )
 
 // estimate is a cost as Trino reports it. Values that are not known before the query has run are left out.
@@ -30,9 +32,9 @@ type Cost struct {
 }
 
 // Add adds the bytes that are read from a table, whose name is qualified with its database.
-func (c *Cost) Add(catalogName, table string, bytes int64) {
+func (c *Cost) Add(session map[string]string, table string, bytes int64) {
 	t := inputTable{Constraints: []any{}, Estimate: estimate{bytes, bytes}}
-	t.Table.Catalog = catalogName
+	t.Table.Catalog = settings.CatalogName.Get(session)
 	t.Table.Name.Schema, t.Table.Name.Table, _ = strings.Cut(table, ".")
 	c.Tables = append(c.Tables, t)
 	c.Estimate.Bytes += bytes
