@@ -47,7 +47,7 @@ func (c *client) list(h *hiveserver2pb.TSessionHandle, kind hiveserver2pb.TOpera
 			return err
 		}
 		if rec := b.NewRecord(); rec.NumRows() > 0 {
-			o.rows = []arrow.Record{rec}
+			o.rows = append(o.rows, rec)
 		}
 		return nil
 	})
@@ -161,6 +161,9 @@ func sizes(t arrow.DataType) (size, scale, radix any) {
 	return size, scale, radix
 }
 
+// listedBatch is the number of rows at which a list of columns begins a new batch, so that fetched rows can be freed.
+const listedBatch = 4000
+
 func (c *client) getColumns(_ context.Context, req *hiveserver2pb.TPatternReq) *hiveserver2pb.TOperationResp {
 	return c.list(req.SessionHandle, hiveserver2pb.TOperationType_GET_COLUMNS,
 		"TABLE_CAT TABLE_SCHEM TABLE_NAME COLUMN_NAME DATA_TYPE# TYPE_NAME COLUMN_SIZE# BUFFER_LENGTH# DECIMAL_DIGITS# NUM_PREC_RADIX# NULLABLE# REMARKS "+
@@ -175,6 +178,9 @@ func (c *client) getColumns(_ context.Context, req *hiveserver2pb.TPatternReq) *
 					size, scale, radix := sizes(column.Type)
 					metadata.AddRow(b, "", t.Database, strings.ToLower(t.Name), column.Name, jdbcType(column.Type), strings.ToUpper(datatype.Name(column.Type)), size, nil, scale, radix,
 						int32(1), redact.Text(column.Comment), nil, nil, nil, nil, int32(i+1), "YES", nil, nil, nil, nil, "NO")
+				}
+				if b.Field(0).Len() >= listedBatch {
+					o.rows = append(o.rows, b.NewRecord())
 				}
 			})
 		})
