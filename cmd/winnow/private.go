@@ -18,11 +18,10 @@ import (
 func privateCommand() *cobra.Command {
 	var f engineflags.Flags
 	cmd := &cobra.Command{
-		Use:     "serve-private",
-		Short:   "serve Flight SQL to the parent process",
-		Hidden:  true,
-		Args:    noArgs,
-		PreRunE: configureEngine(&f),
+		Use:    "serve-private",
+		Short:  "serve Flight SQL to the parent process",
+		Hidden: true,
+		Args:   noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			cfg, err := f.Resolve()
 			if err != nil {
@@ -51,6 +50,6 @@ func privateCommand() *cobra.Command {
 			return private.Run(ctx, version)
 		},
 	}
-	f.Register(cmd.Flags())
+	registerEngine(cmd, &f)
 	return cmd
 }

@@ -42,7 +42,8 @@ func IdleDefault(key string) string {
 	}
 	isAsLong := func(near string) bool { return max(len(near)-len(key), len(key)-len(near)) <= 2 }
 	misspelt := slices.ContainsFunc(diag.Nearest(key, settings.All.Keys()), isAsLong)
-	if misspelt || IsSetting(key) || settings.Own(key) || strings.HasPrefix(key, "fs.s3") {
+	isChecked := settings.Find(key) != nil || settings.Own(key) || strings.HasPrefix(key, "fs.s3")
+	if misspelt || isChecked {
 		return ""
 	}
 	return cmp.Or(settings.Unheeded(key), key+" is no setting, and has no effect as a default")
