@@ -255,6 +255,15 @@ func TestOtherStatements(t *testing.T) {
 	l.says("describe t", "stale")
 }
 
+func TestTimestampsShowMicroseconds(t *testing.T) {
+	l := newLake(t)
+	fields := []iceberg.Record{{"id": 1, "name": "id", "type": "long"}, {"id": 3, "name": "seen", "type": "timestamptz"}}
+	l.Change = iceberg.Record{"schemas": []iceberg.Record{{"schema-id": 0, "fields": fields}}}
+	l.publish(l.Commit(l.row("t/data", 3)))
+	l.returns("set winnow.dialect=athena", "")
+	l.returns("select typeof(max(seen)) from hive.default.t", "timestamp(6) with time zone")
+}
+
 func TestRulesAndAllowedPaths(t *testing.T) {
 	l := newLake(t)
 	rules, err := privileges.ParseRules([]byte(`{"tables": [{"table": "t", "privileges": ["SELECT"], "filter": "id > 1",

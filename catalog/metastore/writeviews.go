@@ -176,6 +176,11 @@ func encodePresto(t *hmspb.Table, view any) error {
 
 // prestoType is the inverse of Config.ViewType.
 func prestoType(t arrow.DataType) string {
-	scalar := func(t arrow.DataType) string { return datatype.TrinoName(t, datatype.Equal(t, datatype.Void)) }
+	scalar := func(t arrow.DataType) string {
+		if t.ID() == arrow.NULL {
+			t = datatype.String
+		}
+		return datatype.TrinoName(t)
+	}
 	return datatype.TrinoNameFunc(t, scalar, func(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` })
 }

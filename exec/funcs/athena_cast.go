@@ -101,18 +101,14 @@ func athenaCastOrNull(from, to arrow.DataType) Kernel {
 	return k
 }
 
-func athenaName(t arrow.DataType) string { return datatype.TrinoName(t, false) }
+func athenaName(t arrow.DataType) string { return datatype.TrinoName(t) }
 
-// bindAthenaTypeof binds typeof(x). The type of a string literal includes its length: varchar(3).
+// bindAthenaTypeof binds typeof(x).
 func bindAthenaTypeof(args []Arg) (Bound, error) {
 	if err := wantArgs("typeof", args, 1, 1); err != nil {
 		return Bound{}, err
 	}
-	name := athenaName(args[0].Type)
-	if s, ok := constText(args, 0); ok && name == "varchar" {
-		name += "(" + itoa(utf8.RuneCountInString(s)) + ")"
-	}
-	return Bound{Type: datatype.String, Kernel: textKernel(name)}, nil
+	return Bound{Type: datatype.String, Kernel: textKernel(athenaName(args[0].Type))}, nil
 }
 
 // toJSON returns a kernel that formats a value as a JSON string of type result.

@@ -37,7 +37,7 @@ type Show struct {
 	Database  Ident     // IN|FROM db
 	Table     *QName    // columns, tblproperties, create table, partitions, locks
 	Pattern   *string   // LIKE 'a*|b*', with or without the word LIKE
-	Escape    *string   // catalogs, session: their pattern is that of the operator LIKE
+	Escape    *string   // with it, and for catalogs and session, the pattern is that of the operator LIKE
 	Query     *Query    // stats, in place of Table
 	Key       string    // tblproperties ('key'), conf 'key'
 	Partition *PartSpec // partitions, table extended
@@ -95,6 +95,7 @@ const (
 	ExplainFragments  ExplainMode = "fragments"
 	ExplainHTML       ExplainMode = "html"
 	ExplainIO         ExplainMode = "(type io, format json)"
+	ExplainValidate   ExplainMode = "(type validate)"
 )
 
 // Explain is EXPLAIN [mode] statement.

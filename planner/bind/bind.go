@@ -113,6 +113,16 @@ func Query(env *Env, q *ast.Query) (logical.Node, error) {
 	return n, err
 }
 
+// ShownQuery is like Query, but also describes the result in Trino's terms.
+func ShownQuery(env *Env, q *ast.Query) (plan logical.Node, h Header, err error) {
+	plan, err = bindFitting(env, func(b *binder) (logical.Node, error) {
+		n, _, err := b.topQuery(q)
+		h = b.result
+		return n, err
+	})
+	return plan, h, err
+}
+
 // StoredQuery is like Query, but also returns the output fields with their meanings, for a table that stores the result.
 func StoredQuery(env *Env, q *ast.Query) (plan logical.Node, fields []logical.Field, err error) {
 	plan, err = bindFitting(env, func(b *binder) (n logical.Node, err error) {
@@ -128,6 +138,7 @@ func (b *binder) topQuery(q *ast.Query) (logical.Node, []logical.Field, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	computed := n.Fields()
 	n = b.withPortableTypes(n)
 	if keepsNames := b.env.Shown && b.d.NamesAsTyped || b.hiveNames(); !keepsNames {
 		n = b.uniqueNames(n)
@@ -135,6 +146,7 @@ func (b *binder) topQuery(q *ast.Query) (logical.Node, []logical.Field, error) {
 	if b.env.Shown {
 		n = titled(n)
 	}
+	b.result = b.header(computed, n.Fields())
 	plan, err := b.finish(n)
 	return plan, n.Fields(), err
 }
@@ -197,6 +209,9 @@ type binder struct {
 	warned        map[warning.Warning]bool // the warnings so far
 	withheld      []withheldColumn         // of the tables of the queries that are being bound
 	sources       map[uint32]source        // by expr.Origin.Source
+	shown         map[uint32]ShownColumn   // the select items so far, by the IDs of their columns
+	result        Header                   // of the outermost query, once it is bound
+	digits        int                      // the largest ShownDigits of the tables so far
 
 	growth
 	levels
@@ -209,7 +224,7 @@ func newBinder(env *Env) *binder {
 		conversions: conversions{inspected: map[expr.Expr]bool{}},
 		compared:    map[*ast.Literal]bool{}, warned: map[warning.Warning]bool{},
 		session: env.Session, decimalParams: map[*ast.Param]bool{}, tracing: newTracing(),
-		sources: map[uint32]source{}}
+		sources: map[uint32]source{}, shown: map[uint32]ShownColumn{}, digits: ShownDigits(nil, env.Session.Settings)}
 }
 
 // id returns a new ID for a column, a scan or a shared subtree.

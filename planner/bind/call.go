@@ -103,6 +103,11 @@ func (p *exprContext) scalarCall(e *ast.Call, name string, args []expr.Expr) (ex
 		x := m.When(p.b.equal(m, meaning.AllowWords, args[0], args[1]), expr.Null(datatype.Void), args[0])
 		return x, m.Err
 	}
+	if name == dialect.Athena.Functions+"typeof" && len(args) == 1 {
+		if x := p.b.shownTypeof(m, args[0]); x != nil || m.Err != nil {
+			return x, m.Err
+		}
+	}
 	if x := p.b.textOverload(m, name, args); x != nil || m.Err != nil {
 		return x, m.Err
 	}

@@ -239,10 +239,11 @@ func intervalOf(s, unit, to string, partial bool, at diag.Span) (expr.Expr, bool
 // length cannot be represented.
 func intervalLiteral(total *big.Rat, months bool, at diag.Span) (expr.Expr, bool) {
 	if months {
-		if !total.IsInt() || !total.Num().IsInt64() || total.Num().CmpAbs(big.NewInt(1<<31-1)) > 0 {
+		n := total.Num().Int64()
+		if !total.IsInt() || !total.Num().IsInt64() || n != int64(int32(n)) {
 			return nil, false
 		}
-		lit, err := expr.NewLiteral(arrow.MonthInterval(total.Num().Int64()), datatype.YearMonth, at)
+		lit, err := expr.NewLiteral(arrow.MonthInterval(n), datatype.YearMonth, at)
 		return lit, err == nil
 	}
 	nanos := new(big.Int).Quo(total.Mul(total, big.NewRat(1e9, 1)).Num(), total.Denom())

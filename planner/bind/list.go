@@ -105,7 +105,7 @@ func (s *block) bindItems() error {
 		if err != nil {
 			return err
 		}
-		it.raw = x
+		it.raw, it.shown = x, s.narrowType(x)
 		if c, ok := x.(*expr.Column); ok && it.alias == "" {
 			of := s.columnOf(c.ID)
 			it.table = cmp.Or(it.table, of.Qualifier)

@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -38,6 +39,9 @@ func (s *block) project(order []orderKey) (logical.Node, error) {
 		if out, err = s.distinctValues(n); err != nil {
 			return nil, err
 		}
+	}
+	for i, f := range out.Fields()[:shown] {
+		s.shown[f.ID] = ShownColumn{Type: cmp.Or(s.items[i].shown, f.T), Aliased: s.items[i].alias != ""}
 	}
 	keys, err := s.sortKeys(order, n, out.Fields(), used)
 	if err != nil {

@@ -1,6 +1,8 @@
 package bind
 
 import (
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -36,6 +38,8 @@ type item struct {
 	alias string    // as written, or ""
 	unit  string    // ast.SelectItem.Unit
 	star  bool      // it is a column of a star, and not renamed
+
+	shown arrow.DataType // the narrowType of raw, before GROUP BY replaces that
 }
 
 // namesTable reports whether the item is a column of a star, or is written as table.column, without an alias.

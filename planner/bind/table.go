@@ -213,6 +213,7 @@ func (b *binder) scanAsDeclared(t *catalog.Table, alias string, at diag.Span) re
 	t = TableAtLevel(b.asSet(t), b.assumedLevel())
 	n := &logical.Scan{Table: t, Alias: alias, ID: b.id(), At: at, Recursive: b.recursive(t), Strict: b.strict(t)}
 	n.InView = len(b.views) > 0
+	b.digits = max(b.digits, ShownDigits(t, b.session.Settings))
 	add := func(name string, typ arrow.DataType, source logical.ColumnSource, index int) {
 		f := b.field(alias, name, typ)
 		f.Hidden, f.PartitionKey = source > logical.PartitionKey, source == logical.PartitionKey

@@ -2,8 +2,10 @@ package bind
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/expr"
@@ -11,12 +13,14 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // This file contains the binder's special handling of date and time casts and functions.
 
 // timestampLiteral binds TIMESTAMP '…'. In Trino's dialect the string determines the type's time zone and fractional-second precision.
 func (b *binder) timestampLiteral(e *ast.Literal) (expr.Expr, error) {
+	b.warnOfPicoseconds(e.Text)
 	if b.hasLongYear(e) {
 		return b.longYearLiteral(e)
 	}
@@ -27,11 +31,40 @@ func (b *binder) timestampLiteral(e *ast.Literal) (expr.Expr, error) {
 		}
 		t = datatype.WithDigits(t, datatype.WrittenDigits(e.Text))
 	}
-	return timeLiteral(e, t, b.env.Session)
+	x, err := timeLiteral(e, t, b.env.Session)
+	if err == nil && isSkippedTime(x, e.Text) {
+		return nil, diag.At(e.Span(), diag.Syntax, "%q is not a valid timestamp: the clocks of its zone skip that time", e.Text).
+			WithHint("write an offset such as +01:00, or CAST the string to move the time forward")
+	}
+	return x, err
+}
+
+// isSkippedTime reports whether x is a literal with a time zone whose clock differs from the text that it was made of.
+func isSkippedTime(x expr.Expr, text string) bool {
+	lit, ok := x.(*expr.Literal)
+	if !ok || !datatype.IsTimestampTZ(x.Type()) {
+		return false
+	}
+	written, _, _ := datatype.ParseAnyZone([]byte(text))
+	return datatype.SplitZoned(lit.Value.(*array.Binary).Value(0)).Local() != written
+}
+
+// significantDigits returns the number of fractional digits in the text of a time, without trailing zeros.
+func significantDigits(text string) int {
+	_, fraction, _ := strings.Cut(text, ".")
+	return len(strings.TrimRight(fraction[:datatype.WrittenDigits(text)], "0"))
+}
+
+// warnOfPicoseconds warns if the text of a time has more digits than a value holds.
+func (b *binder) warnOfPicoseconds(text string) {
+	if significantDigits(text) > datatype.StoredDigits {
+		b.warn(warning.SuspiciousSQL.New("times are exact to the nanosecond: fractional digits after the ninth are dropped"))
+	}
 }
 
 // timeOfDayLiteral binds TIME '…'.
 func (b *binder) timeOfDayLiteral(e *ast.Literal) (expr.Expr, error) {
+	b.warnOfPicoseconds(e.Text)
 	t := datatype.Time
 	if _, _, zoned, _ := datatype.ParseTime([]byte(e.Text)); zoned {
 		t = datatype.TimeTZ
@@ -41,6 +74,10 @@ func (b *binder) timeOfDayLiteral(e *ast.Literal) (expr.Expr, error) {
 
 // beforeCast applies any intermediate conversion that x needs before it is cast to t. written is the target type as it appears in the statement.
 func (b *binder) beforeCast(x expr.Expr, written *ast.Type, t arrow.DataType, at diag.Span) (expr.Expr, error) {
+	if digits, _ := datatype.Digits(t); digits > datatype.StoredDigits {
+		text, _ := expr.LiteralText(x)
+		b.warnOfPicoseconds(text)
+	}
 	local := datatype.Equal(t, datatype.TimestampLTZ)
 	var err error
 	if datatype.IsTimeOfDay(x.Type()) && (local || datatype.IsTimestamp(t) || datatype.IsTimestampTZ(t)) {

@@ -3,10 +3,12 @@ package ddl
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/tableformat"
@@ -104,6 +106,33 @@ func Pattern(p *string) (func(string) bool, error) {
 		return nil, diag.Errorf(diag.Syntax, "pattern %q: %w", *p, err)
 	}
 	return re.MatchString, nil
+}
+
+// WithoutEscape returns st with an argument of Pattern in place of LIKE … ESCAPE, in which only % and _ are special.
+func WithoutEscape(st *ast.Show) (*ast.Show, error) {
+	if st.Escape == nil {
+		return st, nil
+	}
+	pattern, escaped := "^", false
+	for _, c := range *st.Pattern {
+		switch {
+		case !escaped && string(c) == *st.Escape:
+			escaped = true
+		case !escaped && c == '%':
+			pattern += ".*"
+		case !escaped && c == '_':
+			pattern += "."
+		default:
+			pattern += fmt.Sprintf(`\x{%x}`, c)
+			escaped = false
+		}
+	}
+	if escaped || utf8.RuneCountInString(*st.Escape) != 1 {
+		return nil, diag.At(st.Span(), diag.BadValue, "ESCAPE takes one character, with which the pattern must not end")
+	}
+	plain := *st
+	plain.Pattern, plain.Escape = &pattern, nil
+	return &plain, nil
 }
 
 func (e *Env) named(column string, names []string, pattern *string) (*Rows, error) {

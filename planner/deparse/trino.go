@@ -109,7 +109,7 @@ func trinoSimpleType(t arrow.DataType) string {
 	case strings.Contains(datatype.Name(t), "ipaddress"):
 		return "ipaddress"
 	}
-	return datatype.TrinoName(t, false)
+	return datatype.TrinoName(t)
 }
 
 // trinoColumn trims the trailing spaces that Trino adds to char(n) values.

@@ -70,7 +70,7 @@ func trinoOwnCast(word string, from, to arrow.DataType) how {
 		if t.ID() == arrow.NULL {
 			return ""
 		}
-		return datatype.TrinoName(t, false)
+		return datatype.TrinoName(t)
 	}), "$", "$$")
 	value := "$1"
 	switch isJSON := datatype.Equal(from, datatype.JSON); {

@@ -90,7 +90,7 @@ func trino(x *table) (string, error) {
 		if slices.ContainsFunc(texts, func(text catalog.Column) bool { return text.Name == c.Name }) {
 			c.Type = datatype.String
 		}
-		columns = append(columns, layout.Column(c.Name, datatype.TrinoName(c.Type, false), c.Comment))
+		columns = append(columns, layout.Column(c.Name, datatype.TrinoName(c.Type), c.Comment))
 	}
 	out := fmt.Sprintf("CREATE TABLE %s.%s %s WITH %s", layout.Name(x.Database), layout.Name(x.Name), layout.List(columns), layout.List(with))
 	if x.IsPartitioned() {

@@ -148,7 +148,7 @@ func (p *parser) typedLiteral(t token) ast.Expr {
 // literalTypes are the types whose literals Trino writes as the name of the type and a string.
 var literalTypes = strings.Fields("tinyint smallint int integer bigint real double boolean varchar decimal ipaddress ipprefix uuid char varbinary")
 
-// castLiteral reads BIGINT '7' and similar literals, or returns nil. DECIMAL '1.50' has as many digits as are written.
+// castLiteral reads BIGINT '7' and similar literals, or returns nil. DECIMAL '1.50' has as many digits as are written, without leading zeros.
 func (p *parser) castLiteral(t token) ast.Expr {
 	if !slices.Contains(literalTypes, t.text) {
 		return nil
@@ -164,7 +164,7 @@ func (p *parser) castLiteral(t token) ast.Expr {
 		typ.Params = []int{max(1, utf8.RuneCountInString(text.Text))}
 	}
 	if typ.Name == "decimal" {
-		whole, part, _ := strings.Cut(strings.TrimLeft(text.Text, "+-"), ".")
+		whole, part, _ := strings.Cut(strings.TrimLeft(text.Text, "+-0"), ".")
 		typ.Params = []int{max(1, len(whole)+len(part)), len(part)}
 	}
 	return &ast.Cast{Pos: p.from(t.start), X: text, Type: typ}

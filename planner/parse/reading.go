@@ -28,7 +28,7 @@ func reading(d dialect.Dialect, s string) dialect.Dialect {
 			return d.Definitions()
 		}
 	case "show":
-		if what := w.next(); what != "catalogs" && what != "session" && what != "stats" { // these are Trino's
+		if !w.showsAsTrino() {
 			return d.Definitions()
 		}
 	case "drop", "msck", "load", "use", "truncate", "undrop":
@@ -62,6 +62,18 @@ func (w *words) next() string {
 	word := w.s[i:end]
 	w.s = w.s[end:]
 	return lower(word)
+}
+
+// showsAsTrino reports whether the words after SHOW are a form that only Trino has.
+func (w *words) showsAsTrino() bool {
+	word := w.next()
+	if word == "catalogs" || word == "session" || word == "stats" {
+		return true
+	}
+	for word != "like" && word != "where" && word != ";" && word != "" {
+		word = w.next()
+	}
+	return word == "like" && strings.HasPrefix(w.next(), "'") && w.next() == "escape"
 }
 
 // definesByQuery reports whether the words after CREATE define a view, or a table in one of Trino's forms. These forms begin with CREATE TABLE t [(…)]

@@ -35,7 +35,6 @@ var refusals = []refusal{
 	{"lock|unlock", noLocks, ""},
 	{"export|import", "EXPORT and IMPORT are not supported", "copy the folder, or use UNLOAD"},
 	{"repl", "replication is not supported", ""},
-	{"call", "there are no procedures", ""},
 	{"create|drop|alter|refresh materialized", "materialized views are not supported", "use CREATE VIEW, or CREATE TABLE … AS SELECT in a scheduled query"},
 	{"create or replace materialized", "materialized views are not supported", "use CREATE OR REPLACE VIEW, or CREATE OR REPLACE TABLE … AS SELECT in a scheduled query"},
 	{"create|drop|alter|show index|indexes|connector|connectors|resource|pool|workload|mapping|trigger|dataconnector",

@@ -68,8 +68,6 @@ func (p *parser) sessionStatement() ast.Statement {
 		verb := ast.TransactionVerb(p.next().text)
 		p.acceptAny("work", "transaction")
 		return &ast.Transaction{Pos: p.from(start), Verb: verb}
-	case p.accept("call", "system", ".", "runtime", ".", "kill_query"):
-		return p.killCall(start)
 	default:
 		return p.prepared(start)
 	}
@@ -198,31 +196,6 @@ func (p *parser) startTransaction(start int) ast.Statement {
 	return t
 }
 
-// killCall reads the arguments of Trino's procedure kill_query, by position or by name.
-func (p *parser) killCall(start int) ast.Statement {
-	values := map[string]string{}
-	parens(p, func() bool {
-		name := "query_id"
-		if len(values) > 0 {
-			name = "message"
-		}
-		if given := p.acceptAny("query_id", "message"); given != "" {
-			if name = given; !p.accept("=>") {
-				p.expect("=", ">")
-			}
-		}
-		if _, twice := values[name]; twice {
-			p.unexpected(`")"`)
-		}
-		values[name] = p.str("a string in quotes")
-		return true
-	})
-	if _, ok := values["query_id"]; !ok {
-		p.failAt(p.from(start).Span(), diag.Syntax, "kill_query requires a query_id")
-	}
-	return &ast.KillQuery{Pos: p.from(start), IDs: []string{values["query_id"]}, Message: values["message"]}
-}
-
 // prepared reads PREPARE, EXECUTE and DEALLOCATE. It returns nil if another statement is next.
 func (p *parser) prepared(start int) ast.Statement {
 	switch {
@@ -262,9 +235,7 @@ func (p *parser) showOfTrino(s *ast.Show) bool {
 	switch {
 	case p.at("catalogs"), p.at("session"):
 		s.Kind = ast.ShowKind(p.next().text)
-		if s.Pattern = p.pattern(); s.Pattern != nil {
-			s.Escape = p.optStr("escape")
-		}
+		s.Pattern = p.pattern()
 	case p.accept("stats"):
 		s.Kind = ast.ShowStats
 		if p.expect("for"); p.at("(") {

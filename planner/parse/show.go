@@ -56,6 +56,9 @@ func (p *parser) show() ast.Statement {
 	default:
 		p.showState(s)
 	}
+	if s.Pattern != nil {
+		s.Escape = p.optStr("escape")
+	}
 	s.Pos = p.from(start)
 	return s
 }
@@ -286,14 +289,16 @@ func (p *parser) explainOption(e *ast.Explain) bool {
 	case e.Mode != ast.ExplainAnalyze && p.accept("type", "distributed"):
 		e.Mode = cmp.Or(e.Mode, ast.ExplainFragments)
 	case e.Mode != ast.ExplainAnalyze && p.accept("format", "json"):
-		if e.Mode != ast.ExplainIO {
+		if e.Mode != ast.ExplainIO && e.Mode != ast.ExplainValidate {
 			e.Mode = ast.ExplainFormatted
 		}
 	case e.Mode != ast.ExplainAnalyze && p.accept("type", "io"):
 		e.Mode = ast.ExplainIO
+	case e.Mode != ast.ExplainAnalyze && p.accept("type", "validate"):
+		e.Mode = ast.ExplainValidate
 	default:
 		p.failAt(first.span().Join(p.ahead(1).span()), diag.Unsupported, "this option of EXPLAIN is not supported").
-			WithHint("write TYPE LOGICAL, DISTRIBUTED or IO, and FORMAT TEXT or JSON; EXPLAIN without options also checks a statement")
+			WithHint("write TYPE LOGICAL, DISTRIBUTED, IO or VALIDATE, and FORMAT TEXT or JSON")
 		return false
 	}
 	return true

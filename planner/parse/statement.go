@@ -102,6 +102,8 @@ func (p *parser) rareStatement(t token) ast.Statement {
 		r := &ast.Truncate{Name: p.changedName(), Partition: p.partSpec()}
 		r.Pos = p.from(start)
 		return r
+	case p.at("call"):
+		return p.procedureCall()
 	case p.at("msck"):
 		return p.msck()
 	case p.accept("repair", "table"): // Spark

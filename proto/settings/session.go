@@ -9,7 +9,7 @@ var All = ListOf(
 	Cache, Dialect, Quoting, Engine, AutoBilled, AutoBytes, ForceOverwrite, GeoDatabase, ExistingPartitions,
 	MaxPartitions, MaxPlanNodes, MaxRecursion, RunTime, MaxScanBytes, OnBadFile, PartitionFilter, RulesOff, RunID, SplitBytes, Strict, Attempts,
 	InferTime, PruneNullTimes, FileBytes,
-	DecimalLiterals, DropMissing, QualifiedNames, CatalogName, Compatibility,
+	DecimalLiterals, TimestampDigits, DropMissing, QualifiedNames, CatalogName, Compatibility,
 )
 
 // The values of the Archived setting. In order, they mean: read all objects and fail if one is archived; skip archived objects; and skip only the
@@ -37,6 +37,11 @@ const (
 // DecimalLiterals chooses between Athena's and Trino's type for 1.5.
 var DecimalLiterals = Enum("winnow.decimal.literals", AsDouble, []string{AsDouble, AsDecimal},
 	"the type of a literal such as 1.5 in the Athena dialect; sessions over Trino's protocol or at level 0.1 start with decimal")
+
+// TimestampDigits stands for Trino's precision of the timestamps in tables. It does not affect what is computed.
+var TimestampDigits = Int("winnow.timestamp.digits", 3, 3, 9,
+	"the fractional digits that Trino's protocol and Athena's API show of timestamps without a declared precision; "+
+		"sessions over Trino's protocol start with 9")
 
 // Compatibility is read with compat.Of.
 var Compatibility = Enum("winnow.compatibility", "0.2", []string{"0.1", "0.2"},

@@ -47,7 +47,7 @@ var (
 	LossyCast         = changed("LOSSY_CAST", "values were changed to fit the columns that store them")
 	LostEscapes       = changed("LOST_ESCAPES", "escape characters that escape nothing were removed from values")
 	LostFractions     = changed("LOST_FRACTIONS", "numbers lost their fractions in an integer column")
-	LostNanos         = changed("LOST_NANOS", "timestamps were cut to microseconds in an Arrow result")
+	LostNanos         = changed("LOST_NANOS", "timestamps were cut to microseconds for Arrow, or intervals to milliseconds for Trino's clients")
 	MissingColumn     = changed("MISSING_COLUMN", "a file lacks a column, which was read as NULL")
 	MixedFormats      = changed("MIXED_FORMATS", "files of several formats were read as one table")
 	NULBytes          = changed("NUL_BYTES", "a text file contains NUL bytes")

@@ -32,6 +32,9 @@ func kindOf(sql string, st ast.Statement) kind {
 	case *ast.Query, *ast.Tail:
 		return kind{"DML", "SELECT", csvFile, true}
 	case *ast.Explain:
+		if st.Mode == ast.ExplainValidate {
+			return kind{"DML", "EXPLAIN", csvFile, true}
+		}
 		return kind{"DML", "EXPLAIN", textFile, kindOf("", st.Statement).ReadOnly}
 	case *ast.Insert, *ast.MultiInsert, *ast.Load:
 		return write("INSERT")

@@ -12,19 +12,20 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/exec/output/rowtext"
+	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // In a CSV file of Athena every value has quotes, and NULL is an empty field without them.
 
-func csvFormat(columns int) *rowtext.Format {
+func csvFormat(columns, digits int) *rowtext.Format {
 	return &rowtext.Format{
 		Before: rowtext.Separated("", ",", columns), After: "\n",
 		Special: rowtext.Special(func(b byte) bool { return b == '"' }), StringQuote: '"', IntegerQuote: '"',
 		Cell: func(a arrow.Array) rowtext.Cell {
 			var text []byte
 			return func(dst []byte, i int) []byte {
-				text = appendValue(text[:0], a, i)
+				text = appendValue(text[:0], a, i, digits)
 				return appendQuoted(dst, text)
 			}
 		},
@@ -48,6 +49,7 @@ type resultText struct {
 	ctx    context.Context
 	result *coord.Result
 	format *rowtext.Format
+	schema *arrow.Schema // of result, with the precisions that its header gives to timestamps
 
 	batch  arrow.Record  // nil before the first
 	rows   *rowtext.Rows // the rest of batch
@@ -60,10 +62,14 @@ type resultText struct {
 // newResultText returns the text of res in a CSV file. The caller calls release.
 func newResultText(ctx context.Context, res *coord.Result) *resultText {
 	fields := res.Schema.Fields()
-	t := &resultText{ctx: ctx, result: res, format: csvFormat(len(fields))}
+	t := &resultText{ctx: ctx, result: res, format: csvFormat(len(fields), res.Header.Digits)}
 	for i, f := range fields {
 		t.unread = appendQuoted(append(t.unread, t.format.Before[i]...), []byte(f.Name))
+		if digits, declared := datatype.Digits(res.Header.Columns[i].Type); declared {
+			fields[i].Type = datatype.WithDigits(f.Type, digits)
+		}
 	}
+	t.schema = arrow.NewSchema(fields, nil)
 	t.unread = append(t.unread, t.format.After...)
 	return t
 }
@@ -90,9 +96,14 @@ func (t *resultText) fill(enough int) {
 		return
 	}
 	t.release()
-	if t.batch, t.err = t.result.Next(t.ctx); t.err == nil {
-		t.rows = t.format.Rows(t.batch)
+	batch, err := t.result.Next(t.ctx)
+	if err != nil {
+		t.err = err
+		return
 	}
+	defer batch.Release()
+	t.batch = datatype.RelabelRecord(batch, t.schema)
+	t.rows = t.format.Rows(t.batch)
 }
 
 func (t *resultText) release() {

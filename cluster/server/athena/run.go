@@ -115,8 +115,8 @@ func (j *job) storeRows(ctx context.Context, res *coord.Result, out *outcome) er
 		out.Columns, out.FileSize = textColumns(j.statement, res.Schema.Fields()), int64(len(text))
 		return j.put(ctx, j.file(), strings.NewReader(text))
 	}
-	for _, f := range res.Schema.Fields() {
-		out.Columns = append(out.Columns, columnOf(f))
+	for _, c := range res.Header.Columns {
+		out.Columns = append(out.Columns, columnOf(arrow.Field{Name: c.Name, Type: c.Type}))
 	}
 	text := newResultText(ctx, res)
 	defer text.release()

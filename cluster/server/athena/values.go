@@ -30,6 +30,9 @@ var precisions = map[string]int{
 func columnOf(f arrow.Field) columnInfo {
 	c := columnInfo{CatalogName: "hive", Name: f.Name, Label: f.Name, Type: typeName(f.Type), Nullable: "UNKNOWN"}
 	c.Precision, c.CaseSensitive = precisions[c.Type], c.Type == "varchar" || c.Type == "char"
+	if digits, declared := datatype.Digits(f.Type); declared {
+		c.Precision = max(c.Precision, digits)
+	}
 	switch t := f.Type.(type) {
 	case *arrow.Decimal128Type:
 		c.Precision, c.Scale = int(t.Precision), int(t.Scale)
@@ -43,13 +46,7 @@ func columnOf(f arrow.Field) columnInfo {
 
 // typeName returns Trino's name of a type without its parameters.
 func typeName(t arrow.DataType) string {
-	switch t.(type) { // Trino's protocol sends these as strings
-	case *datatype.DayTimeType:
-		return "interval day to second"
-	case *arrow.MonthIntervalType:
-		return "interval year to month"
-	}
-	name := systables.TrinoType(t)
+	name := datatype.TrinoName(t)
 	if open := strings.IndexByte(name, '('); open >= 0 {
 		name = name[:open] + name[strings.LastIndexByte(name, ')')+1:]
 	}
@@ -60,7 +57,8 @@ func typeName(t arrow.DataType) string {
 }
 
 // appendValue appends Athena's text of value i of a. Nested values have no quotes, as in [a, null] and {k=1}.
-func appendValue(dst []byte, a arrow.Array, i int) []byte {
+// digits is the precision of timestamps that declare none.
+func appendValue(dst []byte, a arrow.Array, i, digits int) []byte {
 	if _, void := a.(*array.Null); void || a.IsNull(i) {
 		return append(dst, "null"...)
 	}
@@ -69,15 +67,15 @@ func appendValue(dst []byte, a arrow.Array, i int) []byte {
 		from, to := a.ValueOffsets(i)
 		dst = append(dst, '{')
 		for j := int(from); j < int(to); j++ {
-			dst = appendValue(appendComma(dst, j > int(from)), a.Keys(), j)
-			dst = appendValue(append(dst, '='), a.Items(), j)
+			dst = appendValue(appendComma(dst, j > int(from)), a.Keys(), j, digits)
+			dst = appendValue(append(dst, '='), a.Items(), j, digits)
 		}
 		return append(dst, '}')
 	case *array.List:
 		from, to := a.ValueOffsets(i)
 		dst = append(dst, '[')
 		for j := int(from); j < int(to); j++ {
-			dst = appendValue(appendComma(dst, j > int(from)), a.ListValues(), j)
+			dst = appendValue(appendComma(dst, j > int(from)), a.ListValues(), j, digits)
 		}
 		return append(dst, ']')
 	case *array.Struct:
@@ -89,11 +87,11 @@ func appendValue(dst []byte, a arrow.Array, i int) []byte {
 			if named {
 				dst = append(append(dst, t.Field(f).Name...), '=')
 			}
-			dst = appendValue(dst, a.Field(f), i)
+			dst = appendValue(dst, a.Field(f), i, digits)
 		}
 		return append(dst, '}')
 	}
-	return appendScalar(dst, a, i)
+	return appendScalar(dst, a, i, digits)
 }
 
 // hasNames reports whether t has other fields than col1, col2 and so on, which stand for fields without names.
@@ -114,15 +112,17 @@ func appendComma(dst []byte, needed bool) []byte {
 	return dst
 }
 
-func appendScalar(dst []byte, a arrow.Array, i int) []byte {
+func appendScalar(dst []byte, a arrow.Array, i, digits int) []byte {
 	switch t := a.DataType().(type) {
-	case *arrow.BinaryType:
+	case *arrow.BinaryType, *datatype.SketchType:
 		return appendBytes(dst, a.(*array.Binary).Value(i))
-	case *datatype.TimestampType, *datatype.TimestampTZType, *datatype.TimestampLTZType, *datatype.TimeType, *datatype.TimeTZType,
-		*datatype.DayTimeType:
-		if digits, _ := datatype.Digits(t); digits <= 3 {
-			return systables.TrinoFraction(datatype.AppendText(dst, a, i), len(dst), false)
+	case *datatype.DayTimeType:
+		return systables.TrinoFraction(datatype.AppendText(dst, a, i), len(dst), 3, 3)
+	case *datatype.TimestampType, *datatype.TimestampTZType, *datatype.TimestampLTZType, *datatype.TimeType, *datatype.TimeTZType:
+		if n, declared := datatype.Digits(t); declared {
+			digits = max(n, 3)
 		}
+		return systables.TrinoFraction(datatype.AppendText(dst, a, i), len(dst), digits, digits)
 	}
 	return datatype.AppendText(dst, a, i)
 }

@@ -11,6 +11,18 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 )
 
+func TestTimestampsHaveTheDigitsOfTheirColumn(t *testing.T) {
+	b := datatype.NewBuilder(memory.DefaultAllocator, datatype.Timestamp)
+	b.(*array.Decimal128Builder).Append(datatype.TimestampOf(0, 123_400_000))
+	a := datatype.Finish(b, datatype.Timestamp)
+	for digits, want := range map[int]string{3: "1970-01-01 00:00:00.123", 6: "1970-01-01 00:00:00.123400"} {
+		column := columnOf(arrow.Field{Type: datatype.WithDigits(datatype.Timestamp, digits)})
+		if got := appendValue(nil, a, 0, digits); string(got) != want || column.Precision != digits {
+			t.Errorf("got %s with the precision %d, want %s", got, column.Precision, want)
+		}
+	}
+}
+
 func TestColumnsAndValues(t *testing.T) {
 	pair := func(a, b string) arrow.DataType {
 		return datatype.Struct(arrow.Field{Name: a, Type: datatype.Int}, arrow.Field{Name: b, Type: datatype.String})
@@ -34,11 +46,11 @@ func TestColumnsAndValues(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		column, text := columnOf(arrow.Field{Type: c.t}), appendValue(nil, a, 0)
+		column, text := columnOf(arrow.Field{Type: c.t}), appendValue(nil, a, 0, 3)
 		if column.Type != c.name || column.Precision != c.precision || string(text) != c.text {
 			t.Errorf("got %s(%d) %q, want %s(%d) %q", column.Type, column.Precision, text, c.name, c.precision, c.text)
 		}
-		if n := testing.AllocsPerRun(10, func() { text = appendValue(text[:0], a, 0) }); n > 0 {
+		if n := testing.AllocsPerRun(10, func() { text = appendValue(text[:0], a, 0, 3) }); n > 0 {
 			t.Errorf("%s: %v allocations for a value", c.name, n)
 		}
 	}

@@ -26,7 +26,7 @@ type location struct {
 func queryErrorOf(sql string, err error) *queryError {
 	e := systables.TrinoErrorOf(diag.KindOf(err), diag.ReasonOf(err))
 	f := queryError{Message: err.Error(), Code: e.Code, Name: e.Name, Type: e.Type}
-	f.Failure = map[string]any{"type": "winnow." + string(diag.KindOf(err)), "message": f.Message, "suppressed": []any{}, "stack": []any{}}
+	f.Failure = failureInfo(diag.KindOf(err), f.Message)
 	var d *diag.Error
 	if errors.As(err, &d) {
 		if d.Span != (diag.Span{}) && sql != "" && d.Span.Start <= len(sql) {
@@ -35,4 +35,8 @@ func queryErrorOf(sql string, err error) *queryError {
 		}
 	}
 	return &f
+}
+
+func failureInfo(kind diag.Kind, message string) map[string]any {
+	return map[string]any{"type": "winnow." + string(kind), "message": message, "suppressed": []any{}, "stack": []any{}}
 }

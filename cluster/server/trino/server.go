@@ -19,8 +19,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/apache/arrow/go/v15/arrow"
-
 	"github.com/winnowdb/winnow/cluster/server/auth"
 	"github.com/winnowdb/winnow/cluster/statement/access"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
@@ -74,6 +72,7 @@ func (s *Server) Register(mux *http.ServeMux) {
 	mux.HandleFunc("POST "+statement, s.post)
 	mux.HandleFunc("GET "+statement+"/{id}/{page}", s.get)
 	mux.HandleFunc("DELETE "+statement+"/{id}/{page}", s.cancel)
+	mux.HandleFunc("GET /v1/query/{id}", s.info)
 	mux.HandleFunc("DELETE /v1/query/{id}", s.cancel)
 	mux.HandleFunc("GET /v1/info", func(w http.ResponseWriter, _ *http.Request) {
 		write(w, map[string]any{"nodeVersion": map[string]string{"version": s.version}, "environment": "winnow", "coordinator": true, "starting": false, "uptime": "1.00m"})
@@ -153,7 +152,7 @@ type page struct {
 	err     error
 	text    string      // the text to which the position of err refers
 	headers http.Header // how the session has changed
-	changed int64
+	changed *int64      // nil unless the statement counts rows
 	update  string
 	summary coord.Summary
 	splits  int // that the statement has read; only in the last page
@@ -375,20 +374,33 @@ func (q *query) run(c *coord.Coordinator, sql string) {
 	}
 	defer res.Close() // its error has come out of Next
 	q.permit.Store(res.Permit)
-	style := style{parametric: q.session.parametric, zone: conn.Session.Zone()}
+	style := style{parametric: q.session.parametric, digits: milliDigits, zone: conn.Session.Zone()}
+	if style.parametric {
+		style.digits = res.Header.Digits
+	}
 	p := page{headers: q.session.headers(change{statement: a.statement, base: base, before: before, after: conn.Session.State(), prepared: conn.Session.PreparedTexts()})}
 	if len(res.Schema.Fields()) == 0 {
-		p.update, p.changed, p.done, p.summary = a.updateType(), res.Summary().Changed, true, res.Summary()
-		p.columns, p.rows = []column{style.column(arrow.Field{Name: "rows", Type: datatype.BigInt})}, fmt.Appendf(nil, "[%d],", p.changed)
+		p.update, p.done, p.summary = a.updateType(), true, res.Summary()
+		if a.countsRows() {
+			p.changed = &p.summary.Changed
+		}
+		p.columns, p.rows = []column{style.column("rows", datatype.BigInt)}, fmt.Appendf(nil, "[%d],", p.summary.Changed)
 		if sessions.Handles(a.statement) {
-			p.columns, p.rows = []column{style.column(arrow.Field{Name: "result", Type: datatype.Bool})}, []byte("[true],")
+			p.columns, p.rows = []column{style.column("result", datatype.Bool)}, []byte("[true],")
 		}
 		q.committed.Store(&p)
 		send(p)
 		return
 	}
-	for _, f := range res.Schema.Fields() {
-		p.columns = append(p.columns, style.column(f))
+	if reshape := a.reshaper(); reshape != nil {
+		p.columns, p.rows, p.err = reshape.apply(q.ctx, res)
+		p.done, p.summary, p.text = true, res.Summary(), a.text
+		send(p)
+		return
+	}
+	res.ReportLosses(losses)
+	for _, c := range res.Header.Columns {
+		p.columns = append(p.columns, style.column(c.Name, c.Type))
 	}
 	if show, ok := a.statement.(*ast.Show); ok && !show.Extended && showColumnNames[show.Kind] != "" {
 		p.columns[0].Name = showColumnNames[show.Kind]
@@ -439,9 +451,7 @@ func (q *query) response(r *http.Request, p page, number int) *response {
 		for i, w := range p.summary.Stats.WarningList().Grouped() { // JDBC keeps one warning for each code
 			a.Warnings = append(a.Warnings, queryWarning{warningCode{i + 1, string(w.Code)}, w.Text})
 		}
-		if p.update != "" && p.update != "EMPTY" {
-			a.UpdateCount = &p.changed
-		}
+		a.UpdateCount = p.changed
 	default:
 		a.NextURI = base + statement + "/" + q.id + "/" + strconv.Itoa(number+1)
 	}

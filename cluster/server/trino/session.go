@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/cluster/statement/sessions"
 	"github.com/winnowdb/winnow/cluster/statement/systables"
+	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/timezone"
@@ -49,6 +50,9 @@ const (
 	transactionProperty = "winnow:transaction"
 )
 
+// allRoles is the role of a client after SET ROLE ALL.
+const allRoles = "system=ALL"
+
 // noTransaction is the transaction ID of a client that supports transactions but has none open.
 const noTransaction = "NONE"
 
@@ -70,7 +74,7 @@ func sessionOf(r *http.Request) (s session, ok bool, err error) {
 		return s, false, fmt.Errorf("%sTime-Zone: %w", s.family, err)
 	}
 	for _, name := range []string{"Role", "Path"} {
-		if get(name) != "" {
+		if value := get(name); value != "" && value != allRoles {
 			s.ignoredHeaders = append(s.ignoredHeaders, s.family+name)
 		}
 	}
@@ -117,6 +121,9 @@ func (s *session) connect(ctx context.Context, c *coord.Coordinator) (n *coord.C
 	n.Session.SetScope(sessions.OwnVariables)
 	n.Session.Option(settings.Dialect.Key, "athena")
 	n.Session.Option(settings.DecimalLiterals.Key, settings.AsDecimal)
+	if s.parametric {
+		n.Session.Option(settings.TimestampDigits.Key, strconv.Itoa(datatype.StoredDigits))
+	}
 	n.Session.Option(settings.TimeZone.Key, s.zone)
 	s.nameCatalog(n.Session)
 	base = n.Session.State().Settings
@@ -200,6 +207,9 @@ func (s *session) headers(c change) http.Header {
 	if _, used := c.statement.(*ast.Use); used || c.after.Database != c.before.Database {
 		add("Set-Catalog", s.home)
 		add("Set-Schema", cmp.Or(c.after.Database, "default"))
+	}
+	if _, ok := c.statement.(*ast.SetRole); ok {
+		add("Set-Role", allRoles)
 	}
 	set, cleared := s.changedProperties(c)
 	for _, name := range slices.Sorted(maps.Keys(set)) {

@@ -8,6 +8,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/statement/sessions"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/parse"
+	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -33,6 +34,9 @@ func start(ctx context.Context, conn *coord.Conn, id, sql string) (a submitted, 
 			text, st = a.text, a.statement
 		}
 	}
+	if err := checkParamCount(st, a.statement); err != nil {
+		return a, nil, conn.Refuse(ctx, text, err)
+	}
 	warnOfLostState(conn, a.statement)
 	if zone, ok := st.(*ast.SetTimeZone); ok && strings.EqualFold(zone.Zone, settings.Local) { // the client's zone
 		st = &ast.Reset{Key: settings.TimeZone.Key}
@@ -40,6 +44,19 @@ func start(ctx context.Context, conn *coord.Conn, id, sql string) (a submitted, 
 	}
 	res, err = conn.Run(ctx, text, st)
 	return a, res, err
+}
+
+// checkParamCount returns an error in Trino's words unless the statement that was sent has a value for each parameter of
+// the one that it runs.
+func checkParamCount(sent, runs ast.Statement) error {
+	found := 0
+	if e, ok := sent.(*ast.Execute); ok {
+		found = len(e.Args)
+	}
+	if expected := ast.CountParams(runs); expected != found {
+		return diag.At(runs.Span(), diag.Type, "Incorrect number of parameters: expected %d but found %d", expected, found)
+	}
+	return nil
 }
 
 // warnOfLostState warns if st creates session state that no header can carry, such as a temporary table. That state is
@@ -51,8 +68,16 @@ func warnOfLostState(conn *coord.Conn, st ast.Statement) {
 	}
 }
 
-// showColumnNames holds Trino's names for the column of SHOW TABLES and similar statements. Superset looks for them.
-var showColumnNames = map[ast.ShowKind]string{ast.ShowFunctions: "Function", ast.ShowDatabases: "Schema", ast.ShowTables: "Table"}
+// countsRows reports whether the response has the number of rows that the statement has written or deleted.
+func (a submitted) countsRows() bool {
+	switch st := a.statement.(type) {
+	case *ast.Insert, *ast.MultiInsert, *ast.Delete, *ast.Load, *ast.Unload, *ast.Analyze:
+		return true
+	case *ast.CreateTable:
+		return st.As != nil
+	}
+	return false
+}
 
 // updateType returns the value of the protocol's updateType field for a statement that returns no rows. The value is the statement's leading keywords,
 // such as SET SESSION.

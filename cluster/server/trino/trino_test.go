@@ -148,7 +148,7 @@ func TestTools(t *testing.T) {
 	for _, tt := range []struct{ sql, column, row string }{
 		{"create table days (n int) partitioned by (day string) stored as textfile", "rows", "[0]"},
 		{"insert into days values (1, '2024-01-02')", "rows", "[1]"},
-		{"SHOW FUNCTIONS", "Function", `["!"]`},
+		{"SHOW FUNCTIONS", "Function", `["!",`},
 		{"SHOW TABLES FROM winnow.default", "Table", `["days"]`},
 		{`SHOW COLUMNS FROM "default"."days"`, "Column", `["n","integer","",""]`},
 		{`DESCRIBE "winnow"."default"."days"`, "Column", `["day","varchar","partition key",""]`},

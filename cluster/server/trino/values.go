@@ -14,6 +14,8 @@ import (
 	"github.com/winnowdb/winnow/cluster/statement/systables"
 	"github.com/winnowdb/winnow/exec/output/rowtext"
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/exec/values/stdarrow"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // column describes a result column in Trino's protocol.
@@ -44,27 +46,32 @@ type namedType struct {
 // style describes which types a client can read. A client without PARAMETRIC_DATETIME does not support time precision, and gets milliseconds.
 type style struct {
 	parametric bool
+	digits     int // the most that are sent of a timestamp that declares none
 	zone       *time.Location
 }
 
-func (s style) typeName(t arrow.DataType) string {
-	if s.parametric {
-		return systables.TrinoType(datatype.MapLeaves(t, func(t arrow.DataType) arrow.DataType {
-			if _, declared := datatype.Digits(t); declared {
-				return t
-			}
-			if datatype.IsZoned(t) {
-				t = datatype.TimestampTZ
-			}
-			return datatype.WithDigits(t, 9) // the most that its values can have
-		}))
+// milliDigits is the precision of intervals, and of all times for clients that are not parametric.
+const milliDigits = 3
+
+// scalarName returns the name of a type that is not nested.
+func (s style) scalarName(t arrow.DataType) string {
+	if _, isTime := datatype.Digits(t); isTime && !s.parametric {
+		return strings.Replace(datatype.TrinoName(datatype.WithDigits(t, milliDigits)), "(3)", "", 1)
 	}
-	t = datatype.MapLeaves(t, func(t arrow.DataType) arrow.DataType { return datatype.WithDigits(t, 3) })
-	return strings.NewReplacer("timestamp(3)", "timestamp", "time(3)", "time").Replace(systables.TrinoType(t))
+	return datatype.TrinoName(t)
 }
 
-func (s style) column(f arrow.Field) column {
-	return column{Name: f.Name, Type: s.typeName(f.Type), Signature: s.signature(f.Type)}
+// spelled returns scalarName as Trino spells it in the type of a column.
+func (s style) spelled(t arrow.DataType) string {
+	name := s.scalarName(t)
+	if strings.HasPrefix(name, "interval") {
+		return strings.ToUpper(name)
+	}
+	return strings.Replace(name, ",", ", ", 1)
+}
+
+func (s style) column(name string, t arrow.DataType) column {
+	return column{Name: name, Type: datatype.TrinoNameFunc(t, s.spelled, datatype.TrinoField), Signature: s.signature(t)}
 }
 
 func (s style) signature(t arrow.DataType) signature {
@@ -78,6 +85,10 @@ func (s style) signature(t arrow.DataType) signature {
 		out.RawType = "map"
 		out.Arguments = append(out.Arguments, argument{"TYPE", s.signature(t.KeyType())}, argument{"TYPE", s.signature(t.ItemType())})
 		return out
+	case *datatype.SketchType:
+		if t.Of != nil {
+			return signature{t.Kind, []argument{{"TYPE", s.signature(t.Of)}}}
+		}
 	case *arrow.StructType:
 		out.RawType = "row"
 		for _, f := range t.Fields() {
@@ -87,7 +98,7 @@ func (s style) signature(t arrow.DataType) signature {
 		}
 		return out
 	}
-	name, rest, _ := strings.Cut(s.typeName(t), "(")
+	name, rest, _ := strings.Cut(s.scalarName(t), "(")
 	numbers, after, _ := strings.Cut(rest, ")")
 	out.RawType = name + after
 	for n := range strings.SplitSeq(numbers, ",") {
@@ -123,7 +134,7 @@ func (s style) cell(a arrow.Array) rowtext.Cell {
 		if _, timestamp := a.DataType().(*datatype.TimestampType); timestamp && !declared {
 			return func(dst []byte, i int) []byte {
 				text := datatype.AppendTimestamp(append(dst, '"'), a.Value(i))
-				return append(systables.TrinoFraction(text, len(dst), s.parametric), '"')
+				return append(systables.TrinoFraction(text, len(dst), milliDigits, s.digits), '"')
 			}
 		}
 	}
@@ -134,11 +145,14 @@ func (s style) cell(a arrow.Array) rowtext.Cell {
 func (style) Structs() datatype.StructForm { return datatype.StructAsArray }
 
 // AppendKey implements datatype.NestedStyle.
-func (style) AppendKey(dst []byte, a arrow.Array, i int) []byte {
-	if a, ok := a.(*array.String); ok {
+func (s style) AppendKey(dst []byte, a arrow.Array, i int) []byte {
+	switch a := a.(type) {
+	case *array.String:
 		return datatype.AppendJSONString(dst, datatype.Padded(a, i))
+	case *array.List, *array.Map, *array.Struct:
+		return datatype.AppendJSONString(dst, datatype.Text(a, i))
 	}
-	return datatype.AppendJSONString(dst, datatype.Text(a, i))
+	return append(s.appendText(append(dst, '"'), a, i), '"')
 }
 
 // AppendScalar implements datatype.NestedStyle.
@@ -158,13 +172,41 @@ func (s style) appendText(dst []byte, a arrow.Array, i int) []byte {
 		if dst = datatype.AppendText(dst, a, i); s.parametric {
 			return dst
 		}
-		return systables.TrinoFraction(dst, start, s.parametric)
+		return systables.TrinoFraction(dst, start, milliDigits, milliDigits)
 	}
 	switch t.(type) {
-	case *datatype.TimestampType, *datatype.TimestampLTZType:
-		return systables.TrinoFraction(datatype.AppendTextIn(dst, a, i, s.zone), start, s.parametric)
-	case *arrow.BinaryType:
+	case *datatype.TimestampType, *datatype.TimestampLTZType, *datatype.TimestampTZType:
+		return systables.TrinoFraction(datatype.AppendTextIn(dst, a, i, s.zone), start, milliDigits, s.digits)
+	case *datatype.DayTimeType: // clients read the fraction as a number of milliseconds
+		return systables.TrinoFraction(datatype.AppendText(dst, a, i), start, milliDigits, milliDigits)
+	case *arrow.BinaryType, *datatype.SketchType:
 		return base64.StdEncoding.AppendEncode(dst, a.(*array.Binary).Value(i))
 	}
 	return datatype.AppendTextIn(dst, a, i, s.zone)
+}
+
+// losses returns a warning for each column of rec with an interval that is not sent whole. schema names the columns.
+func losses(rec arrow.Record, schema *arrow.Schema) (all warning.List) {
+	for i, c := range rec.Columns() {
+		if stdarrow.AnyPart(c, 0, c.Len(), hasFineInterval) {
+			name := schema.Field(i).Name
+			all.Add(warning.LostNanos.Newf("intervals in column %s were cut to milliseconds, as Trino's clients require",
+				name).OfColumn(name))
+		}
+	}
+	return all
+}
+
+// hasFineInterval reports whether the rows [from, to) of a hold an interval with a part of a millisecond.
+func hasFineInterval(a arrow.Array, from, to int) bool {
+	if _, ok := a.DataType().(*datatype.DayTimeType); !ok {
+		return false
+	}
+	values := a.(*array.Decimal128)
+	for i := from; i < to; i++ {
+		if _, nano := datatype.SplitTimestamp(values.Value(i)); a.IsValid(i) && nano%1e6 != 0 {
+			return true
+		}
+	}
+	return false
 }

@@ -4,7 +4,12 @@ import (
 	"context"
 	"strings"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/cluster/statement/execution"
 	"github.com/winnowdb/winnow/cluster/statement/profile"
+	"github.com/winnowdb/winnow/cluster/warehouse/commands"
+	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
@@ -19,6 +24,12 @@ func (s *statement) explain(ctx context.Context, st *ast.Explain) (*Result, erro
 	}
 	if st.Mode == ast.ExplainIO {
 		return s.explainCost(ctx, st)
+	}
+	if st.Mode == ast.ExplainValidate {
+		if err := s.validate(ctx, st.Statement); err != nil {
+			return nil, err
+		}
+		return s.result(execution.True(explainSchema(st.Mode))), nil
 	}
 	n, err := s.bindQueryOf(ctx, st.Statement)
 	if err != nil {
@@ -62,6 +73,42 @@ func (s *statement) explain(ctx context.Context, st *ast.Explain) (*Result, erro
 		steps = append(route, steps...)
 	}
 	return s.lines("explain", splitLines(s.Tracked.SecretsWith(p).SQL(strings.Join(steps, "\n")))), nil
+}
+
+// explainSchema returns the schema of the rows of EXPLAIN.
+func explainSchema(mode ast.ExplainMode) *arrow.Schema {
+	switch mode {
+	case ast.ExplainIO:
+		return execution.LinesSchema(costColumn)
+	case ast.ExplainValidate:
+		return arrow.NewSchema([]arrow.Field{{Name: "Valid", Type: datatype.Bool, Nullable: true}}, nil)
+	}
+	return execution.LinesSchema("explain")
+}
+
+// validate checks the names and types of the queries in st, and the targets of INSERT. As in Trino, other statements
+// only need to parse.
+func (s *statement) validate(ctx context.Context, st ast.Statement) error {
+	env, err := s.bindEnv(ctx)
+	if err != nil {
+		return err
+	}
+	ast.Walk(st, func(n ast.Node) bool {
+		if err != nil {
+			return false
+		}
+		switch n := n.(type) {
+		case *ast.Insert, *ast.MultiInsert:
+			_, err = commands.Targets(env, n.(ast.Statement))
+		case *ast.Query:
+			_, err = bind.Query(env, n)
+		case *ast.Prepare, ast.Expr: // they cannot be bound by themselves
+		default:
+			return true
+		}
+		return false
+	})
+	return err
 }
 
 // explainRoute returns the EXPLAIN lines that say which engine runs n, if the settings allow offloading. It also returns the plan that winnow itself

@@ -29,6 +29,8 @@ type Prepared struct {
 	Unplanned error
 	// Acts is true if the statement does more than return rows. It runs when a client executes it, even if the client fetches no rows.
 	Acts bool
+
+	header bind.Header // of a query
 }
 
 // Prepare checks sql without running it. The optional values are the arguments for its ? placeholders; their types can affect the result schema. As an
@@ -131,8 +133,8 @@ func (n *Conn) describe(ctx context.Context, text string, st ast.Statement, valu
 			return nil // the rest is checked when it runs
 		}
 		env.Shown = true
-		plan, err := bind.Query(env, q)
-		for ; err != nil; plan, err = bind.Query(env, q) {
+		plan, header, err := bind.ShownQuery(env, q)
+		for ; err != nil; plan, header, err = bind.ShownQuery(env, q) {
 			if errors.Is(err, execution.ErrMustRun) {
 				return p.takeSchema(n.Run(ctx, text, st, values...))
 			}
@@ -140,15 +142,13 @@ func (n *Conn) describe(ctx context.Context, text string, st ast.Statement, valu
 				return err
 			}
 		}
-		p.Schema, p.Acts = execution.Schema(plan), false
+		p.Schema, p.header, p.Acts = execution.Schema(plan), header, false
 	case *ast.Tail:
 		return n.describe(ctx, text, st.Query, values, p)
 	case *ast.Show, *ast.Describe:
 		return p.takeSchema(n.Query(ctx, text, values...))
 	case *ast.Explain:
-		if p.Schema, p.Acts = execution.LinesSchema("explain"), false; st.Mode == ast.ExplainIO {
-			p.Schema = execution.LinesSchema(costColumn)
-		}
+		p.Schema, p.Acts = explainSchema(st.Mode), false
 	case *ast.Set:
 		if st.Value == nil {
 			p.Schema, p.Acts = execution.LinesSchema(sessions.SetColumn), false
@@ -170,7 +170,7 @@ func (p *Prepared) takeSchema(res *Result, err error) error {
 	if err != nil {
 		return err
 	}
-	p.Schema, p.Acts = res.Schema, false
+	p.Schema, p.header, p.Acts = res.Schema, res.Header, false
 	return res.Close()
 }
 
@@ -229,7 +229,10 @@ func inLiteral(err error, inner, outer string, literal diag.Span) error {
 }
 
 // Describe implements systables.Host.
-func (s *statement) Describe(ctx context.Context, text string, st ast.Statement) ([]arrow.DataType, *arrow.Schema, error) {
+func (s *statement) Describe(ctx context.Context, text string, st ast.Statement) ([]arrow.DataType, bind.Header, error) {
 	p, err := s.conn.prepare(ctx, text, st, nil)
-	return p.Params, p.Schema, err
+	if err == nil && p.header.Columns == nil {
+		p.header = bind.HeaderOf(p.Schema.Fields()...)
+	}
+	return p.Params, p.header, err
 }

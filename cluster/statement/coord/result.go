@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/statement/access"
 	"github.com/winnowdb/winnow/cluster/statement/execution"
 	"github.com/winnowdb/winnow/cluster/statement/tracker"
+	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -21,6 +22,8 @@ import (
 type Result struct {
 	// Schema describes the result's columns, with the types of exec/values/datatype. It has no fields for a statement without rows.
 	Schema *arrow.Schema
+	// Header describes them in Trino's terms.
+	Header bind.Header
 	// ID is the ID of the statement while it runs; "" if it has ended.
 	ID string
 	// Permit must be checked by front ends that store rows, before they send them. It is nil for a write, whose outcome
@@ -52,7 +55,7 @@ type Written struct {
 
 // newResult returns a Result that contains the rows of out. tracked may be nil if the rows were not computed by a plan.
 func (c *Coordinator) newResult(out *execution.Output, tracked *tracker.Statement) *Result {
-	r := &Result{Schema: out.Schema, now: c.cfg.Machine.Now}
+	r := &Result{Schema: out.Schema, Header: bind.HeaderOf(out.Schema.Fields()...), now: c.cfg.Machine.Now}
 	r.out.Store(out)
 	if out.Plan != nil {
 		r.summary.started = tracked.Started

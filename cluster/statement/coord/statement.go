@@ -2,6 +2,7 @@ package coord
 
 import (
 	"context"
+	"sync/atomic"
 
 	"github.com/winnowdb/winnow/cluster/statement/access"
 	"github.com/winnowdb/winnow/cluster/statement/execution"
@@ -109,7 +110,7 @@ func (s *statement) query(ctx context.Context, q *ast.Query) (*Result, error) {
 			return nil, err
 		}
 	}
-	n, err := bind.Query(env, q)
+	n, header, err := bind.ShownQuery(env, q)
 	if err != nil {
 		return nil, err
 	}
@@ -132,6 +133,9 @@ func (s *statement) query(ctx context.Context, q *ast.Query) (*Result, error) {
 	}
 	res := s.result(out)
 	res.restart = restart
+	if env.Shown {
+		res.Header = header
+	}
 	return res, nil
 }
 
@@ -140,22 +144,26 @@ func (s *statement) tail(ctx context.Context, st *ast.Tail) (*Result, error) {
 	if st.Follow {
 		s.permit.Follow()
 	}
+	var header atomic.Pointer[bind.Header] // FOLLOW binds again while it runs
 	out, err := s.Tail(ctx, execution.Tail{Rows: st.Rows, Follow: st.Follow, Draining: s.conn.coord.Requests.Draining, Bind: func(ctx context.Context) (logical.Node, error) {
 		env, err := s.bindEnv(ctx)
 		if err != nil {
 			return nil, err
 		}
 		env.Shown = true
-		n, err := bind.Query(env, st.Query)
+		n, h, err := bind.ShownQuery(env, st.Query)
 		if err != nil {
 			return nil, err
 		}
+		header.Store(&h)
 		return n, s.WillRun(ctx, n)
 	}})
 	if err != nil {
 		return nil, err
 	}
-	return s.result(out), nil
+	res := s.result(out)
+	res.Header = *header.Load()
+	return res, nil
 }
 
 // show runs SHOW and DESCRIBE.

@@ -62,6 +62,14 @@ func Strings(columns []string, rows [][]*string) *Output {
 	return inMemory(schema, []arrow.Record{b.NewRecord()}, &winnowpb.Stats{})
 }
 
+// True returns an output with the single value true. The schema has one boolean column.
+func True(schema *arrow.Schema) *Output {
+	b := array.NewRecordBuilder(memory.DefaultAllocator, schema)
+	defer b.Release()
+	b.Field(0).(*array.BooleanBuilder).Append(true)
+	return inMemory(schema, []arrow.Record{b.NewRecord()}, &winnowpb.Stats{})
+}
+
 // Lines returns an output with one column and a row per line.
 func Lines(column string, lines []string) *Output {
 	rows := make([][]*string, len(lines))

@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/bind"
 )
 
 // This file contains the queries, in Athena's dialect, that implement Trino's forms of SHOW and DESCRIBE.
@@ -37,25 +38,40 @@ func whereLike(column string, st *ast.Show) string {
 }
 
 // DescribeOutput returns the query that implements DESCRIBE OUTPUT for a statement with these columns.
-func DescribeOutput(columns []arrow.Field) string {
+func DescribeOutput(columns []bind.ShownColumn) string {
 	rows := make([]string, len(columns))
-	for i, f := range columns {
-		size := 0
-		if fixed, ok := f.Type.(arrow.FixedWidthDataType); ok {
-			size = fixed.Bytes()
-		}
-		rows[i] = fmt.Sprintf("(%s, '', '', '', %s, %d, false)", ast.StandardText(f.Name), ast.StandardText(TrinoType(f.Type)), size)
+	for i, c := range columns {
+		rows[i] = fmt.Sprintf("(%s, '', '', '', %s, %d, %t)",
+			ast.StandardText(c.Name), ast.StandardText(datatype.TrinoName(c.Type)), sizeInTrino(c.Type), c.Aliased)
 	}
 	return queryOf(`"Column Name", "Catalog", "Schema", "Table", "Type", "Type Size", "Aliased"`, "('', '', '', '', '', 0, false)", rows)
 }
 
+// sizeInTrino returns the bytes in which Trino stores a value of type t, or 0 if they vary.
+func sizeInTrino(t arrow.DataType) int {
+	digits, isTime := datatype.Digits(t)
+	isShortDecimal := datatype.IsDecimal(t) && t.(arrow.DecimalType).GetPrecision() <= 18
+	switch {
+	case datatype.IsTimestamp(t) && digits > 6, datatype.IsTimestampTZ(t) && digits > 3:
+		return 12
+	case isTime, isShortDecimal, datatype.Equal(t, datatype.DayTime):
+		return 8
+	case t.ID() == arrow.NULL:
+		return 1
+	}
+	if fixed, ok := t.(arrow.FixedWidthDataType); ok {
+		return fixed.Bytes()
+	}
+	return 0
+}
+
 // DescribeInput returns the query that implements DESCRIBE INPUT for a statement with parameters of these types. A nil type is unknown.
-func DescribeInput(params []arrow.DataType) string {
+func DescribeInput(params []arrow.DataType, digits int) string {
 	rows := make([]string, len(params))
 	for i, t := range params {
 		name := "unknown"
 		if t != nil {
-			name = TrinoType(t)
+			name = datatype.TrinoName(datatype.WithDefaultDigits(t, digits))
 		}
 		rows[i] = fmt.Sprintf("(%d, %s)", i, ast.StandardText(name))
 	}

@@ -38,8 +38,8 @@ type Host interface {
 	Privileges(ctx context.Context) (*privileges.Set, error)
 	// Inspect returns t with everything that is needed to read its files.
 	Inspect(t *catalog.Table) doctor.Table
-	// Describe returns the types of the parameters of a prepared statement, and the schema of its rows.
-	Describe(ctx context.Context, text string, st ast.Statement) ([]arrow.DataType, *arrow.Schema, error)
+	// Describe returns the types of the parameters of a prepared statement, and the columns of its rows.
+	Describe(ctx context.Context, text string, st ast.Statement) ([]arrow.DataType, bind.Header, error)
 	// Supply returns a copy of t whose rows the plans of the statement get from this process.
 	Supply(t catalog.Table, rows supplied.Batches) *catalog.Table
 	// Warn adds a warning for the user.

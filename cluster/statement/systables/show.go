@@ -39,6 +39,11 @@ func (r Reader) Show(ctx context.Context, st ast.Statement) (rows *ddl.Rows, que
 	if err != nil {
 		return nil, nil, err
 	}
+	if show, ok := st.(*ast.Show); ok {
+		if st, err = ddl.WithoutEscape(show); err != nil {
+			return nil, nil, err
+		}
+	}
 	if show := asShowColumns(st); show != nil && r.ForTrino {
 		rows, err = r.trinoColumns(env, show)
 		return rows, nil, err
@@ -109,7 +114,7 @@ func (r Reader) trinoColumns(env *ddl.Env, st *ast.Show) (*ddl.Rows, error) {
 	if err != nil {
 		return nil, err
 	}
-	rows, typeName := &ddl.Rows{Columns: []string{"Column", "Type", "Extra", "Comment"}}, r.typeNames()
+	rows, typeName := &ddl.Rows{Columns: []string{"Column", "Type", "Extra", "Comment"}}, r.typeNames(t)
 	for i, c := range t.AllColumns() {
 		if matches(c.Name) {
 			row := []*string{&c.Name, new(typeName(c.Type)), new(extraInfo(t, i)), new(redact.Text(c.Comment))}
@@ -189,14 +194,14 @@ func (r Reader) describePrepared(ctx context.Context, st *ast.Describe) (string,
 		}
 		return "", err
 	}
-	params, schema, err := r.Host.Describe(ctx, text, named)
+	params, header, err := r.Host.Describe(ctx, text, named)
 	if err != nil {
 		return "", err
 	}
 	if st.Kind == ast.DescribeInput {
-		return DescribeInput(params), nil
+		return DescribeInput(params, bind.ShownDigits(nil, r.Values.Settings)), nil
 	}
-	return DescribeOutput(schema.Fields()), nil
+	return DescribeOutput(header.Columns), nil
 }
 
 // ofTable reinterprets DESCRIBE INPUT c or DESCRIBE OUTPUT c as describing column c of a table named "input" or "output". It returns other statements

@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/op/supplied"
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
@@ -46,18 +47,27 @@ func (s *scan) addView(out *batcher, t listed) {
 }
 
 func (s *scan) addColumns(out *batcher, t listed) {
-	typeName := s.typeNames()
+	typeName := s.typeNames(t.Table)
 	for i, c := range t.AllColumns() {
-		comment := redact.Text(c.Comment)
+		comment := s.comment(c.Comment)
 		out.add(t.in.catalog, t.in.name, t.Name, c.Name, typeName(c.Type), "YES", comment, comment, extraInfo(t.Table, i),
 			nil, int32(i+1))
 	}
 }
 
-// typeNames returns the function that names types in the dialect of the session.
-func (r Reader) typeNames() func(arrow.DataType) string {
+// comment returns the value of a column of comments. Trino's clients expect NULL if there is none.
+func (s *scan) comment(text string) any {
+	if text == "" && s.ForTrino {
+		return nil
+	}
+	return redact.Text(text)
+}
+
+// typeNames returns the function that names the types of a table in the dialect of the session.
+func (r Reader) typeNames(of *catalog.Table) func(arrow.DataType) string {
 	if dialect.Of(r.Values.Settings).Literals { // as Trino's clients expect
-		return TrinoType
+		digits := bind.ShownDigits(of, r.Values.Settings)
+		return func(t arrow.DataType) string { return datatype.TrinoName(datatype.WithDefaultDigits(t, digits)) }
 	}
 	return datatype.Name
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
@@ -27,8 +28,8 @@ func metadataTables() []definition {
 		})},
 		{"materialized_views", `catalog_name schema_name name storage_catalog storage_schema storage_table freshness
 			last_fresh_time comment definition`, noRows},
-		{"table_comments", "catalog_name schema_name table_name comment", perTable(func(_ *scan, out *batcher, t listed) {
-			out.add(t.in.catalog, t.in.name, t.Name, redact.Text(t.Comment))
+		{"table_comments", "catalog_name schema_name table_name comment", perTable(func(s *scan, out *batcher, t listed) {
+			out.add(t.in.catalog, t.in.name, t.Name, s.comment(t.Comment))
 		})},
 	}
 }
@@ -108,9 +109,11 @@ func jdbcTypeOf(t arrow.DataType) jdbcType {
 	return jdbcType{t, 2000, 0, false}
 }
 
-func (*scan) addJDBCColumns(out *batcher, t listed) {
+func (s *scan) addJDBCColumns(out *batcher, t listed) {
+	digits := bind.ShownDigits(t.Table, s.Values.Settings)
 	for i, c := range t.AllColumns() {
-		j := jdbcTypeOf(c.Type)
+		shown := datatype.WithDefaultDigits(c.Type, digits)
+		j := jdbcTypeOf(shown)
 		var radix, scale, octets any
 		if j.numeric {
 			radix = int32(10)
@@ -118,10 +121,14 @@ func (*scan) addJDBCColumns(out *batcher, t listed) {
 		if d, ok := c.Type.(arrow.DecimalType); ok {
 			scale = d.GetScale()
 		}
+		if n, isTime := datatype.Digits(shown); isTime {
+			scale = int32(n)
+			j.digits += int32(n) - 3 // jdbcTypeOf counts milliseconds
+		}
 		if datatype.IsText(c.Type) {
 			octets = j.digits
 		}
-		out.add(t.in.catalog, t.in.name, t.Name, c.Name, j.code, TrinoType(c.Type), j.digits, nil, scale, radix, int32(1),
+		out.add(t.in.catalog, t.in.name, t.Name, c.Name, j.code, datatype.TrinoName(shown), j.digits, nil, scale, radix, int32(1),
 			optional(redact.Text(c.Comment)), nil, nil, nil, octets, int32(i+1), "YES", nil, nil, nil, nil, "NO", "NO")
 	}
 }
@@ -132,10 +139,7 @@ func (*scan) addJDBCTypes(out *batcher) {
 		if !j.numeric {
 			quote = "'"
 		}
-		out.add(TrinoType(j.t), j.code, j.digits, quote, quote, nil, int32(1), "false", int32(3), "false", "false",
+		out.add(datatype.TrinoName(j.t), j.code, j.digits, quote, quote, nil, int32(1), "false", int32(3), "false", "false",
 			nil, nil, int32(0), int32(0), nil, nil, int32(10))
 	}
 }
-
-// TrinoType returns the name of t as Trino's clients expect it, such as row(a integer, b varchar).
-func TrinoType(t arrow.DataType) string { return datatype.TrinoName(t, true) }

@@ -35,7 +35,7 @@ func (t *SketchType) String() string {
 	if t.Of == nil {
 		return t.Kind
 	}
-	return t.Kind + "(" + TrinoName(t.Of, false) + ")"
+	return t.Kind + "(" + TrinoName(t.Of) + ")"
 }
 
 // IsSketch reports whether t is a SketchType.

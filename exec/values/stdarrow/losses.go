@@ -11,7 +11,7 @@ import (
 // Losses returns a warning for each column of rec from which Record would cut digits. schema names the columns.
 func Losses(rec arrow.Record, schema *arrow.Schema) (all warning.List) {
 	for i, c := range rec.Columns() {
-		if hasNanoseconds(c, 0, c.Len()) {
+		if AnyPart(c, 0, c.Len(), hasNanoseconds) {
 			name := schema.Field(i).Name
 			all.Add(warning.LostNanos.Newf("timestamps in column %s were cut to microseconds: "+
 				"cast them to string to keep all digits", name).OfColumn(name))
@@ -34,7 +34,7 @@ func hasNanoseconds(a arrow.Array, from, to int) bool {
 		values := a.(*array.Binary)
 		nano = func(i int) int32 { return datatype.SplitZoned(values.Value(i)).Nano }
 	default:
-		return from < to && partHasNanoseconds(a, from, to)
+		return false
 	}
 	for i := from; i < to; i++ {
 		if a.IsValid(i) && nano(i)%1000 != 0 {
@@ -44,19 +44,23 @@ func hasNanoseconds(a arrow.Array, from, to int) bool {
 	return false
 }
 
-// partHasNanoseconds is hasNanoseconds for the elements or fields of at least one row.
-func partHasNanoseconds(a arrow.Array, from, to int) bool {
+// AnyPart reports whether has is true for the rows [from, to) of a or, if a is nested, for their elements or fields.
+func AnyPart(a arrow.Array, from, to int, has func(a arrow.Array, from, to int) bool) bool {
+	if from == to {
+		return false
+	}
 	switch a := a.(type) {
 	case array.ListLike:
 		first, _ := a.ValueOffsets(from)
 		_, end := a.ValueOffsets(to - 1)
-		return hasNanoseconds(a.ListValues(), int(first), int(end))
+		return AnyPart(a.ListValues(), int(first), int(end), has)
 	case *array.Struct:
 		for i := range a.NumField() {
-			if hasNanoseconds(a.Field(i), from, to) {
+			if AnyPart(a.Field(i), from, to, has) {
 				return true
 			}
 		}
+		return false
 	}
-	return false
+	return has(a, from, to)
 }

@@ -1,0 +1,45 @@
+package trino
+
+import (
+	"net/http"
+	"strings"
+
+	"github.com/winnowdb/winnow/cluster/history"
+	"github.com/winnowdb/winnow/cluster/server/auth"
+	"github.com/winnowdb/winnow/cluster/statement/systables"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// info answers GET /v1/query/ID with the main fields of Trino's description of a running or past statement.
+func (s *Server) info(w http.ResponseWriter, r *http.Request) {
+	q, err := s.recorded(r)
+	if err != nil {
+		status := http.StatusInternalServerError
+		if diag.KindOf(err) == diag.NotFound {
+			status = http.StatusGone
+		}
+		http.Error(w, err.Error(), status)
+		return
+	}
+	info := map[string]any{"queryId": q.ID, "query": q.SQL, "state": strings.ToUpper(q.State),
+		"session": map[string]string{"user": q.User, "source": q.Client}}
+	if q.State == history.Failed || q.State == history.Cancelled {
+		e := systables.TrinoErrorOf(q.Kind, q.Reason)
+		info["state"], info["errorType"], info["failureInfo"] = "FAILED", e.Type, failureInfo(q.Kind, q.Error)
+		info["errorCode"] = map[string]any{"code": e.Code, "name": e.Name, "type": e.Type}
+	}
+	write(w, info)
+}
+
+// recorded returns the statement that r names, as its user may see it.
+func (s *Server) recorded(r *http.Request) (*history.Statement, error) {
+	login := auth.LoginOf(r)
+	ctx := login.Context(r.Context())
+	conn := s.coord.Connect(login.User)
+	defer conn.Close(ctx) // it has no temporary tables to fail on
+	statements, err := conn.Statements(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return statements.Find(r.PathValue("id"))
+}
