@@ -3,16 +3,16 @@ package privileges
 import (
 	"maps"
 	"slices"
+	"strings"
 
-	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // coverPayloads keeps the text of a masked or hidden column out of the columns that are parsed from it.
 //
-// Where a column can also have a value of the record itself, it is best not to parse the text at all. That is
-// impossible if a rule needs the fields, because a filter must not see other values than an administrator does.
+// A column can also have values of the record itself, which a mask would hide too. So the scan is told not to fill it
+// from the text, unless a rule computes with it: a filter must not see other values than an administrator does.
 func (g *Reading) coverPayloads() {
 	t := g.Table
 	hides := func(rule *tableRule) bool { return len(rule.columns) > 0 }
@@ -24,16 +24,21 @@ func (g *Reading) coverPayloads() {
 		spec.Columns = append(spec.Columns, serde.Column{Name: c.Name, Type: c.Type})
 	}
 	p := serde.PayloadsOf(t.Format.Reader(), spec)
-	hidesDetected := func(rule *tableRule) bool { return slices.ContainsFunc(p.Detected, rule.hides) }
-	needsFields := func(rule *tableRule) bool { return rule.needsFields(t, p) }
-	if slices.ContainsFunc(g.masks, hidesDetected) && !slices.ContainsFunc(g.masks, needsFields) {
+	skipped := property.PayloadSkip.Get(spec.Props)
+	for _, c := range t.Columns {
+		if !g.skips(c.Name, p.Detected) {
+			continue
+		}
+		skipped = append(skipped, property.StatedName(c.Name))
+		if p.Shared {
+			p.Fields = slices.DeleteFunc(p.Fields, func(name string) bool { return name == c.Name })
+		}
+	}
+	if len(skipped) > 0 {
 		g.Table = t.Clone()
 		g.Table.Format.Props = map[string]string{}
 		maps.Copy(g.Table.Format.Props, t.Format.Props)
-		g.Table.Format.Props[property.PayloadFields.Key] = "false"
-		if p.Shared {
-			return
-		}
+		g.Table.Format.Props[property.PayloadSkip.Key] = strings.Join(skipped, ",")
 	}
 	for i, rule := range g.masks {
 		if slices.ContainsFunc(p.Texts, rule.hides) {
@@ -42,14 +47,11 @@ func (g *Reading) coverPayloads() {
 	}
 }
 
-// needsFields reports whether the rule computes with a column that may come from a payload, or allows one by name.
-func (rule *tableRule) needsFields(t *catalog.Table, p serde.Payloads) bool {
-	return slices.ContainsFunc(t.Columns, func(c catalog.Column) bool {
-		masksOwnText := slices.Contains(p.Detected, c.Name) && rule.hides(c.Name) && rule.filter == ""
-		computes := slices.Contains(rule.reads, c.Name) && !masksOwnText
-		allows := slices.Contains(p.Fields, c.Name) && rule.lists(c.Name) && !rule.hides(c.Name)
-		return computes || allows
-	})
+// skips reports whether the scan must not fill a column from any of the texts.
+func (g *Reading) skips(column string, texts []string) bool {
+	covers := func(rule *tableRule) bool { return slices.ContainsFunc(texts, rule.hides) && !rule.lists(column) }
+	computes := func(rule *tableRule) bool { return slices.Contains(rule.reads, column) }
+	return slices.ContainsFunc(g.masks, covers) && !slices.ContainsFunc(g.masks, computes)
 }
 
 func (rule *tableRule) lists(column string) bool {

@@ -56,7 +56,7 @@ var all = []Feature{
 	{"leading NUL bytes are skipped", 13, skipsHoles},
 	{"times under keys that the sample lacked", 13, readsOwnTime},
 	{"a reader for each file", 13, detectsFormats},
-	{"payloads that are not parsed", 13, readsProperty(property.PayloadFields.Key)},
+	{"payloads that are not parsed", 13, readsProperty(property.PayloadSkip.Key)},
 	{"INSERT converts as CAST does", 13, calls(funcs.Assign)},
 	{"a warning of words in a sum", 13, sumsStrings},
 	{"strict mode refuses shifted fields", 13, isStrictAboutFields},

@@ -213,7 +213,7 @@ func (l *layer) show(out *colbuf.Columns) {
 type enveloped struct {
 	outer, inner layer
 	framing      textfile.Framing
-	unparsed     bool           // all fields of payloads are NULL
+	skipped      []int          // the columns of inner.view that are NULL
 	objects      bool           // only a JSON object fits as a payload
 	strays       *strays        // for the other payloads
 	allStrays    bool           // objects are strays too, since no sample has shown their keys
@@ -257,7 +257,7 @@ func newEnveloped(s *spec, need Need) (Decoder, error) {
 	if d.outer.Decoder, err = l.outerDecoder(d.outer.need); err != nil {
 		return nil, err
 	}
-	d.objects, d.unparsed = l.payload.JSON, !property.PayloadFields.Get(s.props)
+	d.objects, d.skipped = l.payload.JSON, l.inner.skippedIn(d.inner.need)
 	if isDeclared := property.Payload.Get(s.props) != ""; !isDeclared {
 		d.inner.need.Named, d.allStrays = true, s.strays.found != nil
 	}
@@ -328,6 +328,13 @@ func (d *enveloped) payloads(out *colbuf.Columns) error {
 	if err := d.decodeLines(); err != nil {
 		return err
 	}
+	for _, place := range d.skipped {
+		c := inner.Cols[place]
+		c.Truncate(out.Rows())
+		for c.N < outer.Rows() {
+			c.AppendNull()
+		}
+	}
 	if d.scratch != nil {
 		d.scratch.Truncate(out.Rows())
 	}
@@ -342,10 +349,6 @@ func (d *enveloped) payloads(out *colbuf.Columns) error {
 
 // payload adds a row to the inner view, or a line to d.lines.
 func (d *enveloped) payload(text []byte) error {
-	if d.unparsed {
-		d.inner.view.AddNullRow()
-		return nil
-	}
 	text = withoutLineEnd(text)
 	if d.allStrays || (d.objects && !MayBeObject(text)) {
 		if f := d.strays.find(text); f != nil {

@@ -68,8 +68,9 @@ func (d *logfmt) decode(rec []byte, out *colbuf.Columns) {
 type keyedColumns struct {
 	*logfields.Splitter
 	row      *textRow
-	first    int  // index in the table
-	complete bool // the table is exact and all its columns are read, so a field without a column counts
+	first    int   // index in the table
+	skipped  []int // the columns that stay NULL
+	complete bool  // the table is exact and all its columns are read, so a field without a column counts
 }
 
 func newKeyedColumns(s *spec, need Need, row *textRow, style logfields.Style, first int) *keyedColumns {
@@ -98,6 +99,9 @@ func newKeyedColumns(s *spec, need Need, row *textRow, style logfields.Style, fi
 func (k *keyedColumns) set(rec []byte, from, to int, out *colbuf.Columns) {
 	k.Split(rec, from, to)
 	copy(k.row.group[2*k.first+2:], k.Spans)
+	for _, column := range k.skipped {
+		k.row.group[2*column+2], k.row.group[2*column+3] = -1, -1
+	}
 	if k.Unknown && k.complete {
 		out.Counts.UnknownKeys++
 	}

@@ -54,3 +54,13 @@ func (p props) parsesLastGroup() bool {
 	further := property.RegexFurther.Get(p)
 	return further == property.FurtherPairs || further == property.FurtherCEF
 }
+
+// skippedIn returns the places in need.Columns of the columns that no payload fills.
+func (s *spec) skippedIn(need Need) (places []int) {
+	for place, column := range need.Columns {
+		if slices.Contains(s.skipped, s.origin(column)) {
+			places = append(places, place)
+		}
+	}
+	return places
+}

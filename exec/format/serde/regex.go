@@ -139,9 +139,13 @@ func newRegex(s *spec, need Need) (Decoder, error) {
 	if more != "" {
 		first--
 	}
-	unparsed := s.props.parsesLastGroup() && !property.PayloadFields.Get(s.props)
-	if further != "" && first <= len(s.Columns) && !unparsed {
+	if further != "" && first <= len(s.Columns) {
 		k := newKeyedColumns(s, need, r, style, first)
+		for _, place := range s.skippedIn(need) {
+			if column := need.Columns[place]; column >= first && s.props.parsesLastGroup() {
+				k.skipped = append(k.skipped, column)
+			}
+		}
 		if k.complete || slices.ContainsFunc(need.Columns, func(c int) bool { return c >= first }) {
 			d.further = k
 		}

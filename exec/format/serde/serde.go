@@ -121,6 +121,7 @@ type spec struct {
 	// notations holds the notation of each column, indexed by colbuf.Column.Number. It is nil if no column has one.
 	notations []textvalue.Notation
 	origins   []int       // see origin
+	skipped   []int       // the columns of the table that no payload fills
 	logTimes  bool        // as in textvalue.Parser
 	strays    *strayRules // nil unless the table detects formats
 	inPayload bool        // likewise, and the records are payloads
@@ -129,8 +130,12 @@ type spec struct {
 func (f *Format) spec(in Spec) (*spec, error) {
 	s := &spec{Spec: in, props: newProps(in.Props)}
 	s.logTimes = s.props.has(property.OtherFormats.Key) // a column may have its type from another format
-	for _, c := range in.Columns {
+	skipped := property.PayloadSkip.Get(s.props)
+	for i, c := range in.Columns {
 		s.types = append(s.types, c.Type)
+		if len(skipped) > 0 && slices.Contains(skipped, property.StatedName(c.Name)) {
+			s.skipped = append(s.skipped, i)
+		}
 	}
 	if f.types != nil {
 		s.types = f.types(s)
@@ -357,7 +362,7 @@ func (t *Table) newUTF8Decoder(need Need) (Decoder, error) {
 	switch {
 	case t.form != nil:
 		return t.newFormDecoder(need)
-	case t.shipped && len(need.Columns) > 0 && property.PayloadFields.Get(t.spec.props):
+	case t.shipped && len(need.Columns) > 0:
 		return newShipped(t.spec, need)
 	}
 	return t.Format.decoder(t.spec, need)

@@ -25,12 +25,13 @@ type strays struct {
 	formatOf func(line []byte) *Inferred
 	formats  map[*Inferred]*strayFormat
 	// newOwn makes the decoder of the declared format, if that keeps the text of strays in a column.
-	newOwn func(*spec, Need) (Decoder, error)
-	own    Decoder
-	spare  *colbuf.Columns // take the values for the columns that have one already
-	view   colbuf.Columns
-	walker JSONWalker
-	err    error
+	newOwn  func(*spec, Need) (Decoder, error)
+	own     Decoder
+	spare   *colbuf.Columns // take the values for the columns that have one already
+	skipped []int           // the columns whose values always go there
+	view    colbuf.Columns
+	walker  JSONWalker
+	err     error
 }
 
 type strayFormat struct {
@@ -45,6 +46,9 @@ func newStrays(s *spec, need Need, newOwn func(*spec, Need) (Decoder, error)) *s
 		return nil
 	}
 	d := &strays{spec: s, need: need, filter: newRowFilter(need), newOwn: newOwn}
+	if s.inPayload {
+		d.skipped = s.skippedIn(need)
+	}
 	d.need.Where, d.need.Mem = nil, nil
 	d.need.Named = need.Named || d.keepsText() || len(need.Columns) < len(s.Columns)
 	return d
@@ -114,7 +118,7 @@ func (d *strays) fill(decoder Decoder, line []byte, out *colbuf.Columns) {
 	d.view.Counts.Unread = "-" // so that no example is copied
 	d.view.AddRows(row)
 	for i, c := range out.Cols {
-		if !c.IsNull(row) {
+		if !c.IsNull(row) || slices.Contains(d.skipped, i) {
 			c = d.spare.Cols[i]
 		}
 		for c.N < row { // decoders expect columns of equal length

@@ -31,7 +31,7 @@ var (
 	// OfText lists the properties that apply to all text formats.
 	OfText = settings.ListOf(Strict, BadRows, NullFormat, DecimalSeparator, TimestampFormats, Header, Footer, RecordStart, CommentPrefix, SkipBlank,
 		MaxLine, Encoding, LineDelimiter, RecordDelimiter, SerializationFormat, ColumnFormats, Currency, Exact, Stated, Detect,
-		PayloadFields)
+		PayloadSkip)
 	// OfSerDes lists the properties that apply only to the text formats that declare them.
 	OfSerDes = settings.ListOf(FieldDelimiter, ItemDelimiter, MapKeyDelimiter, Escape, TakesRest, ExtendNesting, ExtendNestingMore, ExtendedBooleans,
 		SeparatorChar, QuoteChar, EscapeChar, Multiline, Padded, Typed, NullForInvalid, Regex, RegexAnyCase, RegexGroups, RegexFurther, LogFields,
@@ -255,8 +255,8 @@ var (
 		"the SerDe envelope: how a container runtime or a log service has wrapped the events")
 	Payload = settings.Enum("envelope.payload", "", []string{"json", "logfmt", "regex"},
 		"the SerDe envelope: the format from which the columns after those of the envelope are read")
-	PayloadFields = settings.Bool("winnow.payload.fields", "true",
-		"logs: fill columns from the fields in the payload of an envelope, in a shipper's line, or in a message")
+	PayloadSkip = settings.Names("winnow.payload.skip", "", "s", nil,
+		"logs: the columns, separated by commas, that are not filled from a payload, a shipper's line or a message")
 
 	Grok         = settings.Checked(settings.Text("input.format", "", "%{WORD:s}.*", "Grok: the pattern that parses each record"), "a Grok pattern", "%{NOTHING:s}")
 	GrokPatterns = settings.Text("input.grokcustompatterns", "", "MINE .", "Grok: additional named patterns, one per line")
