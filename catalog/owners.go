@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -62,6 +63,9 @@ type Question struct {
 	Of        *Table // adds the locations of this table and its partitions; may be nil
 	Depth     Depth
 	Partial   bool // the parts of an attached catalog that cannot be read are left out, and are no error
+	// Written returns when the newest file at the locations was written. A search after that time has found them
+	// without an owner, and so open, and need not be repeated soon. If it is nil, a file may have just been written.
+	Written func() time.Time
 }
 
 // Searches reports whether the tables of db count for q.

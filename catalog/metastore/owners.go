@@ -92,8 +92,8 @@ func (s *Source) ownersAmong(
 
 func hasPartitions(t *catalog.Table) bool { return t.IsPartitioned() && !t.PathPartitioned() }
 
-// containedAge returns how long a table whose partitions were all in its folder is taken to have no others. Asking
-// costs a call for each table, so the time grows with their number.
+// containedAge returns how long a table whose partitions were all in its folder is taken to have none over
+// older files. Asking costs a call for each table, so the time grows with their number.
 func containedAge(tables []*catalog.Table) (age time.Duration) {
 	for _, t := range tables {
 		if hasPartitions(t) {
@@ -121,7 +121,14 @@ func (s *Source) needsPartitions(q catalog.Question, r *catalog.Resolver, t *cat
 	if changed || mayHaveLinks || p.of.Changed != t.Changed || !p.contained() {
 		return true
 	}
-	return q.Depth == catalog.Exhaustive && (age > oldest || p.readBefore(s.cfg.Machine.Now().Add(-placeAge)))
+	if q.Depth < catalog.Exhaustive {
+		return false
+	}
+	now := s.cfg.Machine.Now()
+	if q.Written == nil || age > oldest || p.readBefore(now.Add(-placeAge)) {
+		return true
+	}
+	return age > minAge && q.Written().After(now.Add(-age))
 }
 
 // readBefore reports whether the location of a partition was last read before a time.

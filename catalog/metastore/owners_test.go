@@ -43,10 +43,12 @@ func TestOwnersAskForFewPartitions(t *testing.T) {
 		server.AddPartition("d", name, "1")
 	}
 	s, clock := newSource(t, server.URI())
+	var written time.Time
 	ask := func(location string, depth catalog.Depth, want, wantCalls int) {
 		t.Helper()
 		before := server.Calls("get_partition_names")
-		owners, err := s.Owners(t.Context(), catalog.Question{Locations: []string{location}, Depth: depth})
+		q := catalog.Question{Locations: []string{location}, Depth: depth, Written: func() time.Time { return written }}
+		owners, err := s.Owners(t.Context(), q)
 		if calls := server.Calls("get_partition_names") - before; len(owners) != want || calls != wantCalls || err != nil {
 			t.Errorf("%s: %d owners after %d calls, want %d after %d: %v", location, len(owners), calls, want, wantCalls, err)
 		}
@@ -69,6 +71,10 @@ func TestOwnersAskForFewPartitions(t *testing.T) {
 	add(other, "t3")
 	clock.pass(tables * time.Second)
 	ask("s3://b/outside", catalog.Exhaustive, 2, tables)
+	add(other, "t4")
+	clock.pass(2 * minAge)
+	written = s.cfg.Machine.Now()
+	ask("s3://b/outside", catalog.Exhaustive, 3, tables)
 }
 
 func TestOwnersBesideClosedDatabase(t *testing.T) {

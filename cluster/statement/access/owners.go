@@ -1,9 +1,12 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"path"
 	"slices"
+	"sync"
+	"time"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
@@ -21,11 +24,17 @@ func (c *Checker) ownersOf(ctx context.Context, r *privileges.Set, p namedPath, 
 	if isNew && !c.mayHaveData(ctx, connectors.Parent(at)) {
 		q.Depth = catalog.Nearby
 	}
+	trusted := p.listedBy != nil && hasTrustedMetadata(r, p.listedBy) // such tables often share a folder for their data
+	switch {
+	case isNew || trusted: // no file of another table is read or removed
+		q.Written = func() time.Time { return time.Time{} }
+	case !p.overwritten:
+		q.Written = sync.OnceValue(func() time.Time { return c.lastWritten(ctx, at) })
+	}
 	owners, err := c.Source.Owners(ctx, q)
 	if err != nil {
 		return nil, err
 	}
-	trusted := p.listedBy != nil && hasTrustedMetadata(r, p.listedBy) // such tables often share a folder for their data
 	if q.Depth == catalog.Exhaustive && !trusted && !p.declared {
 		declared, err := c.declaredOwners(ctx, r, q)
 		if err != nil {
@@ -87,4 +96,24 @@ func (c *Checker) mayHaveData(ctx context.Context, folder string) bool {
 		}
 	}
 	return false
+}
+
+// lastWritten returns the time of the newest file at or below a path, or the present if one listing does not show it.
+func (c *Checker) lastWritten(ctx context.Context, at string) (newest time.Time) {
+	const examined = 1000
+	store, err := c.Set.Store(at)
+	if err != nil {
+		return c.Folders.Now()
+	}
+	seen := 0
+	for o, err := range store.List(ctx, at) {
+		seen++
+		if err != nil || seen == examined {
+			return c.Folders.Now()
+		}
+		if o.ModTime.After(newest) {
+			newest = o.ModTime
+		}
+	}
+	return cmp.Or(newest, c.Folders.Now())
 }
