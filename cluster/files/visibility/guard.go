@@ -60,21 +60,22 @@ func CheckFile(ctx context.Context, set *connectors.Set, path string) error {
 }
 
 // Guarded returns a listing for t, which may be nil, that fails at the first file of a backup. It only leaves out the
-// results of other users, or else anybody could close a shared folder by sending a result there.
+// results of other users, or else anybody could close a shared folder by sending a result there. The binary
+// files that describe results are left out for everybody, since they would be read as rows.
 func Guarded(
 	ctx context.Context, set *connectors.Set, t *catalog.Table, listed iter.Seq2[connectors.Object, error],
 ) iter.Seq2[connectors.Object, error] {
 	g, guarded := ctx.Value(guardKey{}).(*guard)
-	if !guarded {
-		return listed
-	}
 	return func(yield func(connectors.Object, error) bool) {
 		for o, err := range listed {
+			if err == nil && describesResult(o.Path) {
+				continue
+			}
 			hidden := false
-			if err == nil {
+			if guarded && err == nil {
 				err = g.checkBackup(ctx, set, o.Path)
 			}
-			if err == nil {
+			if guarded && err == nil {
 				hidden, err = g.hidesResult(t, o.Path)
 			}
 			if !hidden && !yield(o, err) {

@@ -13,7 +13,10 @@ import (
 // of their statement and the server. So the ID itself tells that it is one, and whose: it has the form of a UUID, with
 // eight random bytes, a checksum of those, and a checksum of those and the user.
 
-const idLength = 36
+const (
+	idLength       = 36
+	metadataSuffix = ".metadata"
+)
 
 // ResultID returns the ID of the execution that a user starts with a request token.
 func ResultID(user, token string) string {
@@ -41,7 +44,7 @@ func resultIn(path string) []byte {
 		return nil
 	}
 	follows := func(kind string) bool { return strings.HasPrefix(strings.ToLower(name[idLength:]), kind) }
-	if !slices.ContainsFunc([]string{".csv", ".txt", ".metadata", "-manifest.csv"}, follows) {
+	if !slices.ContainsFunc([]string{".csv", ".txt", metadataSuffix, "-manifest.csv"}, follows) {
 		return nil
 	}
 	id, err := hex.DecodeString(strings.ReplaceAll(name[:idLength], "-", ""))
@@ -57,7 +60,15 @@ func LikeResult(path string) bool { return resultIn(path) != nil }
 // othersResult reports whether path is a result file of another user than this one.
 func othersResult(path, user string) bool {
 	id := resultIn(path)
-	return id != nil && bytes.Equal(id[8:12], resultMark(id[:8])) && !bytes.Equal(id[12:], userSum(id[:8], user))
+	return isMarked(id) && !bytes.Equal(id[12:], userSum(id[:8], user))
+}
+
+// isMarked reports whether id, which may be nil, comes from ResultID.
+func isMarked(id []byte) bool { return id != nil && bytes.Equal(id[8:12], resultMark(id[:8])) }
+
+// describesResult reports whether path is the metadata file of one of winnow's results.
+func describesResult(path string) bool {
+	return strings.HasSuffix(path, metadataSuffix) && isMarked(resultIn(path))
 }
 
 // isUnfinished reports whether path is the temporary name of a local file, which may become anybody's result.

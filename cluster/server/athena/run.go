@@ -76,6 +76,7 @@ func (j *job) execute(ctx context.Context, out *outcome) error {
 // probe returns an error if the output location takes no files. That must be known before a statement takes effect.
 // Its own file cannot serve for this, because UNLOAD needs an empty folder, and programs name one folder for both.
 func (j *job) probe(ctx context.Context) error {
+	ctx = settings.NewContext(ctx, j.conn.Session.Settings())
 	hidden := connectors.Parent(j.file()) + "/_winnow-probe"
 	if err := j.put(ctx, hidden, strings.NewReader("")); err != nil {
 		return err
