@@ -40,13 +40,21 @@ func IdleDefault(key string) string {
 	if settings.RunID.Names(key) { // all sessions would be one run, and skip each other's INSERTs
 		return key + " has no effect as a default: set it in the session"
 	}
-	isAsLong := func(near string) bool { return max(len(near)-len(key), len(key)-len(near)) <= 2 }
-	misspelt := slices.ContainsFunc(diag.Nearest(key, settings.All.Keys()), isAsLong)
-	isChecked := settings.Find(key) != nil || settings.Own(key) || strings.HasPrefix(key, "fs.s3")
-	if misspelt || isChecked {
+	if settings.Find(key) != nil || settings.Own(key) || mayBeMisspelt(key) {
 		return ""
 	}
 	return cmp.Or(settings.Unheeded(key), key+" is no setting, and has no effect as a default")
+}
+
+// mayBeMisspelt reports whether an unknown key resembles a setting. Objects must not go unencrypted for a wrong guess.
+func mayBeMisspelt(key string) bool {
+	if rest, ofBucket := strings.CutPrefix(key, "fs.s3a.bucket."); ofBucket {
+		_, option, _ := strings.Cut(rest, ".")
+		key = "fs.s3a." + option
+	}
+	aboutEncryption := strings.HasPrefix(key, "fs.s3") && (strings.Contains(key, "crypt") || strings.Contains(key, ".sse"))
+	isAsLong := func(near string) bool { return max(len(near)-len(key), len(key)-len(near)) <= 2 }
+	return aboutEncryption || slices.ContainsFunc(diag.Nearest(key, settings.All.Keys()), isAsLong)
 }
 
 // CheckDefaults is CheckDefault for all values, and also checks that they fit together.

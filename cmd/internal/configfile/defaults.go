@@ -64,10 +64,11 @@ func (s *Settings) Defaults(warnings io.Writer) map[string]string {
 		for _, pair := range l.pairs {
 			key, value, hasValue := cutPair(pair)
 			switch idle, err := sessions.IdleDefault(key), sessions.CheckDefault(key, value); {
+			case !hasValue:
+				start := strings.IndexAny(key+" ", " \t:") // of a value, which may be a secret
+				s.addProblem(l.line, "%s: expected key=value, not %q", l.origin, key[:start])
 			case idle != "":
 				fmt.Fprintf(warnings, "warning: %s: %s\n", l.origin, idle)
-			case !hasValue:
-				s.addProblem(l.line, "%s: expected key=value, not %q", l.origin, pair)
 			case err != nil:
 				s.addProblem(l.line, "%s: %s", l.origin, describe(setFlag, err))
 			}
