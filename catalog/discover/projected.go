@@ -117,6 +117,7 @@ func (tr *Tree) projectedIn(ctx context.Context, n Node) ([]Node, error) {
 		return tr.onlyChild(ctx, store, n.Location, children)
 	}
 	entries, err := tr.list(ctx, n.Location, "")
+	tr.warnOfSlashes(ctx, n.Location, children, entries)
 	return tr.existing(children, entries), err
 }
 
@@ -135,6 +136,7 @@ func (tr *Tree) onlyChild(ctx context.Context, store connectors.Store, parent st
 	if err != nil && diag.KindOf(err) != diag.Denied {
 		return nil, err
 	}
+	tr.warnOfSlashes(ctx, parent, only, entries)
 	if found := tr.existing(only, entries); len(found) > 0 {
 		return found, nil
 	}
@@ -178,14 +180,42 @@ func (tr *Tree) existing(children []Node, entries []connectors.Object) (found []
 	for i := 0; i < len(entries) && len(absent) > 0 && tr.warn != nil; i++ {
 		folder := entries[i].Path
 		if name, ok := absent[unpadded(path.Base(folder))]; ok {
-			tr.mu.Lock()
-			defer tr.mu.Unlock()
-			tr.warn(warning.UnprojectedFolder.Newf("%s is not read, because the projection of %s names that folder %q: "+
-				"correct its digits, format or values", folder, tr.t.FullName(), name).OnTable(tr.t.FullName()).InFile(folder))
+			tr.warnUnread(folder, name, "correct its digits, format or values")
 			break
 		}
 	}
 	return found
+}
+
+// warnOfSlashes warns if a child is there with the slashes of its value unescaped. It is not read, because it lies in
+// the folder of another value, where an overwrite would not find it.
+func (tr *Tree) warnOfSlashes(ctx context.Context, parent string, children []Node, entries []connectors.Object) {
+	if tr.warn == nil {
+		return
+	}
+	byPath := func(o connectors.Object, path string) int { return strings.Compare(o.Path, path) }
+	for _, c := range children {
+		name, _ := tr.projection.Unescaped(c.Location)
+		first, _, hasSlash := strings.Cut(name, "/")
+		if !hasSlash || path.Clean(name) != name {
+			continue
+		}
+		if _, begins := slices.BinarySearchFunc(entries, parent+"/"+first+"/", byPath); !begins {
+			continue
+		}
+		folder := parent + "/" + name
+		if inside, _ := tr.list(ctx, folder, ""); len(inside) > 0 { // the query does not depend on this folder
+			tr.warnUnread(folder, path.Base(c.Location), "set storage.location.template")
+			return
+		}
+	}
+}
+
+func (tr *Tree) warnUnread(folder, projected, advice string) {
+	tr.mu.Lock()
+	defer tr.mu.Unlock()
+	tr.warn(warning.UnprojectedFolder.Newf("%s is not read, because the projection of %s names that folder %q: %s",
+		folder, tr.t.FullName(), projected, advice).OnTable(tr.t.FullName()).InFile(folder))
 }
 
 // renamed returns n, and the partitions below it, in a folder of another name.

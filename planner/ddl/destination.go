@@ -58,9 +58,14 @@ func (e *Env) Destinations(ctx context.Context, t *catalog.Table, wanted [][]cat
 				return catalog.UnescapeValue(have.Location) != catalog.UnescapeValue(out[i].Location)
 			})
 		}
+		usual := out[i].Location
 		for j, have := range out[i].Existing {
 			if j == 0 || catalog.CompareValues(have.Values, values) == 0 {
 				out[i].PartitionSpec = have
+			}
+			if p != nil && have.Location == usual { // other readers of the projection know only one spelling
+				out[i].PartitionSpec = have
+				break
 			}
 		}
 	}
