@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -13,6 +14,8 @@ import (
 	"github.com/RoaringBitmap/roaring/v2/roaring64"
 
 	"github.com/winnowdb/winnow/catalog/iceberg"
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 )
 
 // numbered writes a file whose columns are computed from i, which counts the rows from 0.
@@ -142,4 +145,25 @@ func TestWrongTotalIsAWarning(t *testing.T) {
 			t.Errorf("warnings: %s", warned)
 		}
 	}
+}
+
+func TestEqualityDeletesWithoutRows(t *testing.T) {
+	l := newLake(t)
+	keys := byName(l.file("t/data/keys", "'n1' name"))
+	keys.Rows = 0
+	l.Commit(keys)
+	l.says("select count(*) from 's3://b/t'", "does not have the 0 rows")
+}
+
+func TestAutoOffloadsWhatManifestsRefuse(t *testing.T) {
+	l := newLake(t)
+	l.publish(l.Commit(iceberg.File{Path: "s3://b/t/data/a.avro", Format: "AVRO"}))
+	trino := httptest.NewServer(http.NotFoundHandler())
+	defer trino.Close()
+	cfg := enginetest.Config(t.TempDir())
+	cfg.Metastore, cfg.Trino.URL = l.glue.URI(), "http://ann@"+trino.Listener.Addr().String()+"/hive"
+	l.conn = enginetest.ConnectTo(t, enginetest.Open(t, cfg, instance.Cluster{}))
+	l.returns("set winnow.engine=auto", "")
+	l.says("select id from hive.default.t", "in Avro, which winnow does not read, but ")
+	l.returns("select id from hive.default.t where id > 9", "11")
 }

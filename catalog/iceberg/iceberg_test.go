@@ -363,3 +363,31 @@ func TestOneBytePastTheLimit(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestCutListOrWrongTotals(t *testing.T) {
+	for _, c := range []struct {
+		summary Record
+		isCut   bool
+	}{
+		{Record{"operation": "append", "added-data-files": "1"}, false},
+		{Record{"operation": "append", "added-data-files": "2"}, true},
+		{Record{"operation": "overwrite", "added-data-files": "2"}, false},
+		{Record{"operation": "overwrite", "added-data-files": "2", "deleted-data-files": "1"}, false},
+		{Record{"operation": "overwrite", "added-data-files": "3", "deleted-data-files": "1"}, true},
+		{Record{"operation": "overwrite", "added-data-files": "1", "added-delete-files": "1"}, true},
+	} {
+		w := onDisk(t)
+		w.Commit(File{Path: "a"}, File{Path: "b"})
+		c.summary["total-data-files"] = "4"
+		w.Change = Record{"snapshots": []Record{
+			{"snapshot-id": 1, "manifest-list": w.Root + "/metadata/list1.avro"},
+			{"snapshot-id": 2, "manifest-list": w.Root + "/metadata/list2.avro", "parent-snapshot-id": 1, "summary": c.summary},
+		}}
+		w.Commit(File{Path: "c"})
+		got, err := w.planned()
+		failed, warned := diag.KindOf(err) == diag.BadFile, strings.HasPrefix(got, "a b c either")
+		if failed != c.isCut || warned == c.isCut {
+			t.Errorf("%v: %q, %v", c.summary, got, err)
+		}
+	}
+}

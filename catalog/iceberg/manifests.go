@@ -184,7 +184,7 @@ func (m *Metadata) parseManifestList(data []byte, memory, kept *budget.Budget) (
 		next := &manifest{}
 		switch err := r.Decode(next); {
 		case errors.Is(err, io.EOF):
-			return list, m.snapshot.checkComplete(list)
+			return list, nil
 		case err != nil:
 			return nil, err
 		case next.Path == "" || next.Content != dataContent && next.Content != positionDeletes:
@@ -204,24 +204,6 @@ func (m *Metadata) findSpec(of *manifest) error {
 		return fmt.Errorf("the table has no partition spec %d", of.Spec)
 	}
 	return nil
-}
-
-// doubt is the error for a file that has been parsed, but may be incomplete.
-type doubt struct{ error }
-
-// checkComplete looks for a manifest list that was cut between two blocks, which is still a valid Avro file. Only the
-// totals of the summary can show that, and some writers get those wrong.
-func (s *snapshot) checkComplete(list []*manifest) error {
-	listed := countFiles(list)
-	err := checkCount(listed, int(s.Summary.DataFiles+s.Summary.DeleteFiles))
-	mayBeEmpty := s.Summary.Operation == "delete" || s.Summary.Operation == "overwrite"
-	switch {
-	case listed < 0 || err == nil:
-		return nil
-	case len(list) == 0 && !mayBeEmpty:
-		return err
-	}
-	return doubt{err}
 }
 
 func checkCount(listed, expected int) error {

@@ -34,7 +34,6 @@ type Metadata struct {
 	fields      []*field
 	byID        fieldsByID   // of the current schema
 	schemas     []schemaJSON // oldest first
-	avroDeletes bool         // writers are told to use that format
 	specs       map[int32]spec
 	defaultSpec int32
 	nameMapping []*winnowpb.MappedName
@@ -67,22 +66,27 @@ type metadataFile struct {
 	Properties struct {
 		NameMapping   string `json:"schema.name-mapping.default"`
 		EncryptionKey string `json:"encryption.key-id"`
-		Format        string `json:"write.format.default"`
-		DeleteFormat  string `json:"write.delete.format.default"`
 	} `json:"properties"`
 }
 
 type snapshot struct {
 	ID           int64    `json:"snapshot-id"`
+	Parent       int64    `json:"parent-snapshot-id"`
 	ManifestList string   `json:"manifest-list"`
 	Manifests    []string `json:"manifests"` // of version 1, instead of a list
 	Key          string   `json:"key-id"`    // that encrypts the list
 	Summary      struct {
-		Operation       any   `json:"operation"`
-		DataFiles       total `json:"total-data-files"`
-		DeleteFiles     total `json:"total-delete-files"`
-		EqualityDeletes total `json:"total-equality-deletes"`
+		Operation   any   `json:"operation"`
+		DataFiles   total `json:"total-data-files"`
+		DeleteFiles total `json:"total-delete-files"`
+
+		AddedData      total `json:"added-data-files"`
+		AddedDeletes   total `json:"added-delete-files"`
+		RemovedData    total `json:"deleted-data-files"`
+		RemovedDeletes total `json:"removed-delete-files"`
 	} `json:"summary"`
+
+	parentList string // the manifest list of Parent; "": not known
 }
 
 // total is a count in the summary of a snapshot. Summaries are optional, so it is 0 unless it is a number.
@@ -138,7 +142,6 @@ func parseMetadata(data []byte, memory *budget.Budget) (*Metadata, error) {
 	}
 	m := &Metadata{uuid: f.UUID, location: f.Location, defaultSpec: f.DefaultSpec, byID: fieldsByID{}}
 	m.schemas = slices.SortedFunc(slices.Values(f.Schemas), func(a, b schemaJSON) int { return cmp.Compare(a.ID, b.ID) })
-	m.avroDeletes = strings.EqualFold(cmp.Or(f.Properties.DeleteFormat, f.Properties.Format), "avro")
 	if m.fields, err = f.currentFields(m.byID); err != nil {
 		return nil, err
 	}
@@ -201,6 +204,11 @@ func (f *metadataFile) currentSnapshot() (*snapshot, error) {
 	}
 	if current.Key != "" {
 		return nil, unsupported("encryption")
+	}
+	for _, s := range f.Snapshots {
+		if s.ID == current.Parent {
+			current.parentList = s.ManifestList
+		}
 	}
 	return &current, nil
 }

@@ -37,6 +37,9 @@ type feature string
 
 func (f feature) Error() string { return string(f) }
 
+// Unwrap lets the choice of an engine recognize the error.
+func (feature) Unwrap() error { return errors.ErrUnsupported }
+
 func unsupported(format string, args ...any) error { return feature(fmt.Sprintf(format, args...)) }
 
 // plain returns a location as the stores name it.
@@ -118,7 +121,7 @@ func (s Storage) explain(err error, what, path string) error {
 	var missing feature
 	switch {
 	case errors.As(err, &missing):
-		return diag.Errorf(diag.Unsupported, "the Iceberg table %s has %s, which winnow does not read", s.Table, missing).
+		return diag.Errorf(diag.Unsupported, "the Iceberg table %s has %w, which winnow does not read", s.Table, missing).
 			WithHint("offload the query to an engine that reads it: set winnow.engine=athena, trino or spark")
 	case err == nil || errors.As(err, &doubt{}) || diag.KindOf(err) != diag.Internal:
 		return err

@@ -32,18 +32,7 @@ type version struct {
 }
 
 // Version returns the current snapshot of m, whose manifests are read from s when a scan needs them.
-func (m *Metadata) Version(ctx context.Context, s Storage) (catalog.Version, error) {
-	v := &version{m, s}
-	if m.snapshot == nil || m.snapshot.Summary.EqualityDeletes <= 0 || !m.avroDeletes {
-		return v, nil
-	}
-	// The refusal must come before planning, so that another engine can be chosen.
-	all, _, err := v.manifests(ctx)
-	if err == nil {
-		_, err = v.deletes(ctx, all)
-	}
-	return v, err
-}
+func (m *Metadata) Version(s Storage) catalog.Version { return &version{m, s} }
 
 // Format implements catalog.Version.
 func (*version) Format() string { return "Iceberg" }
@@ -155,8 +144,10 @@ func (v *version) manifests(ctx context.Context) (list []*manifest, warnings war
 	}
 	f := file{what: "manifest list", location: v.snapshot.ManifestList, edition: v.editionOf(v.snapshot.ID)}
 	err = v.storage.parse(ctx, f, func(data []byte, memory *budget.Budget) (err error) {
-		list, err = v.parseManifestList(data, memory, budget.FromContext(ctx))
-		return err
+		if list, err = v.parseManifestList(data, memory, budget.FromContext(ctx)); err != nil {
+			return err
+		}
+		return v.checkComplete(ctx, list)
 	})
 	if errors.As(err, &doubt{}) {
 		w := warning.DamagedFile.Newf("either the manifest list %s is cut off, or the summary of its snapshot is wrong: %v",

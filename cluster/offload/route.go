@@ -137,12 +137,22 @@ func (e *Engines) auto(ctx context.Context, q *Query) (*Route, error) {
 	return &Route{Why: why}, nil
 }
 
+// IsForeign reports whether planning failed on a table that only other engines read. The metadata that lists its files
+// can show that after binding.
+func IsForeign(err error) bool {
+	return diag.KindOf(err) == diag.Unsupported && errors.Is(err, errors.ErrUnsupported)
+}
+
 // wantsOffload reports whether the Auto setting should try to offload q, and gives the reason for the decision.
 func (q *Query) wantsOffload() (why string, is bool, err error) {
 	if q.Foreign != nil {
 		return reason(q.Foreign), true, nil
 	}
 	n, err := q.Bytes()
+	if IsForeign(err) {
+		q.Foreign = err
+		return reason(err), true, nil
+	}
 	if n <= q.MaxLocalBytes {
 		return fmt.Sprintf("it reads %d bytes, not more than the %d of winnow.engine.auto.bytes", n, q.MaxLocalBytes), false, err
 	}

@@ -57,8 +57,8 @@ func (p *Pins) Pin(
 	if out.Props[tableformat.MetadataProperty] != "" {
 		out.Props[tableformat.MetadataProperty] = m.Path
 	}
-	out.Version, err = m.Version(ctx, storage)
-	return out, err
+	out.Version = m.Version(storage)
+	return out, nil
 }
 
 func (p *Pins) metadata(ctx context.Context, t *catalog.Table, storage iceberg.Storage) (m *iceberg.Metadata, err error) {

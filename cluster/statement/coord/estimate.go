@@ -55,6 +55,9 @@ func (n *Conn) estimateScans(ctx context.Context, parsed ast.Statement, params [
 		return nil, err
 	}
 	p, err := s.Plan(ctx, bound, nil)
+	if s.OffloadsDespite(err) {
+		return nil, nil
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -25,6 +25,9 @@ func (s *Statement) AlwaysOffloads() bool {
 // RemoteOnly reports whether the binder has found a table that only another engine can read.
 func (s *Statement) RemoteOnly() bool { return s.remoteOnly != nil }
 
+// OffloadsDespite reports whether another engine may run a query whose planning failed with err.
+func (s *Statement) OffloadsDespite(err error) bool { return s.MayOffload() && offload.IsForeign(err) }
+
 // Offload sends n to another engine if the settings require it, and returns a query that reads the resulting rows. Otherwise it returns n, together with
 // n's plan if the decision required planning.
 func (s *Statement) Offload(ctx context.Context, n logical.Node) (logical.Node, *planner.Planned, error) {

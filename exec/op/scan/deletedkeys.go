@@ -53,7 +53,7 @@ func portionsOf(deletes *winnowpb.EqualityDeletes, bytes int64) (all []portion) 
 	left := int64(0)
 	for _, file := range deletes.Files {
 		width := rowBytes + columnBytes*int64(len(deletes.Columns)) + compression*(file.Size/max(1, file.Rows))
-		for done := int64(0); done < file.Rows; {
+		for done := int64(0); done < max(1, file.Rows); { // only opening a file shows that it is empty
 			if left < width {
 				all, left = append(all, portion{skip: done}), bytes
 			}
