@@ -167,11 +167,13 @@ func (s *Snapshot) Attached(database string) bool {
 	return false
 }
 
-// List reads the table names of all databases; see Tables.List. A database in an attached catalog is treated as empty if the metastore denies access to
-// it.
+// List reads the table names of the warehouse's own databases; see Tables.List.
 func (s *Snapshot) List() error {
 	for _, db := range s.Databases {
-		if err := db.Tables.List(); err != nil && (db.Catalog == "" || diag.KindOf(err) != diag.Denied) {
+		if db.Catalog != "" {
+			continue
+		}
+		if err := db.Tables.List(); err != nil {
 			return err
 		}
 	}

@@ -47,6 +47,9 @@ type Database struct {
 	Macros   map[string]*Macro
 	Owner    string  `json:",omitempty"` // the creator, if authentication was on; "": the administrators
 	Grants   []Grant `json:",omitempty"`
+
+	// Throttled, which may be nil, returns an error while a call for its tables has been throttled for some time.
+	Throttled func() error `json:"-"`
 }
 
 // Kind is the kind of a Table.
@@ -93,6 +96,8 @@ type Table struct {
 	OthersManage bool `json:"-"`
 	// LakeFormation is set if AWS Lake Formation manages the access to the table's location.
 	LakeFormation bool `json:"-"`
+	// LacksColumns is set if only the table's own metadata has all of its columns.
+	LacksColumns bool `json:"-"`
 
 	// Version is set in the copy that a statement reads, if the table's own metadata lists its files.
 	Version Version `json:"-"`
@@ -104,6 +109,8 @@ type Table struct {
 
 	// AskedPaths restricts $path for the same query as Asked. A listing may leave out the other paths.
 	AskedPaths Prefixes `json:"-"`
+	// AskedExisting is set if that query returns the partitions themselves, so that projected ones must have a folder.
+	AskedExisting bool `json:"-"`
 
 	Asked   []KeyCondition `json:"-"` // conditions of the query for which Source.Partitions is called; nil in definitions
 	ByPath  bool           `json:"-"` // it was inferred for one query, which names its location

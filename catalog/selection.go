@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -17,6 +18,8 @@ const (
 	maxLookups = 8
 	// listers is the number of databases that are read at a time, so that the waits for throttled ones overlap.
 	listers = 8
+	// throttleCheck is how often a listing that waits asks whether it is throttled.
+	throttleCheck = 250 * time.Millisecond
 )
 
 // Selection names the tables that a listing wants of a database.
@@ -80,9 +83,12 @@ func Select(ctx context.Context, wanted []Selection) (tables []*Table, lacks war
 // UnlistedColumns returns a warning for each of tables whose columns are unknown.
 func UnlistedColumns(tables []*Table) (lacks warning.List) {
 	for _, t := range tables {
-		if t.Damaged != nil && len(t.Columns) == 0 {
-			const text = "the columns of %s are not listed: %v"
-			lacks.Add(warning.NotListed.Newf(text, t.FullName(), t.Damaged).OnTable(t.FullName()))
+		const text = "columns of %s are not listed: %v"
+		switch name := t.FullName(); {
+		case t.Damaged != nil && len(t.Columns) == 0:
+			lacks.Add(warning.NotListed.Newf(text, name, t.Damaged).OnTable(name))
+		case t.LacksColumns:
+			lacks.Add(warning.NotListed.Newf(text, name, "only the table's own metadata has them").OnTable(name))
 		}
 	}
 	return lacks
@@ -100,13 +106,42 @@ func inParallel(readers []selectionReader, step func(*selectionReader)) {
 	var remote errgroup.Group
 	remote.SetLimit(listers)
 	for i := range readers {
-		if r := &readers[i]; r.Database.Catalog == "" {
+		r := &readers[i]
+		if r.Database.Catalog == "" || len(readers) == 1 { // a single database delays no others
 			step(r)
-		} else {
-			remote.Go(func() error { step(r); return nil })
+			continue
 		}
+		remote.Go(func() error {
+			next := *r // an abandoned step still changes it
+			if err := r.Database.UnlessThrottled(func() error { step(&next); return nil }); err != nil {
+				r.err = err
+			} else {
+				*r = next
+			}
+			return nil
+		})
 	}
 	remote.Wait() // each reader has its own error
+}
+
+// UnlessThrottled returns the result of read, or the error of db.Throttled if that comes first. read then goes on in
+// the background, and fills the cache if a retry succeeds.
+func (db *Database) UnlessThrottled(read func() error) error {
+	if db.Throttled == nil {
+		return read()
+	}
+	done := make(chan error, 1)
+	go func() { done <- read() }()
+	for {
+		select {
+		case err := <-done:
+			return err
+		case <-time.After(throttleCheck):
+			if err := db.Throttled(); err != nil {
+				return err
+			}
+		}
+	}
 }
 
 func (r *selectionReader) findNames(ctx context.Context) {

@@ -5,12 +5,16 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // Tables holds the tables and views of one database. It is immutable; a nil Tables is empty.
 type Tables struct {
 	stored  Stored            // the tables before the changes; nil: none
 	changed map[string]*Table // by lower-case name; nil: removed
+
+	index   sync.Once
+	samples []*Table // see ByRights
 }
 
 // Stored lazily reads the tables of one database from the catalog's storage. Names are in lower case.
@@ -64,6 +68,39 @@ func (t *Tables) Candidates() []string {
 		}
 		return s.Names()
 	})
+}
+
+// Matching returns those of Names that are wanted. It reads no other definitions.
+func (t *Tables) Matching(wanted func(name string) bool) (names []string) {
+	for _, name := range t.Candidates() {
+		if !wanted(name) {
+			continue
+		}
+		if _, mayHide := t.stored.(Filtered); !mayHide || t.Table(name) != nil {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// ByRights returns the tables that have grants, and one table of each owner. Without rules, a user who has a privilege
+// on any table has one on these.
+func (t *Tables) ByRights() []*Table {
+	if t == nil || t.List() != nil {
+		return nil
+	}
+	t.index.Do(func() {
+		owners := map[string]bool{}
+		for tab := range t.All() {
+			if tab.Claimed && !owners[tab.Owner] {
+				owners[tab.Owner] = true
+			} else if len(tab.Grants) == 0 && !tab.Temporary {
+				continue
+			}
+			t.samples = append(t.samples, tab)
+		}
+	})
+	return t.samples
 }
 
 func (t *Tables) names(of func(Stored) []string) []string {

@@ -113,7 +113,8 @@ func (tr *Tree) projectedIn(ctx context.Context, n Node) ([]Node, error) {
 	if !canList || aboveBuckets {
 		return children, nil
 	}
-	if len(children) == 1 {
+	mustExist := tr.t.AskedExisting && slices.ContainsFunc(children, func(c Node) bool { return c.Partition })
+	if len(children) == 1 && !mustExist {
 		return tr.onlyChild(ctx, store, n.Location, children)
 	}
 	entries, err := tr.list(ctx, n.Location, "")

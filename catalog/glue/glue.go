@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -39,12 +40,16 @@ const (
 	segments = 8
 	// stall is how long Glue may take to start responding.
 	stall = 30 * time.Second
+	// briefThrottling is how long a call may be throttled before Throttled reports it.
+	briefThrottling = 5 * time.Second
 )
 
 // Service is a client for an AWS Glue Data Catalog. It implements metastore.Service.
 type Service struct {
 	calls   *awsclient.Service
 	account *string // whose catalog it is; nil: that of the credentials
+
+	throttled sync.Map // the results of Throttled, by database
 }
 
 // New returns a client for the catalog at address, which is glue://REGION, or glue://ACCOUNT@REGION for another account's catalog. The region may be
@@ -104,6 +109,14 @@ func (s *Service) call(ctx context.Context, operation, subject string, again boo
 // invoke is like call, but decodes the response into out.
 func (s *Service) invoke(ctx context.Context, operation, subject string, again bool, in request, out any) error {
 	in.CatalogId = s.account
+	if operation == "GetTable" || operation == "GetTables" {
+		defer s.throttled.Delete(in.DatabaseName)
+		ctx = awsclient.OnThrottled(ctx, func(err error, elapsed time.Duration) {
+			if elapsed >= briefThrottling {
+				s.throttled.Store(in.DatabaseName, err)
+			}
+		})
+	}
 	err := s.calls.Call(ctx, operation, subject, again, in, out)
 	var d *diag.Error
 	if !errors.As(err, &d) {
@@ -124,6 +137,14 @@ func (s *Service) invoke(ctx context.Context, operation, subject string, again b
 		d.Kind = diag.Limit
 	}
 	return d
+}
+
+// Throttled implements metastore.Retrier.
+func (s *Service) Throttled(db string) error {
+	if err, ok := s.throttled.Load(db); ok {
+		return err.(error)
+	}
+	return nil
 }
 
 // list invokes a paginated operation and passes each page to add.

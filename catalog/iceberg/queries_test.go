@@ -95,6 +95,20 @@ func (l *lake) says(sql, want string) {
 	}
 }
 
+func TestColumnsThatTheCatalogLacksAreListed(t *testing.T) {
+	l := newLake(t)
+	for name, metadata := range map[string]string{"bare": l.Commit(l.row("t/data", 20)), "lost": "s3://b/u/metadata/v1.metadata.json"} {
+		l.glue.AddTable(&hmspb.Table{
+			DbName: "default", TableName: name, Sd: &hmspb.StorageDescriptor{SerdeInfo: &hmspb.SerDeInfo{}},
+			Parameters: map[string]string{"table_type": "ICEBERG", "metadata_location": metadata},
+		})
+	}
+	summary := l.returns("select table_name from information_schema.columns where column_name = 'id'", "bare")
+	if got := fmt.Sprint(summary.Stats.WarningList()); !strings.Contains(got, "lost are not listed") || strings.Contains(got, "bare") {
+		t.Errorf("warnings: %s", got)
+	}
+}
+
 func TestEveryStatementSeesTheLastCommit(t *testing.T) {
 	l := newLake(t)
 	l.returns("create table pasted (x int) location 's3://b/t' tblproperties ('table_type' = 'ICEBERG')", "")

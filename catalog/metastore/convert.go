@@ -147,6 +147,7 @@ func fromListed(out *catalog.Table, sd *hmspb.StorageDescriptor) {
 			out.Columns = append(out.Columns, column...)
 		}
 	}
+	out.LacksColumns = len(out.Columns) == 0 || len(out.Columns) < len(sd.Cols)
 }
 
 // fromStorage completes a table that its storage descriptor defines.

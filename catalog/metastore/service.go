@@ -54,3 +54,9 @@ type Selector interface {
 
 // isNone reports whether err means that the requested object does not exist in the metastore.
 func isNone(err error) bool { return errors.Is(err, ErrNone) }
+
+// Retrier is a Service that retries throttled calls for longer than a listing of many databases should wait.
+type Retrier interface {
+	// Throttled implements catalog.Database.Throttled.
+	Throttled(db string) error
+}

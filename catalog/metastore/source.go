@@ -178,6 +178,9 @@ func (s *Source) readDatabases(ctx context.Context) (map[string]*catalog.Databas
 	for _, db := range found {
 		if db != nil && db.Name != "" {
 			d := fromDatabase(s.prefix(), db)
+			if r, ok := s.service.(Retrier); ok {
+				d.Throttled = func() error { return r.Throttled(strings.ToLower(db.Name)) }
+			}
 			out[d.Name] = d
 		}
 	}

@@ -172,7 +172,11 @@ func (e *Env) showTables(st *ast.Show) (*Rows, error) {
 		return nil, err
 	}
 	if st.Kind != ast.ShowViews && st.Where == nil { // no definition is read
-		return e.named("tab_name", slices.Clone(db.Tables.Names()), st.Pattern)
+		matches, err := Pattern(st.Pattern)
+		if err != nil {
+			return nil, err
+		}
+		return e.named("tab_name", db.Tables.Matching(matches), nil)
 	}
 	var names []string
 	for t := range db.Tables.All() {

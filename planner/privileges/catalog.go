@@ -61,19 +61,21 @@ func (v *visible) Candidates() []string { return v.of.Candidates() }
 // asks this of every database, so it avoids calls to an attached catalog.
 func (r *Set) seesTableIn(db *catalog.Database) bool {
 	rule := r.firstRuleIn(db)
-	onlyByTable := rule == nil && !r.admin
 	if db.Catalog == "" {
-		return slices.ContainsFunc(db.Tables.Names(), func(name string) bool {
-			t := db.Tables.Table(name)
-			isClosed := t == nil || (onlyByTable && len(t.Grants) == 0 && t.Owner != r.user)
-			return !isClosed && r.to(t).shows()
-		})
+		shows := func(t *catalog.Table) bool { return t != nil && r.to(t).shows() }
+		if rule == nil && !r.admin {
+			return slices.ContainsFunc(db.Tables.ByRights(), shows)
+		}
+		return slices.ContainsFunc(db.Tables.Names(), func(name string) bool { return shows(db.Tables.Table(name)) })
 	}
 	sees := func(name string) bool { // its tables have neither grants nor owners
 		return r.to(&catalog.Table{Catalog: db.Catalog, Database: db.Name, Name: name}).shows()
 	}
 	if rule == nil || rule.table == nil { // all names are alike
 		return sees("")
+	}
+	if db.UnlessThrottled(db.Tables.List) != nil { // those whom the rules admit to it get the reason
+		return sees("") || (rule.schema != nil && rule.access().shows())
 	}
 	return slices.ContainsFunc(db.Tables.Names(), sees)
 }

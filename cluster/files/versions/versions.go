@@ -53,7 +53,7 @@ func (p *Pins) Pin(
 		warn(w)
 	}
 	out := t.Clone()
-	out.Columns, out.Partition = m.Columns, nil
+	out.Columns, out.Partition, out.LacksColumns = m.Columns, nil, false
 	if out.Props[tableformat.MetadataProperty] != "" {
 		out.Props[tableformat.MetadataProperty] = m.Path
 	}

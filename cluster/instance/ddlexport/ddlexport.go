@@ -43,6 +43,9 @@ func named(ctx context.Context, conn *coord.Conn, names []string) (snap *catalog
 	for _, name := range names {
 		name = strings.ToLower(name)
 		if db := snap.Databases[name]; db != nil {
+			if err := db.Tables.List(); err != nil {
+				return nil, nil, err
+			}
 			tables = slices.AppendSeq(tables, db.Tables.All())
 			continue
 		}
@@ -71,6 +74,10 @@ func Tables(ctx context.Context, conn *coord.Conn, target string, names []string
 	}
 	var errs []error
 	for _, t := range tables {
+		if t.Damaged != nil {
+			errs = append(errs, t.Damaged)
+			continue
+		}
 		text := ""
 		parts, err := partitionsOf(ctx, conn, t)
 		if err == nil {

@@ -13,6 +13,8 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/op/supplied"
 	"github.com/winnowdb/winnow/exec/values/vec"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
@@ -109,7 +111,8 @@ func (s *scan) tables(ctx context.Context) ([]listed, error) {
 	}
 	tables, lacks, err := catalog.Select(ctx, wanted)
 	s.warn(lacks)
-	if s.node.Table.Has("column_name") {
+	if err == nil && s.node.Table.Has("column_name") {
+		err = s.completeColumns(ctx, tables)
 		s.warn(catalog.UnlistedColumns(tables))
 	}
 	out := make([]listed, len(tables))
@@ -117,6 +120,26 @@ func (s *scan) tables(ctx context.Context) ([]listed, error) {
 		out[i] = listed{t, byName[t.Database]}
 	}
 	return out, err
+}
+
+// completeColumns replaces the tables that lack columns by what DESCRIBE shows. One that it refuses stays as it is.
+func (s *scan) completeColumns(ctx context.Context, tables []*catalog.Table) error {
+	for i, t := range tables {
+		if !t.LacksColumns {
+			continue
+		}
+		env, err := s.Host.Env(ctx)
+		if err != nil {
+			return err
+		}
+		current, err := env.Current(ast.QName{Parts: []ast.Ident{{Name: t.Database}, {Name: t.Name}}})
+		if err == nil {
+			tables[i] = current
+		} else if diag.KindOf(err) != diag.Denied {
+			return err
+		}
+	}
+	return nil
 }
 
 // passing returns the items that may pass the filters of s. known has, by column, the value for each item.

@@ -22,6 +22,7 @@ import (
 // openPartitions is the opener of "t$partitions": one row per partition and one column per partition key.
 func (s *scan) openPartitions(ctx context.Context, t *catalog.Table) (supplied.Batches, error) {
 	asked := *t
+	asked.AskedExisting = true
 	if t.Catalog != "" {
 		asked.Asked = s.wanted.Conditions
 	}

@@ -3,6 +3,7 @@ package systables_test
 import (
 	"context"
 	"fmt"
+	"io"
 	"iter"
 	"os"
 	"path/filepath"
@@ -15,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/metastore"
 	"github.com/winnowdb/winnow/catalog/metastore/metastoretest"
+	"github.com/winnowdb/winnow/cluster/instance/ddlexport"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/cluster/statement/coord/coordtest"
@@ -75,7 +77,27 @@ func (s *service) Tables(_ context.Context, db string, names []string) (all []*h
 	return all, s.call(db, "*")
 }
 
-func connect(t *testing.T, s *service, only bool, change ...func(*coord.Config)) *coord.Conn {
+// retrying is a service whose calls for the database b are throttled until end is closed.
+type retrying struct {
+	*service
+	end <-chan struct{}
+}
+
+func (r retrying) TableNames(ctx context.Context, db string) ([]string, error) {
+	if db == "b" {
+		<-r.end
+	}
+	return r.service.TableNames(ctx, db)
+}
+
+func (retrying) Throttled(db string) error {
+	if db == "b" {
+		return diag.Errorf(diag.Throttled, "refused")
+	}
+	return nil
+}
+
+func connect(t *testing.T, s metastore.Service, only bool, change ...func(*coord.Config)) *coord.Conn {
 	c, _ := coordtest.New(t, append(change, func(cfg *coord.Config) {
 		cfg.MemoryBytes = 8 << 20
 		accept := func(*catalog.Table) error { return nil }
@@ -231,6 +253,46 @@ func TestPartitionsArePruned(t *testing.T) {
 		got, _ := run(t, conn, fmt.Sprintf(sql, "`t$partitions`"))
 		if listed := store.listed.Load(); got != want || listed > most || listed == 0 {
 			t.Errorf("%s: %s with %d listings, want %s with at most %d", sql, got, listed, want, most)
+		}
+	}
+}
+
+func TestProjectedPartitionsHaveFolders(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.Mkdir(filepath.Join(dir, "n=3"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	conn := enginetest.Connect(t, t.TempDir())
+	run(t, conn, "create external table t (a int) partitioned by (n int) location '"+dir+"' tblproperties "+
+		"('projection.enabled'='true', 'projection.n.type'='integer', 'projection.n.range'='1,99')")
+	for clause, want := range map[string]string{"where n = 3": "3", "where n = 4": "", "order by n desc limit 1": "3"} {
+		if got, _ := run(t, conn, "select n from `t$partitions` "+clause); got != want {
+			t.Errorf("%s: %q, want %q", clause, got, want)
+		}
+	}
+}
+
+func TestListingDoesNotWaitForRetries(t *testing.T) {
+	rules, err := privileges.ParseRules([]byte(`{"tables": [{"schema": "a|b|denied", "table": "t_3", "privileges": ["SELECT"]}]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, policy := retrying{&service{tables: 5}, t.Context().Done()}, &privileges.Policy{Rules: rules}
+	conn := connect(t, s, true, func(cfg *coord.Config) { cfg.Rights = func() *privileges.Policy { return policy } })
+	if rows, _ := run(t, conn, "show tables in a like 't_3'"); rows != "t_3" || slices.Contains(s.calls, "a.t_0") {
+		t.Errorf("one table: %s with the calls %s", rows, s.calls)
+	}
+	rows, warnings := run(t, conn, "select table_schema from information_schema.tables")
+	if rows != "a" || len(warnings) != 2 {
+		t.Errorf("%s with %v, want a and warnings for b and denied", rows, warnings)
+	}
+}
+
+func TestExportBesideRefusedDatabases(t *testing.T) {
+	conn := connect(t, &service{tables: 1}, true)
+	for other, want := range map[string]diag.Kind{"b": diag.KindOf(nil), "denied": diag.Denied, "denied.t_0": diag.Denied} {
+		if err := ddlexport.Tables(t.Context(), conn, "hive", []string{"a", other}, io.Discard); diag.KindOf(err) != want {
+			t.Errorf("%s: %v, want %q", other, err, want)
 		}
 	}
 }

@@ -117,6 +117,13 @@ func (s *Service) Region() string { return s.region }
 // server returns the name and endpoint of the service, for error messages.
 func (s *Service) server() string { return "AWS " + s.api.Name + " at " + s.endpoint }
 
+type throttledKey struct{}
+
+// OnThrottled returns a context with which Call reports each throttled attempt, and the time since the first.
+func OnThrottled(ctx context.Context, report func(err error, elapsed time.Duration)) context.Context {
+	return context.WithValue(ctx, throttledKey{}, report)
+}
+
 // Call invokes an API operation with the request given by in, and stores the response in out, which may be nil. It retries until the call succeeds, the
 // server rejects it, or the time for retries runs out. Errors are worded for users; subject tells them what the call is about. Use Code to get the
 // server's error code from a returned error.
@@ -150,6 +157,9 @@ func (s *Service) Call(ctx context.Context, operation, subject string, idempoten
 		if !renewed && s.creds.Renew(ctx, creds, f.Err) {
 			f.Class, renewed = Renewed, true
 			return f
+		}
+		if report, ok := ctx.Value(throttledKey{}).(func(error, time.Duration)); ok && f.Class == Throttled {
+			report(Explain(f, subject, s.server()), exec.ElapsedTime())
 		}
 		lost = f.Class == Broken && !idempotent
 		f.Stop = lost || f.Class == Moved || s.retry.Enough(exec, f) || call.GivesUp()
