@@ -169,7 +169,8 @@ func (b *binder) databaseOf(name ast.QName) string {
 // lookup returns the table or view called name.
 func (b *binder) lookup(name ast.QName) (*catalog.Table, error) {
 	if len(name.Parts) > 2 {
-		return nil, diag.At(name.Span(), diag.Unknown, "the name %q has too many parts: write table or database.table", name)
+		return nil, diag.At(name.Span(), diag.Unknown, "the name %q has too many parts: write table or database.table", name).
+			WithReason(diag.NoCatalog)
 	}
 	db := b.databaseOf(name)
 	snap := b.env.Snapshot

@@ -33,8 +33,8 @@ func (b *binder) timestampLiteral(e *ast.Literal) (expr.Expr, error) {
 	}
 	x, err := timeLiteral(e, t, b.env.Session)
 	if err == nil && isSkippedTime(x, e.Text) {
-		return nil, diag.At(e.Span(), diag.Syntax, "%q is not a valid timestamp: the clocks of its zone skip that time", e.Text).
-			WithHint("write an offset such as +01:00, or CAST the string to move the time forward")
+		b.warn(warning.SuspiciousSQL.New("a timestamp was moved forward, because the clocks of its zone skip that time: " +
+			"to choose the instant, write an offset such as +01:00"))
 	}
 	return x, err
 }

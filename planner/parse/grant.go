@@ -139,8 +139,10 @@ func (p *parser) showRights(start int) ast.Statement {
 	switch {
 	case p.accept("roles"):
 		s.Kind = ast.ShowRoles
+		p.inCatalog() // a role applies in all of them
 	case p.accept("current", "roles"):
 		s.Kind = ast.ShowCurrentRoles
+		p.inCatalog()
 	case p.accept("principals"):
 		s.Kind, s.Role = ast.ShowPrincipals, p.ident("a role")
 	case p.accept("role", "grant"):

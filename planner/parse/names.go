@@ -137,7 +137,8 @@ func (p *parser) databaseName() ast.Ident {
 }
 
 func (p *parser) noCatalog(name string, at diag.Span) {
-	err := p.failAt(at, diag.Unknown, "no catalog %q", name).WithHint("leave it out: the only catalog is winnow")
+	err := p.failAt(at, diag.Unknown, "no catalog %q", name).WithReason(diag.NoCatalog).
+		WithHint("leave it out: the only catalog is winnow")
 	if p.d.Catalog != "" {
 		err.Hint = "the catalogs are winnow and " + p.d.Catalog
 	}

@@ -10,6 +10,7 @@ type Reason string
 const (
 	NoTable      Reason = "NO_TABLE"
 	NoDatabase   Reason = "NO_DATABASE"
+	NoCatalog    Reason = "NO_CATALOG"
 	NoFunction   Reason = "NO_FUNCTION"
 	RunTime      Reason = "RUN_TIME"      // the statement ran for longer than it may
 	TooLarge     Reason = "TOO_LARGE"     // the query needs more memory or disk than it may use

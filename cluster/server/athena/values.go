@@ -120,7 +120,7 @@ func appendScalar(dst []byte, a arrow.Array, i, digits int) []byte {
 		return systables.TrinoFraction(datatype.AppendText(dst, a, i), len(dst), 3, 3)
 	case *datatype.TimestampType, *datatype.TimestampTZType, *datatype.TimestampLTZType, *datatype.TimeType, *datatype.TimeTZType:
 		if n, declared := datatype.Digits(t); declared {
-			digits = max(n, 3)
+			digits = max(n, 3) // PyAthena cannot parse a time without a fraction
 		}
 		return systables.TrinoFraction(datatype.AppendText(dst, a, i), len(dst), digits, digits)
 	}

@@ -221,7 +221,8 @@ func (s *Server) post(w http.ResponseWriter, r *http.Request) {
 	}
 	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxStatementBytes))
 	if err != nil {
-		http.Error(w, err.Error(), http.StatusRequestEntityTooLarge)
+		message := fmt.Sprintf("%v: a statement can have up to %d bytes", err, maxStatementBytes)
+		http.Error(w, message, http.StatusRequestEntityTooLarge)
 		return
 	}
 	q := &query{id: s.coord.Tracker.NewID(), started: s.now(), lastRequest: s.now(), session: ses, pages: make(chan page, 2)}
@@ -382,9 +383,9 @@ func (q *query) run(c *coord.Coordinator, sql string) {
 	if len(res.Schema.Fields()) == 0 {
 		p.update, p.done, p.summary = a.updateType(), true, res.Summary()
 		if a.countsRows() {
-			p.changed = &p.summary.Changed
+			p.changed = new(res.Written.Rows)
 		}
-		p.columns, p.rows = []column{style.column("rows", datatype.BigInt)}, fmt.Appendf(nil, "[%d],", p.summary.Changed)
+		p.columns, p.rows = []column{style.column("rows", datatype.BigInt)}, fmt.Appendf(nil, "[%d],", res.Written.Rows)
 		if sessions.Handles(a.statement) {
 			p.columns, p.rows = []column{style.column("result", datatype.Bool)}, []byte("[true],")
 		}

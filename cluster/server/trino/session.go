@@ -117,7 +117,7 @@ func keyOf(name string) string {
 func (s *session) connect(ctx context.Context, c *coord.Coordinator) (n *coord.Conn, base map[string]string) {
 	n = c.Connect(s.user)
 	n.SetClient(s.source)
-	n.SetForTrino()
+	n.SetForTrino(s.catalog)
 	n.Session.SetScope(sessions.OwnVariables)
 	n.Session.Option(settings.Dialect.Key, "athena")
 	n.Session.Option(settings.DecimalLiterals.Key, settings.AsDecimal)

@@ -68,10 +68,11 @@ func warnOfLostState(conn *coord.Conn, st ast.Statement) {
 	}
 }
 
-// countsRows reports whether the response has the number of rows that the statement has written or deleted.
+// countsRows reports whether the response has the number of rows that the statement has written. DELETE and LOAD
+// move files without counting their rows.
 func (a submitted) countsRows() bool {
 	switch st := a.statement.(type) {
-	case *ast.Insert, *ast.MultiInsert, *ast.Delete, *ast.Load, *ast.Unload, *ast.Analyze:
+	case *ast.Insert, *ast.MultiInsert, *ast.Unload:
 		return true
 	case *ast.CreateTable:
 		return st.As != nil

@@ -15,6 +15,7 @@ func TestShapesOfResults(t *testing.T) {
 	}{
 		{eventsTable, "rows", true},
 		{"create view v as select 1 as n", "rows", false},
+		{"delete from events", "rows", false},
 		{"show create table events", "Create Table", false},
 		{"show create view v", "Create View", false},
 		{"show create schema default", "Create Schema", false},
@@ -25,6 +26,15 @@ func TestShapesOfResults(t *testing.T) {
 		hasOneRow := a.Data != nil && !strings.Contains(string(a.Data), "],[")
 		if !hasOneRow || a.Columns[0].Name != tt.column || (a.UpdateCount != nil) != tt.counts {
 			t.Errorf("%s: %+v %s", tt.sql, a.response, a.Data)
+		}
+	}
+}
+
+func TestUnknownCatalog(t *testing.T) {
+	url := serve(t)
+	for _, sql := range []string{"select * from a.b.c", "use a.b", "show schemas from a", "drop table a.b.c"} {
+		if a, _ := firstPage(t, url, sql, nil); a.Error == nil || a.Error.Name != "CATALOG_NOT_FOUND" {
+			t.Errorf("%s: %+v", sql, a.Error)
 		}
 	}
 }

@@ -21,6 +21,7 @@ type Conn struct {
 	origin   tracker.Origin // of the next statement
 	changed  bool
 	forTrino bool
+	catalog  string // as a client of Trino names it
 }
 
 // Connect opens a connection for user in the default database.
@@ -41,7 +42,8 @@ func (c *Coordinator) Connect(user string) *Conn {
 func (n *Conn) SetClient(name string) { n.origin.Client = name }
 
 // SetForTrino gives DESCRIBE, SHOW COLUMNS and the lists of databases the rows that they have in Trino.
-func (n *Conn) SetForTrino() { n.forTrino = true }
+// catalog is the one that the client has connected to.
+func (n *Conn) SetForTrino(catalog string) { n.forTrino, n.catalog = true, catalog }
 
 // SetNextID sets the ID of the next statement. The ID must be unique, as those of Tracker.NewID are. Front ends use this to send the ID to the
 // client before the statement runs.

@@ -82,7 +82,8 @@ func (s *statement) checker() *access.Checker {
 func (s *statement) systemTables() systables.Reader {
 	c := s.conn.coord
 	return systables.Reader{
-		Host: s, ForTrino: s.conn.forTrino, Session: s.conn.Session, Values: s.Session, Source: s.Source, Tracker: c.Tracker, Policy: c.cfg.Rights,
+		Host: s, ForTrino: s.conn.forTrino, Catalog: s.conn.catalog,
+		Session: s.conn.Session, Values: s.Session, Source: s.Source, Tracker: c.Tracker, Policy: c.cfg.Rights,
 		Schedules: c.cfg.Schedules, Machine: c.cfg.Machine, Members: c.cfg.Members, Remote: c.cfg.Remote, Memory: c.cfg.Memory,
 	}
 }

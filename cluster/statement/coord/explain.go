@@ -86,8 +86,8 @@ func explainSchema(mode ast.ExplainMode) *arrow.Schema {
 	return execution.LinesSchema("explain")
 }
 
-// validate checks the names and types of the queries in st, and the targets of INSERT. As in Trino, other statements
-// only need to parse.
+// validate checks the names and types of the queries in st, and the targets of INSERT and DELETE. As in Trino, other
+// statements only need to parse.
 func (s *statement) validate(ctx context.Context, st ast.Statement) error {
 	env, err := s.bindEnv(ctx)
 	if err != nil {
@@ -100,6 +100,10 @@ func (s *statement) validate(ctx context.Context, st ast.Statement) error {
 		switch n := n.(type) {
 		case *ast.Insert, *ast.MultiInsert:
 			_, err = commands.Targets(env, n.(ast.Statement))
+		case *ast.Delete:
+			err = s.validateDelete(ctx, n)
+		case *ast.Execute:
+			err = diag.At(n.Span(), diag.Unsupported, "EXECUTE cannot be validated").WithHint("validate the statement that it runs")
 		case *ast.Query:
 			_, err = bind.Query(env, n)
 		case *ast.Prepare, ast.Expr: // they cannot be bound by themselves
@@ -108,6 +112,22 @@ func (s *statement) validate(ctx context.Context, st ast.Statement) error {
 		}
 		return false
 	})
+	return err
+}
+
+func (s *statement) validateDelete(ctx context.Context, st *ast.Delete) error {
+	if err := s.checker().Check(ctx, st); err != nil { // within another statement it may not have been checked
+		return err
+	}
+	env, err := s.Env(ctx)
+	if err != nil {
+		return err
+	}
+	t, err := env.DataTable(st.Table)
+	if err != nil {
+		return err
+	}
+	_, _, err = env.Deleted(ctx, t, st)
 	return err
 }
 

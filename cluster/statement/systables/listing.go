@@ -74,7 +74,7 @@ func (s *scan) schemas() (all []schema) {
 		within, isSystem := strings.CutPrefix(name, systemCatalog+".")
 		switch {
 		case s.snap.Database(name) != nil:
-		case isSystem && slices.Contains(askedCatalogs, systemCatalog):
+		case isSystem && slices.Contains(askedCatalogs, systemCatalog), isSystem && s.meansSystem(s.snap, within):
 			all = append(all, schema{systemCatalog, within, s.builtin(name)})
 		case name == InformationSchema && listsItself, ofTable >= 0 && isAsked(name):
 			all = append(all, schema{catalogs[0], name, s.builtin(name)})

@@ -49,7 +49,8 @@ type Host interface {
 // Reader produces the rows of system tables, SHOW and DESCRIBE for one statement.
 type Reader struct {
 	Host      Host
-	ForTrino  bool // the client speaks Trino's protocol
+	ForTrino  bool   // the client speaks Trino's protocol
+	Catalog   string // that such a client has connected to
 	Session   *sessions.Session
 	Values    *funcs.Session // of the session when the statement began
 	Source    catalog.Warehouse
@@ -65,6 +66,9 @@ type Reader struct {
 // Table returns a scan of a system table, or nil if there is no such table. env is the environment of the calling binder.
 func (r Reader) Table(env *bind.Env, db, table string) (logical.Node, error) {
 	snap, who := env.Snapshot, env.Rights
+	if full := systemCatalog + "." + db; r.meansSystem(snap, db) && slices.Contains(builtinDatabases, full) {
+		db = full
+	}
 	if err := checkVisible(who, snap, db, table); err != nil {
 		return nil, err
 	}
@@ -85,6 +89,11 @@ func (r Reader) Table(env *bind.Env, db, table string) (logical.Node, error) {
 		}
 	}
 	return nil, nil
+}
+
+// meansSystem reports whether a schema that is named without a catalog is looked up in the catalog "system".
+func (r Reader) meansSystem(snap *catalog.Snapshot, schema string) bool {
+	return r.Catalog == systemCatalog && snap.Database(schema) == nil
 }
 
 // cutSuffix splits a name such as t$files at its last $.

@@ -87,6 +87,12 @@ var jdbcTypes = []jdbcType{
 }
 
 func jdbcTypeOf(t arrow.DataType) jdbcType {
+	switch t := t.(type) {
+	case *datatype.Varchar:
+		return jdbcType{t, 12, int32(t.N), false}
+	case *datatype.Char:
+		return jdbcType{t, 12, int32(t.N), false}
+	}
 	switch {
 	case datatype.IsDecimal(t):
 		return jdbcType{t, 3, t.(arrow.DecimalType).GetPrecision(), true}

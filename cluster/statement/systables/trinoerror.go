@@ -32,6 +32,7 @@ var trinoErrors = map[diag.Kind]TrinoError{
 var trinoReasons = map[diag.Reason]TrinoError{
 	diag.NoTable:    {"TABLE_NOT_FOUND", 46, "USER_ERROR"},
 	diag.NoDatabase: {"SCHEMA_NOT_FOUND", 45, "USER_ERROR"},
+	diag.NoCatalog:  {"CATALOG_NOT_FOUND", 44, "USER_ERROR"},
 	diag.NoFunction: {"FUNCTION_NOT_FOUND", 6, "USER_ERROR"},
 	diag.RunTime:    trinoErrors[diag.Timeout],
 
