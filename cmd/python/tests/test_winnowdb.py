@@ -6,6 +6,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import threading
 import unittest
 import warnings
 from collections.abc import Callable, Sized
@@ -78,6 +79,21 @@ class WinnowdbTest(unittest.TestCase):
                 self.assertEqual(len(read(self.connection, f"select x {rows}")), 200 * 200)
                 with self.assertRaisesRegex(Exception, "condition is not true"):
                     read(self.connection, f"select assert_true(x + y < 400) {rows}")
+
+    def test_ctrl_c_is_a_keyboard_interrupt(self) -> None:
+        tables = ", ".join(f"unnest(sequence(1, 9000)) t{x} ({x})" for x in "xyz")
+        self.addCleanup(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.default_int_handler))
+        running = "select id from sys.queries where state = 'running' and query like 'select max%'"
+
+        def press_ctrl_c() -> None:
+            with self.connection.adbc_clone() as other:
+                while not other.execute(running).fetchall():
+                    pass
+            os.kill(os.getpid(), signal.SIGINT)
+
+        threading.Thread(target=press_ctrl_c, daemon=True).start()
+        with self.assertRaises(KeyboardInterrupt):
+            self.connection.execute(f"select max(x + y + z) from {tables}").fetchall()
 
     def test_server(self) -> None:
         with self.assertRaisesRegex(winnowdb.Error, "password"):

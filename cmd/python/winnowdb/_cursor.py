@@ -1,15 +1,17 @@
 """ADBC's cursor, with winnow's warnings."""
 
+import contextlib
 import functools
 import inspect
 import json
+import threading
 import uuid
 import warnings
 from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar
 
 import pyarrow
-from adbc_driver_manager import dbapi
+from adbc_driver_manager import OperationalError, dbapi
 
 if TYPE_CHECKING:
     import polars
@@ -49,7 +51,8 @@ def _starts(method: Callable[Concatenate[Any, P], R]) -> Callable[Concatenate[An
     @functools.wraps(method)
     def start(cursor: "Cursor", /, *args: P.args, **kwargs: P.kwargs) -> R:
         cursor._begin()
-        result = method(cursor, *args, **kwargs)
+        with cursor._interruptible():
+            result = method(cursor, *args, **kwargs)
         if not cursor.description:  # a write has ended, and nobody will fetch its result
             cursor._report()
         return result
@@ -60,7 +63,8 @@ def _starts(method: Callable[Concatenate[Any, P], R]) -> Callable[Concatenate[An
 def _reads_all(method: Callable[[Any], R]) -> Callable[[Any], R]:
     @functools.wraps(method)
     def read(cursor: "Cursor") -> R:
-        result = method(cursor)
+        with cursor._interruptible():
+            result = method(cursor)
         cursor._report()
         return result
 
@@ -83,6 +87,7 @@ class Cursor(dbapi.Cursor):
     _label = ""  # names the current statement to the server
     _owes_report = False  # rows were handed out after the last report
     _reported: frozenset[str] = frozenset()  # codes
+    _cancelled = False  # by the program
 
     execute = _starts(dbapi.Cursor.execute)
     executemany = _starts(dbapi.Cursor.executemany)
@@ -95,13 +100,18 @@ class Cursor(dbapi.Cursor):
 
     def fetchone(self) -> tuple[Any, ...] | None:
         is_first = self.rownumber == 0
-        row = super().fetchone()
+        try:  # cheaper for each row than a context manager
+            row = super().fetchone()
+        except OperationalError:
+            with self._interruptible():
+                raise
         self._fetched(is_first or row is None)
         return row
 
     def fetchmany(self, size: int | None = None) -> list[tuple[Any, ...]]:
         is_first = self.rownumber == 0
-        rows = super().fetchmany(size)
+        with self._interruptible():
+            rows = super().fetchmany(size)
         self._fetched(is_first or len(rows) < (size or self.arraysize))
         return rows
 
@@ -124,14 +134,30 @@ class Cursor(dbapi.Cursor):
 
         return polars.DataFrame(self.fetch_arrow())
 
+    def adbc_cancel(self) -> None:
+        self._cancelled = True
+        super().adbc_cancel()
+
     def close(self) -> None:
         try:
             self._end()
         finally:
             super().close()
 
+    @contextlib.contextmanager
+    def _interruptible(self) -> Iterator[None]:
+        """ADBC turns Ctrl-C into an ordinary error, after which a loop that catches errors would go on."""
+        try:
+            yield
+        except OperationalError as error:
+            by_driver = str(error).startswith("CANCELLED: [FlightSQL] context canceled")
+            if by_driver and not self._cancelled and threading.current_thread() is threading.main_thread():
+                raise KeyboardInterrupt from None
+            raise
+
     def _begin(self) -> None:
         self._end()
+        self._cancelled = False
         self._label, self._reported = uuid.uuid4().hex, frozenset()
         self.adbc_statement.set_options(**{LABEL: ""})  # the driver would add a second header
         self.adbc_statement.set_options(**{LABEL: self._label})
