@@ -12,17 +12,13 @@ type ParamUse string
 
 // The uses of a parameter. Any other is "".
 const (
-	Inserted  ParamUse = "inserted"
-	Compared  ParamUse = "compared"
-	Threshold ParamUse = "threshold" // compared with a count or a sum
-	Computed  ParamUse = "computed"  // an operand of arithmetic
-	Chosen    ParamUse = "chosen"    // the expression adapts to its type, as CASE and coalesce do
+	Inserted ParamUse = "inserted"
+	Compared ParamUse = "compared"
+	Counted  ParamUse = "counted"  // compared with a count
+	Factor   ParamUse = "factor"   // or a divisor
+	Computed ParamUse = "computed" // another operand of arithmetic
+	Guessed  ParamUse = "guessed"  // it has the type of a sample; see WithSamples
 )
-
-var arithmetic = []ast.Op{ast.OpAdd, ast.OpSub, ast.OpMul, ast.OpDivide, ast.OpMod, ast.OpDiv}
-
-// adapting lists the functions besides passThrough that convert their arguments to a common type.
-var adapting = []string{"if", "nvl2", "array", "map", "mod", "pmod", "width_bucket"}
 
 // ParamUses returns the use of each parameter of st.
 func ParamUses(st ast.Statement) []ParamUse {
@@ -45,8 +41,8 @@ func (u paramUses) note(use ParamUse, operands ...ast.Expr) {
 
 func (u paramUses) visit(n ast.Node) bool {
 	if e, ok := n.(ast.Expr); ok {
-		if operands := comparedIn(e); slices.ContainsFunc(operands, isTotal) {
-			u.note(Threshold, operands...)
+		if operands := comparedIn(e); slices.ContainsFunc(operands, isCount) {
+			u.note(Counted, operands...)
 		} else {
 			u.note(Compared, operands...)
 		}
@@ -56,28 +52,25 @@ func (u paramUses) visit(n ast.Node) bool {
 		if values, ok := n.Query.Body.(*ast.Values); ok && n.Target.Partition == nil {
 			u.note(Inserted, slices.Concat(values.Rows...)...)
 		}
-	case *ast.Unary:
-		if n.Op == ast.OpNeg {
-			u.note(Computed, n.X)
-		}
-	case *ast.Binary:
-		if slices.Contains(arithmetic, n.Op) {
-			u.note(Computed, n.L, n.R)
-		}
+	case *ast.Between:
+		u.note("", n.X) // it wants the type of one bound, and the other may be wider
 	case *ast.Case:
-		u.note(Chosen, n.Else)
-		for _, w := range n.Whens {
-			u.note(Chosen, w.Then)
-		}
-	case *ast.Call:
-		if name := n.Name.Name(); slices.Contains(passThrough, name) || slices.Contains(adapting, name) {
-			u.note(Chosen, n.Args...)
+		u.note("", n.Operand) // likewise
+	case *ast.Binary:
+		switch n.Op {
+		case ast.OpMul:
+			u.note(Factor, n.L, n.R)
+		case ast.OpDivide:
+			u.note(Computed, n.L)
+			u.note(Factor, n.R)
+		case ast.OpAdd, ast.OpSub, ast.OpMod, ast.OpDiv:
+			u.note(Computed, n.L, n.R)
 		}
 	}
 	return true
 }
 
-func isTotal(e ast.Expr) bool {
+func isCount(e ast.Expr) bool {
 	call, ok := e.(*ast.Call)
-	return ok && slices.Contains([]string{"count", "count_if", "sum"}, call.Name.Name())
+	return ok && slices.Contains([]string{"count", "count_if"}, call.Name.Name())
 }

@@ -50,8 +50,13 @@ func TestParameterTypes(t *testing.T) {
 		value, want   string
 	}{
 		{"select n * ? from t", "float64", nil, "0.15", "1.5"},
-		{"select id + ? from t", "float64", nil, "2", "9007199254740995"},
-		{"select id - ? from t", "float64", nil, "9007199254740993", "error: parameter 1 has too many digits"},
+		{"select id * ? from t", "float64", nil, "1", "9007199254740993"},
+		{"select n * ? from t", "float64", nil, "9007199254740993", "error: parameter 1 has too many digits"},
+		{"select id - ? from t", "int64", nil, `"9007199254740993"`, "0"},
+		{"select ? - 2", "int64", nil, `"9007199254740995"`, "9007199254740993"},
+		{"select coalesce(?, id) from t", "int64", nil, `"9007199254740995"`, "9007199254740995"},
+		{"select count(*) from t having count(*) < ?", "float64", nil, "9223372036854775807", "1"},
+		{"create table scaled as select n * ? as n from t", "utf8", nil, `"2"`, ""},
 		{"select n from t where n >= ?", "float64", nil, "10.5", ""},
 		{"select n from t where n < ?", "float64", nil, "9223372036854775807", "10"},
 		{"select n from t where n = ?", "float64", nil, "null", ""},
@@ -63,13 +68,13 @@ func TestParameterTypes(t *testing.T) {
 		{"select approx_percentile(n, ?) from t", "float64", nil, "0.99", "10"},
 		{"select typeof(n * ?) from t", "null", datatype.Double, "2", "double"},
 		{"select array_contains(?, n) from t", "utf8", list, "[10]", "true"},
-		{"select array_contains(array(n), ?) from t", "int64", datatype.BigInt, "10", "true"},
+		{"select array_contains(array(n), ?) from t", "null", datatype.BigInt, "10", "true"},
 		{"select n from t where n = ?", "null", datatype.String, `"10"`, "10"},
 		{"select n from t where n = ?", "null", datatype.String, `"x"`, "error: parameter 1 must be a number"},
 		{"select n from t where ts > ?", "timestamp[us]", datatype.String, `"2024-03-10T11:00:00Z"`, "10"},
 		{"select n from t where ts > ?", "timestamp[us]", datatype.BigInt, "1", "error: parameter 1 is bigint"},
-		{"select n from t limit ?", "int64", datatype.String, `"x"`, "error: parameter 1 is string"},
-		{"insert into t (n) values (?)", "int64", list, "[1]", "error: parameter 1 must be a number"},
+		{"select n from t limit ?", "null", datatype.String, `"x"`, "error: parameter 1 is string"},
+		{"insert into t (n) values (?)", "null", list, "[1]", "error: parameter 1 must be a number"},
 	} {
 		c := java
 		if tt.sent != nil {

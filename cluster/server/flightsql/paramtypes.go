@@ -75,14 +75,15 @@ func (d driver) declareAll(p coord.Prepared) (*arrow.Schema, []parameter) {
 func (d driver) declare(t arrow.DataType, use bind.ParamUse) (arrow.DataType, parameter) {
 	declared := d.widest(t)
 	p := parameter{Type: declared.ID(), Use: use}
+	isExact := p.Type == arrow.INT64 || p.Type == arrow.DECIMAL128
 	switch {
-	case d == arrowGo || !takesAnyNumber(t, use):
-		return declared, p
-	case d == adbc:
+	case isExact && d == adbc:
 		return arrow.Null, p
+	case isExact && d == jdbc && fitsDouble(t, use):
+		p.AsDouble = true
+		return datatype.Double, p
 	}
-	p.AsDouble = true
-	return datatype.Double, p
+	return declared, p
 }
 
 // widest returns the Arrow type that holds the most values like those of t.
@@ -101,17 +102,16 @@ func (d driver) widest(t arrow.DataType) arrow.DataType {
 	return stdarrow.Type(t)
 }
 
-// takesAnyNumber reports whether a parameter may have a fraction that t lacks. A value that must match a bigint or a
-// long decimal keeps that type, because a double would lose its digits.
-func takesAnyNumber(t arrow.DataType, use bind.ParamUse) bool {
-	if t == nil {
-		return use == bind.Computed
-	}
+// fitsDouble reports whether a double has enough digits for a parameter that wants t, an integer or decimal type. No
+// type lets JDBC send both 0.5 and each long, so t stays where an id or a time in nanoseconds may be meant: ? - 3600.
+func fitsDouble(t arrow.DataType, use bind.ParamUse) bool {
 	if d, ok := t.(*arrow.Decimal128Type); ok {
-		return use == bind.Computed || use != "" && d.Precision <= doubleDigits
+		return use != "" && d.Precision <= doubleDigits
 	}
-	isKey := use == bind.Compared && t.ID() == arrow.INT64
-	return datatype.IsInteger(t) && !isKey && use != "" && use != bind.Inserted
+	if use == bind.Compared {
+		return t.ID() != arrow.INT64
+	}
+	return use == bind.Factor || use == bind.Counted || use == bind.Guessed
 }
 
 // receive checks the rows that a client has bound, and restores the numbers that it had to send as doubles.
@@ -137,7 +137,7 @@ func (ss *session) receive(rows arrow.Record, expected []parameter) (arrow.Recor
 // check refuses values that Hive's rules would turn into NULL, with a warning that drivers do not show.
 func (p parameter) check(position int, values arrow.Array) error {
 	want, reads := readerOf(p.Type)
-	if reads == nil || p.Use == "" || p.Use == bind.Chosen {
+	if reads == nil || p.Use == "" || p.Use == bind.Guessed {
 		return nil
 	}
 	t := values.DataType()
@@ -225,7 +225,7 @@ func (p parameter) restore(position int, doubles *array.Float64, doubleLiterals 
 // mayHaveLostDigits reports whether v, a double with many digits, may be a rounded value that changes the result.
 func (p parameter) mayHaveLostDigits(v float64) bool {
 	mayBeLong := doubleIntegers <= math.Abs(v) && math.Abs(v) <= math.MaxInt64
-	meetsShortValues := p.Use == bind.Compared || p.Use == bind.Inserted
+	meetsShortValues := p.Use == bind.Compared || p.Use == bind.Counted || p.Use == bind.Inserted
 	return !meetsShortValues && (mayBeLong || p.Type == arrow.DECIMAL128)
 }
 

@@ -65,7 +65,7 @@ func (n *Conn) prepare(ctx context.Context, text string, st ast.Statement, value
 		p = unplanned(st)
 		for i, sample := range samples {
 			if sample != nil {
-				p.Params[i], p.Uses[i] = sample.Type(), bind.Chosen
+				p.Params[i], p.Uses[i] = sample.Type(), bind.Guessed
 			}
 		}
 		return n.describe(ctx, text, st, samples, &p)
