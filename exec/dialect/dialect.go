@@ -99,8 +99,10 @@ func (d Dialect) IsAthena() bool { return d.Name == Athena.Name }
 
 // Definitions returns the dialect that is used to parse DDL statements when the session's dialect is d.
 func (d Dialect) Definitions() Dialect {
+	if d.DoubledQuotes { // for Hive's "quoteChar" = "\""; the parser takes such a string as a name where it needs one
+		d.QuotedNames, d.PlainTexts = false, false
+	}
 	if !d.IsAthena() {
-		d.PlainTexts = false // for delimiters such as '\t'
 		return d
 	}
 	h := Hive

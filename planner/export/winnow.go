@@ -96,6 +96,9 @@ func Dump(w Warehouse, only []*catalog.Table) (Script, error) {
 			}
 		}
 	}
+	if len(views) > 0 || len(w.Schedules) > 0 { // the process that runs the script may have another default
+		d.add("SET %s=%s", settings.Quoting.Key, settings.Quoting.Default)
+	}
 	for _, v := range inOrder(views, (*catalog.Table).FullName, readBy) {
 		current, err := w.Current(v)
 		if err != nil {
@@ -360,10 +363,15 @@ func inOrder[T any](all []T, name func(T) string, needs func(T) []string) (order
 // schedule adds the statement that creates the scheduled query q. It precedes it with statements that apply the settings of q to the session, and
 // follows it with statements that reset them.
 func (d *dump) schedule(q *schedule.Query) {
-	d.use(d.existing(q.Database), settings.Dialect.Get(q.Settings))
+	language := settings.Dialect.Get(q.Settings)
+	if written := dialect.Of(q.Settings); written.DoubledQuotes {
+		language = written.Name
+	}
+	d.use(d.existing(q.Database), language)
 	// A value that SET refuses was stored by an older release, and has no effect.
 	keys := slices.DeleteFunc(sortedKeys(q.Settings), func(key string) bool {
-		return settings.Dialect.Names(key) || settings.Compatibility.Names(key) || settings.Check(key, q.Settings[key]) != nil
+		isSetApart := settings.Dialect.Names(key) || settings.Quoting.Names(key) || settings.Compatibility.Names(key)
+		return isSetApart || settings.Check(key, q.Settings[key]) != nil
 	})
 	for _, key := range keys { // a client can send values that SET in a script cannot have
 		set := "SET " + key + "=" + q.Settings[key]

@@ -185,9 +185,7 @@ func (l *lexer) word(start, tkEnd int) bool {
 	}
 	word := lower(l.src[start:end])
 	l.inPattern = l.inPattern && word != "define"
-	if l.d.DoubledQuotes && word == "select" { // a query within DDL is read like any other
-		l.read = l.d
-	}
+	l.read = readingAt(l.read, l.src, start)
 	l.push(kWord, start, end, word)
 	l.out[len(l.out)-1].free = l.read.TrinoWords && ast.Reserved(word) && !bothReserve[word]
 	l.take(end, tkEnd)
@@ -319,8 +317,10 @@ func (l *lexer) str(start, tkEnd int) bool {
 		text = unescape(text)
 	}
 	if l.read.DoubledQuotes && len(l.out) > 0 {
-		if last := l.out[len(l.out)-1]; last.kind == kString && last.end == start {
-			text = "'" + text // the parser joins the two
+		last, quote := l.out[len(l.out)-1], l.src[start]
+		if isDoubled := last.kind == kString && last.end == start && l.src[last.start] == quote; isDoubled {
+			start, text = last.start, last.text+string(quote)+text
+			l.out = l.out[:len(l.out)-1]
 		}
 	}
 	l.push(kString, start, end, text)

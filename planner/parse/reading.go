@@ -13,6 +13,9 @@ func reading(d dialect.Dialect, s string) dialect.Dialect {
 	if d == d.Definitions() {
 		return d
 	}
+	if d.DoubledQuotes && !describesFiles(s) {
+		return d
+	}
 	w := words{s: s}
 	switch w.next() {
 	case "create":
@@ -33,6 +36,30 @@ func reading(d dialect.Dialect, s string) dialect.Dialect {
 		}
 	case "drop", "msck", "load", "use", "truncate", "undrop":
 		return d.Definitions()
+	}
+	return d
+}
+
+// describesFiles reports whether s begins with a kind of statement that has locations, delimiters or properties.
+func describesFiles(s string) bool {
+	first := FirstWords(s, 3)
+	isMacro := first[1] == "temporary" && first[2] == "macro"
+	return slices.Contains([]string{"create", "alter", "load"}, first[0]) && !isMacro
+}
+
+// queryWords lists the first words of the statements with expressions that DDL can have after AS.
+var queryWords = []string{"select", "with", "from", "values", "(", "insert", "delete", "copy", "unload", "summarize"}
+
+// readingAt returns the dialect for s[i:], if d is that of the text before it. With standard quoting, a query within
+// DDL is read like any other.
+func readingAt(d dialect.Dialect, s string, i int) dialect.Dialect {
+	inDefinition := d.DoubledQuotes && !d.PlainTexts
+	beginsWord := i > 0 && !isWord(s[i-1]) && isWord(s[i])
+	if !inDefinition || !beginsWord {
+		return d
+	}
+	if next := FirstWords(s[i:], 2); next[0] == "as" && slices.Contains(queryWords, next[1]) {
+		d.QuotedNames, d.PlainTexts = true, true
 	}
 	return d
 }

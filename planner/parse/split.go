@@ -58,6 +58,7 @@ func Command(d dialect.Dialect, sql string) int {
 		if sql[i] == '\\' && i+1 < len(sql) && (wordEnd(sql, i+1) > i+1 || sql[i+1] == '?' || sql[i+1] == '!') {
 			return i
 		}
+		d = readingAt(d, sql, i)
 		i = pass(d, sql, i)
 	}
 	return -1
@@ -77,6 +78,7 @@ func semicolons(d dialect.Dialect, s string) string {
 			i += 2
 			continue
 		}
+		d = readingAt(d, s, i)
 		n := step(d, s, i)
 		b.WriteString(s[i:n])
 		i = n
@@ -113,6 +115,7 @@ func statementEnd(d dialect.Dialect, s string, i int) int {
 		if s[i] == ';' {
 			return i
 		}
+		d = readingAt(d, s, i)
 	}
 	return len(s)
 }

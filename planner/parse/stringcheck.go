@@ -19,8 +19,7 @@ func CheckStrings(d dialect.Dialect, sql string) (all warning.List) {
 			continue
 		}
 		before, quote := tokens[i-1], sql[t.start]
-		isDoubled := before.escapes && before.end == t.start && sql[before.start] == quote
-		if isDoubled && !d.DoubledQuotes {
+		if before.escapes && before.end == t.start && sql[before.start] == quote {
 			all.AddNew(warning.SuspiciousSQL.Newf(
 				`%[1]c%[1]c ends one string and begins the next, so the quote is dropped: write \%[1]c to keep it`, quote))
 		}

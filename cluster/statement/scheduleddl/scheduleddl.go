@@ -263,7 +263,10 @@ func (r Runner) alter(state schedule.State, q *schedule.Query, st *ast.AlterSche
 // StateOf returns the session state in which q runs. It has the database, time zone, dialect and settings of q, over the defaults of this
 // process. The given overrides take precedence over the settings of q.
 func StateOf(q *schedule.Query, overrides map[string]string) sessions.State {
-	all := map[string]string{settings.Dialect.Key: settings.Dialect.Default}
+	all := map[string]string{ // a default of the process must not change how the stored text is parsed
+		settings.Dialect.Key: settings.Dialect.Default, settings.Quoting.Key: settings.Quoting.Default,
+		settings.QuotedIdentifiers.Key: settings.QuotedIdentifiers.Default,
+	}
 	state := sessions.State{Database: q.Database, Zone: q.Zone, Settings: all}
 	if level := LevelOf(q); level != compat.Unrecorded {
 		all[settings.Compatibility.Key] = string(level)

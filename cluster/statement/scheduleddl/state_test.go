@@ -28,3 +28,10 @@ func TestQueryOfLaterLevelIsRefused(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestDefaultsDoNotChangeQuotes(t *testing.T) {
+	defaults := map[string]string{settings.Quoting.Key: "standard", settings.QuotedIdentifiers.Key: "standard"}
+	if d := dialect.Of(settings.Over(defaults, StateOf(&schedule.Query{}, nil).Settings)); d != dialect.Hive {
+		t.Errorf("the statement is read as %s", d.Name)
+	}
+}
