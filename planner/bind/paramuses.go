@@ -16,6 +16,8 @@ const (
 	Compared ParamUse = "compared"
 	Counted  ParamUse = "counted"  // compared with a count
 	Factor   ParamUse = "factor"   // or a divisor
+	Summand  ParamUse = "summand"  // added to a column, or subtracted
+	Argument ParamUse = "argument" // of a function whose other arguments are columns
 	Computed ParamUse = "computed" // another operand of arithmetic
 	Guessed  ParamUse = "guessed"  // it has the type of a sample; see WithSamples
 )
@@ -66,8 +68,30 @@ func (u paramUses) visit(n ast.Node) bool {
 		case ast.OpAdd, ast.OpSub, ast.OpMod, ast.OpDiv:
 			u.note(Computed, n.L, n.R)
 		}
+		if adds := n.Op == ast.OpAdd || n.Op == ast.OpSub; adds && typedByColumns(n.L, n.R) {
+			u.note(Summand, n.L, n.R)
+		}
+	case *ast.Call:
+		if typedByColumns(n.Args...) {
+			u.note(Argument, n.Args...)
+		}
 	}
 	return true
+}
+
+// typedByColumns reports whether the operands that are no parameters are columns. The type of a column tells how
+// large its values can be, while that of a literal does not.
+func typedByColumns(operands ...ast.Expr) (found bool) {
+	for _, e := range operands {
+		switch e.(type) {
+		case *ast.Name:
+			found = true
+		case *ast.Param:
+		default:
+			return false
+		}
+	}
+	return found
 }
 
 func isCount(e ast.Expr) bool {

@@ -164,7 +164,10 @@ func (p *parser) castLiteral(t token) ast.Expr {
 		typ.Params = []int{max(1, utf8.RuneCountInString(text.Text))}
 	}
 	if typ.Name == "decimal" {
-		whole, part, _ := strings.Cut(strings.TrimLeft(text.Text, "+-0"), ".")
+		whole, part, _ := strings.Cut(strings.TrimLeft(text.Text, "+-"), ".")
+		if hasExponent := strings.ContainsAny(text.Text, "eE"); !hasExponent {
+			whole = strings.TrimLeft(whole, "0")
+		}
 		typ.Params = []int{max(1, len(whole)+len(part)), len(part)}
 	}
 	return &ast.Cast{Pos: p.from(t.start), X: text, Type: typ}

@@ -50,6 +50,8 @@ func TestParameterTypes(t *testing.T) {
 		value, want   string
 	}{
 		{"select n * ? from t", "float64", nil, "0.15", "1.5"},
+		{"select n + ? from t", "float64", nil, "0.25", "10.25"},
+		{"select greatest(n, ?) from t", "float64", nil, "10.5", "10.5"},
 		{"select id * ? from t", "float64", nil, "1", "9007199254740993"},
 		{"select n * ? from t", "float64", nil, "9007199254740993", "error: parameter 1 has too many digits"},
 		{"select id - ? from t", "int64", nil, `"9007199254740993"`, "0"},

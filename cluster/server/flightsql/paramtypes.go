@@ -108,7 +108,7 @@ func fitsDouble(t arrow.DataType, use bind.ParamUse) bool {
 	if d, ok := t.(*arrow.Decimal128Type); ok {
 		return use != "" && d.Precision <= doubleDigits
 	}
-	if use == bind.Compared {
+	if use == bind.Compared || use == bind.Summand || use == bind.Argument {
 		return t.ID() != arrow.INT64
 	}
 	return use == bind.Factor || use == bind.Counted || use == bind.Guessed
@@ -137,11 +137,13 @@ func (ss *session) receive(rows arrow.Record, expected []parameter) (arrow.Recor
 // check refuses values that Hive's rules would turn into NULL, with a warning that drivers do not show.
 func (p parameter) check(position int, values arrow.Array) error {
 	want, reads := readerOf(p.Type)
-	if reads == nil || p.Use == "" || p.Use == bind.Guessed {
+	takesAnyType := p.Use == "" || p.Use == bind.Guessed || p.Use == bind.Argument
+	if reads == nil || takesAnyType {
 		return nil
 	}
 	t := values.DataType()
-	isDateForNumber := t.ID() == arrow.DATE32 && want == aNumber && p.Use != bind.Computed
+	takesDate := p.Use == bind.Computed || p.Use == bind.Summand
+	isDateForNumber := t.ID() == arrow.DATE32 && want == aNumber && !takesDate
 	if datatype.IsNested(t) || isDateForNumber {
 		return diag.Errorf(diag.Type, "parameter %d must be %s, not %s", position, want, datatype.Name(t))
 	}

@@ -9,7 +9,6 @@ import (
 	"github.com/winnowdb/winnow/cluster/statement/execution"
 	"github.com/winnowdb/winnow/cluster/statement/profile"
 	"github.com/winnowdb/winnow/cluster/warehouse/commands"
-	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
@@ -81,7 +80,7 @@ func explainSchema(mode ast.ExplainMode) *arrow.Schema {
 	case ast.ExplainIO:
 		return execution.LinesSchema(costColumn)
 	case ast.ExplainValidate:
-		return arrow.NewSchema([]arrow.Field{{Name: "Valid", Type: datatype.Bool, Nullable: true}}, nil)
+		return execution.TrueSchema("Valid")
 	}
 	return execution.LinesSchema("explain")
 }

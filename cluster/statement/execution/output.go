@@ -62,7 +62,12 @@ func Strings(columns []string, rows [][]*string) *Output {
 	return inMemory(schema, []arrow.Record{b.NewRecord()}, &winnowpb.Stats{})
 }
 
-// True returns an output with the single value true. The schema has one boolean column.
+// TrueSchema returns a schema for True.
+func TrueSchema(column string) *arrow.Schema {
+	return arrow.NewSchema([]arrow.Field{{Name: column, Type: datatype.Bool, Nullable: true}}, nil)
+}
+
+// True returns an output with the single value true.
 func True(schema *arrow.Schema) *Output {
 	b := array.NewRecordBuilder(memory.DefaultAllocator, schema)
 	defer b.Release()

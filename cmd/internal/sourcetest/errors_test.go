@@ -135,5 +135,6 @@ func checkFormatText(t *testing.T, file, format string) {
 	}
 }
 
-// names are words at the start of errors that always have a capital. Hive's drivers recognize "Invalid SessionHandle".
-var names = map[string]bool{"Hive": true, "Go": true, "Java": true, "Kerberos:": true, "Invalid": true}
+// names are words at the start of errors that always have a capital. Hive's drivers recognize "Invalid SessionHandle",
+// and programs for Trino "Incorrect number of parameters".
+var names = map[string]bool{"Hive": true, "Go": true, "Java": true, "Kerberos:": true, "Invalid": true, "Incorrect": true}
