@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -69,11 +70,23 @@ func (e *Env) functionBody(st *ast.CreateFunction, params []catalog.Column, retu
 		}
 		return funcs.CELCall(st.Class, ast.TypeSQL(returns), names), nil
 	case "sql":
-		body := "cast((" + st.Class + ") as " + ast.TypeSQL(returns) + ")"
+		code, err := e.withHiveQuotes(st.Class)
+		if err != nil {
+			return "", inCode(err)
+		}
+		body := "cast((" + code + ") as " + ast.TypeSQL(returns) + ")"
 		if _, err := e.Bind.ParseStored(dialect.Hive, "select "+body); err != nil {
 			return "", inCode(err)
 		}
 		return body, nil
 	}
 	return "", diag.At(st.Span(), diag.Unsupported, "the function language %q is not supported", st.Language).WithHint("supported: sql, cel")
+}
+
+// withHiveQuotes rewrites code from a session with standard quoting, because a stored function has no dialect.
+func (e *Env) withHiveQuotes(code string) (string, error) {
+	if d := dialect.Of(e.Bind.Session.Settings); d.DoubledQuotes {
+		return parse.Requote(d, code, ast.HiveName)
+	}
+	return code, nil
 }

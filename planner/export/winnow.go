@@ -58,6 +58,7 @@ type Script struct {
 func Dump(w Warehouse, only []*catalog.Table) (Script, error) {
 	d := &dump{Warehouse: w, database: catalog.DefaultDatabase, dialect: dialect.Hive.Name}
 	d.add("SET %s=%s", settings.Dialect.Key, d.dialect)
+	d.add("SET %s=%s", settings.Quoting.Key, settings.Quoting.Default)
 	d.add("USE %s", ast.HiveName(d.database))
 	var databases []*catalog.Database
 	tables := only
@@ -95,9 +96,6 @@ func Dump(w Warehouse, only []*catalog.Table) (Script, error) {
 				return Script{}, err
 			}
 		}
-	}
-	if len(views) > 0 || len(w.Schedules) > 0 { // the process that runs the script may have another default
-		d.add("SET %s=%s", settings.Quoting.Key, settings.Quoting.Default)
 	}
 	for _, v := range inOrder(views, (*catalog.Table).FullName, readBy) {
 		current, err := w.Current(v)

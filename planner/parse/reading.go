@@ -42,9 +42,10 @@ func reading(d dialect.Dialect, s string) dialect.Dialect {
 
 // describesFiles reports whether s begins with a kind of statement that has locations, delimiters or properties.
 func describesFiles(s string) bool {
-	first := FirstWords(s, 3)
-	isMacro := first[1] == "temporary" && first[2] == "macro"
-	return slices.Contains([]string{"create", "alter", "load"}, first[0]) && !isMacro
+	w := words{s: s}
+	verb, object := w.next(), w.object()
+	isCode := object == "macro" || object == "function"
+	return slices.Contains([]string{"create", "alter", "load"}, verb) && !isCode
 }
 
 // queryWords lists the first words of the statements with expressions that DDL can have after AS.
@@ -91,6 +92,15 @@ func (w *words) next() string {
 	return lower(word)
 }
 
+// object reads the words after CREATE up to the kind of object, which it returns.
+func (w *words) object() string {
+	word := w.next()
+	for word == "or" || word == "replace" || word == "external" || word == "temporary" {
+		word = w.next()
+	}
+	return word
+}
+
 // showsAsTrino reports whether the words after SHOW are a form that only Trino has.
 func (w *words) showsAsTrino() bool {
 	word := w.next()
@@ -106,10 +116,7 @@ func (w *words) showsAsTrino() bool {
 // definesByQuery reports whether the words after CREATE define a view, or a table in one of Trino's forms. These forms begin with CREATE TABLE t [(…)]
 // [COMMENT '…'] and continue with either AS or WITH (…).
 func (w *words) definesByQuery() bool {
-	word := w.next()
-	for word == "or" || word == "replace" || word == "external" || word == "temporary" {
-		word = w.next()
-	}
+	word := w.object()
 	if word != "table" {
 		return word == "view"
 	}
