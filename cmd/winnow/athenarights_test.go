@@ -252,6 +252,23 @@ func TestAthenaOutputIsLikeUnload(t *testing.T) {
 	}
 }
 
+func TestAthenaOutputTakesWranglersTable(t *testing.T) {
+	t.Parallel()
+	s := startAthenaSite(t, t.TempDir())
+	s.admin("grant create on database default to public")
+	random := "temp_table_" + strings.Repeat("5e", 16)
+	for i, c := range []struct {
+		user, folder string
+		allowed      bool
+	}{{"ann", random, true}, {"bob", random, false}, {"bob", "temp_table_1", false}, {"bob", "../" + random, false}} {
+		const create = "create table t%d with (external_location = '%s/%s') as select 1 as a"
+		got := s.as(c.user).query(t.Context(), fmt.Sprintf(create, i, s.cfg.Athena.Output, c.folder))
+		if (got.err == nil) != c.allowed {
+			t.Errorf("%s in %s: %v", c.user, c.folder, got.err)
+		}
+	}
+}
+
 func TestAthenaMetadataIsFiltered(t *testing.T) {
 	t.Parallel()
 	s := startAthenaSite(t, t.TempDir())

@@ -77,7 +77,10 @@ func (r *Set) seesTableIn(db *catalog.Database) bool {
 	if db.UnlessThrottled(db.Tables.List) != nil { // those whom the rules admit to it get the reason
 		return sees("") || (rule.schema != nil && rule.access().shows())
 	}
-	return slices.ContainsFunc(db.Tables.Names(), sees)
+	if names := db.Tables.Names(); len(names) > 0 {
+		return slices.ContainsFunc(names, sees)
+	}
+	return sees("")
 }
 
 // firstRuleIn returns the first rule that can apply to a table of db, or nil.

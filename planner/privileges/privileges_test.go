@@ -222,3 +222,17 @@ func TestAttachedCatalog(t *testing.T) {
 		t.Errorf("%+v, %v", g, err)
 	}
 }
+
+func TestRuleShowsEmptyAttachedDatabase(t *testing.T) {
+	rules, err := ParseRules([]byte(`{"tables": [
+		{"table": "sales", "privileges": ["SELECT"]}, {"user": "ann", "schema": "lab", "privileges": ["SELECT"]}]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	lab := &catalog.Database{Catalog: "hive", Name: "lab"}
+	for who, want := range map[string]bool{"ann": true, "bob": false} {
+		if got := (&Policy{Rules: rules}).Of(who, snapshot(nil)).seesTableIn(lab); got != want {
+			t.Errorf("%s sees it: %t", who, got)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package access
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"sync"
@@ -47,7 +48,7 @@ func (c *Checker) FilesOf(ctx context.Context, r *privileges.Set, t *catalog.Tab
 		mu.Lock()
 		defer mu.Unlock()
 		err := check(path)
-		if diag.KindOf(err) != diag.Denied {
+		if diag.KindOf(err) != diag.Denied || errors.Is(err, errClosedCatalog) {
 			return err
 		}
 		// The path is left out, because users who see only a part of the table get this error too.

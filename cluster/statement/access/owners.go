@@ -3,6 +3,7 @@ package access
 import (
 	"cmp"
 	"context"
+	"errors"
 	"path"
 	"slices"
 	"sync"
@@ -14,6 +15,8 @@ import (
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
 )
+
+var errClosedCatalog = errors.New("a part of the catalog is closed to the server")
 
 // ownersOf returns the tables whose privileges apply to p, which resolves to at.
 //
@@ -32,6 +35,11 @@ func (c *Checker) ownersOf(ctx context.Context, r *privileges.Set, p namedPath, 
 		q.Written = sync.OnceValue(func() time.Time { return c.lastWritten(ctx, at) })
 	}
 	owners, err := c.Source.Owners(ctx, q)
+	var refusal *diag.Error
+	if errors.As(err, &refusal) && refusal.Kind == diag.Denied {
+		const text = "cannot check whether the files belong to another table, because %w: %s"
+		return nil, diag.Errorf(diag.Denied, text, errClosedCatalog, refusal.Msg).WithHint("%s", refusal.Hint)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -36,9 +37,16 @@ type outputKey struct{}
 // Output tells where a statement of Athena's API may create files.
 type Output struct {
 	Folder string // takes new files at any depth, without --allow-path; may be ""
-	// ID is that of the statement. A table in an empty folder of this name counts as new files. In other folders it
-	// could read what is written there later.
-	ID string
+	ID     string // of the statement
+}
+
+// wranglerFolder matches the random name of the table through which awswrangler reads a result by default.
+var wranglerFolder = lazyregexp.New(`^temp_table_[0-9a-f]{32}$`)
+
+// isOwnFolder reports whether no other statement will choose this name for a folder. Only there does a table count as
+// new files. Elsewhere it could read what others write later.
+func (o Output) isOwnFolder(name string) bool {
+	return o.ID != "" && (name == o.ID || wranglerFolder().MatchString(name))
 }
 
 // WithOutput returns a context for the statement with this output.
@@ -207,7 +215,7 @@ func (c *Checker) checkNamedPath(ctx context.Context, r *privileges.Set, p named
 	}
 	output, _ := ctx.Value(outputKey{}).(Output)
 	inOutput := output.Folder != "" && open(output.Folder)
-	onlyWrites := p.overwritten || p.filled && path.Base(at) == output.ID
+	onlyWrites := p.overwritten || p.filled && output.isOwnFolder(path.Base(at))
 	isNew := sync.OnceValue(func() bool { return onlyWrites && c.isVacant(ctx, p.path, at) })
 	if allowed := slices.ContainsFunc(c.Paths, open) || inOutput && isNew(); !allowed {
 		return denied(p.at, "paths outside the folders of --allow-path are refused").WithHint("a server administrator can allow a folder with --allow-path")
