@@ -19,7 +19,7 @@ func TestTypeNames(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, want := TrinoName(typ), "row(a map(integer, array(varbinary)), b varchar, c varchar(2))"; got != want {
+	if got, want := TrinoName(typ), "row(a map(integer, array(varbinary)), b interval day to second, c varchar(2))"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
