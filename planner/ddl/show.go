@@ -42,7 +42,7 @@ func (e *Env) Show(ctx context.Context, st *ast.Show) (*Rows, error) {
 			return nil, err
 		}
 		r := &Rows{Columns: []string{"createtab_stmt"}}
-		for line := range strings.SplitSeq(CreateStatement(t), "\n") {
+		for line := range strings.SplitSeq(e.inSessionQuotes(t, CreateStatement(t)), "\n") {
 			r.add(line)
 		}
 		return r, nil

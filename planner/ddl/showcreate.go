@@ -7,9 +7,13 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/tableformat"
+	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/diag/redact"
+	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 func isInteger(c catalog.Column) bool { return datatype.IsInteger(c.Type) }
@@ -30,6 +34,38 @@ func CreateStatement(t *catalog.Table) string {
 		return shown + "\n" + leftOut
 	}
 	return whole
+}
+
+// inSessionQuotes rewrites sql, which creates t, if t is a view and only one of it and the session has standard quoting.
+// If that would change the meaning, it warns and returns sql.
+func (e *Env) inSessionQuotes(t *catalog.Table, sql string) string {
+	from, _ := dialect.Named(t.View.Dialect)
+	to := dialect.Of(e.Bind.Session.Settings)
+	if t.Kind != catalog.View || from.IsAthena() || to.IsAthena() || from.DoubledQuotes == to.DoubledQuotes {
+		return sql
+	}
+	meant, unreadable := e.Bind.ParseStored(from, sql)
+	meansSame := func(text string) bool {
+		read, err := e.Bind.ParseStored(to, text)
+		return unreadable == nil && err == nil && ast.Print(read) == ast.Print(meant)
+	}
+	if meansSame(sql) {
+		return sql
+	}
+	if text, err := withOtherQuotes(from, sql); err == nil && meansSame(text) {
+		return text
+	}
+	e.Warn(warning.Definition.Newf("%s was written with other quotes than this session's: run this text with %s=%s",
+		t.FullName(), settings.Quoting.Key, settings.Quoting.Get(from.Settings())))
+	return sql
+}
+
+// withOtherQuotes changes standard quotes to Hive's, or the reverse.
+func withOtherQuotes(from dialect.Dialect, sql string) (string, error) {
+	if from.DoubledQuotes {
+		return parse.Requote(from, sql, ast.HiveName)
+	}
+	return parse.StandardStrings(from, sql)
 }
 
 // Definition is like CreateStatement, but includes secrets. If t has no location, the statement has none.

@@ -314,7 +314,7 @@ func (d *dump) existing(database string) string {
 func (d *dump) layout() ast.Layout {
 	l := dumpLayout
 	written, _ := dialect.Named(d.dialect)
-	l.Standard = written.PlainTexts
+	l.Standard = written.IsAthena()
 	return l
 }
 
@@ -394,7 +394,7 @@ func (d *dump) schedule(q *schedule.Query) {
 	}
 	options := ""
 	if !q.Local {
-		options = " EXECUTED AS " + ast.Quote(q.User)
+		options = " EXECUTED AS " + ast.Layout{Standard: dialect.Of(q.Settings).DoubledQuotes}.Text(q.User)
 	}
 	if q.Disabled {
 		options += " DISABLED"

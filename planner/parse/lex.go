@@ -30,6 +30,7 @@ type lexer struct {
 
 	statements bool
 	inPattern  bool // between PATTERN ( and DEFINE, where $ is a symbol
+	clauseEnd  int  // of the last clause of hiveClauses
 }
 
 // lex returns the tokens of src. The last one has kind kEOF, or kBad if there is an error. If statements is set, SET and similar commands are one
@@ -116,6 +117,12 @@ func (l *lexer) next() bool {
 		if l.begin {
 			l.read = reading(l.d, l.src[start:])
 		}
+		if l.d.DoubledQuotes && start >= l.clauseEnd {
+			l.read, l.clauseEnd = l.d, hiveClauseEnd(l.d, l.src, start)
+			if l.clauseEnd > start {
+				l.read = l.d.Definitions()
+			}
+		}
 		// The Tokenizer would parse the text in /*! … */, as MySQL does.
 		if strings.HasPrefix(l.src[start:], "/*!") {
 			return l.comment(start)
@@ -185,7 +192,6 @@ func (l *lexer) word(start, tkEnd int) bool {
 	}
 	word := lower(l.src[start:end])
 	l.inPattern = l.inPattern && word != "define"
-	l.read = readingAt(l.read, l.src, start)
 	l.push(kWord, start, end, word)
 	l.out[len(l.out)-1].free = l.read.TrinoWords && ast.Reserved(word) && !bothReserve[word]
 	l.take(end, tkEnd)

@@ -7,13 +7,10 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 )
 
-// reading returns the dialect in which to parse the statement at the beginning of s, given the session's dialect d. DDL statements are parsed with
-// Hive's syntax, unless they contain a query or use one of Trino's forms.
+// reading returns the dialect in which to parse the statement at the beginning of s, given the session's dialect d. Athena's DDL is parsed with
+// Hive's syntax, unless it contains a query or uses one of Trino's forms.
 func reading(d dialect.Dialect, s string) dialect.Dialect {
-	if d == d.Definitions() {
-		return d
-	}
-	if d.DoubledQuotes && !describesFiles(s) {
+	if !d.IsAthena() {
 		return d
 	}
 	w := words{s: s}
@@ -36,31 +33,6 @@ func reading(d dialect.Dialect, s string) dialect.Dialect {
 		}
 	case "drop", "msck", "load", "use", "truncate", "undrop":
 		return d.Definitions()
-	}
-	return d
-}
-
-// describesFiles reports whether s begins with a kind of statement that has locations, delimiters or properties.
-func describesFiles(s string) bool {
-	w := words{s: s}
-	verb, object := w.next(), w.object()
-	isCode := object == "macro" || object == "function"
-	return slices.Contains([]string{"create", "alter", "load"}, verb) && !isCode
-}
-
-// queryWords lists the first words of the statements with expressions that DDL can have after AS.
-var queryWords = []string{"select", "with", "from", "values", "(", "insert", "delete", "copy", "unload", "summarize"}
-
-// readingAt returns the dialect for s[i:], if d is that of the text before it. With standard quoting, a query within
-// DDL is read like any other.
-func readingAt(d dialect.Dialect, s string, i int) dialect.Dialect {
-	inDefinition := d.DoubledQuotes && !d.PlainTexts
-	beginsWord := i > 0 && !isWord(s[i-1]) && isWord(s[i])
-	if !inDefinition || !beginsWord {
-		return d
-	}
-	if next := FirstWords(s[i:], 2); next[0] == "as" && slices.Contains(queryWords, next[1]) {
-		d.QuotedNames, d.PlainTexts = true, true
 	}
 	return d
 }

@@ -58,7 +58,6 @@ func Command(d dialect.Dialect, sql string) int {
 		if sql[i] == '\\' && i+1 < len(sql) && (wordEnd(sql, i+1) > i+1 || sql[i+1] == '?' || sql[i+1] == '!') {
 			return i
 		}
-		d = readingAt(d, sql, i)
 		i = pass(d, sql, i)
 	}
 	return -1
@@ -78,7 +77,6 @@ func semicolons(d dialect.Dialect, s string) string {
 			i += 2
 			continue
 		}
-		d = readingAt(d, s, i)
 		n := step(d, s, i)
 		b.WriteString(s[i:n])
 		i = n
@@ -115,7 +113,6 @@ func statementEnd(d dialect.Dialect, s string, i int) int {
 		if s[i] == ';' {
 			return i
 		}
-		d = readingAt(d, s, i)
 	}
 	return len(s)
 }
@@ -209,7 +206,7 @@ func endsLine(s string) bool {
 	return false
 }
 
-// pass returns the offset after the quoted text, comment, escaped character or single byte at s[i].
+// pass returns the offset after the quoted text, comment, escaped character, clause of hiveClauses or single byte at s[i].
 func pass(d dialect.Dialect, s string, i int) int {
 	end := i + 1
 	switch c := s[i]; {
@@ -227,6 +224,8 @@ func pass(d dialect.Dialect, s string, i int) int {
 		end = commentEnd(s, i)
 	case c == '\\':
 		end = i + 2 // \; does not end the statement
+	case isWord(c):
+		end = max(end, hiveClauseEnd(d, s, i))
 	}
 	if end < 0 || end > len(s) {
 		return len(s)

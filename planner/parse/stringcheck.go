@@ -23,6 +23,13 @@ func CheckStrings(d dialect.Dialect, sql string) (all warning.List) {
 			all.AddNew(warning.SuspiciousSQL.Newf(
 				`%[1]c%[1]c ends one string and begins the next, so the quote is dropped: write \%[1]c to keep it`, quote))
 		}
+		isProseOrPath := before.is("comment") || before.is("location") || before.is("file")
+		if d.DoubledQuotes && isProseOrPath && hasLoneBackslash(sql[t.start:t.end]) {
+			all.AddNew(warning.SuspiciousSQL.Newf(
+				`after %s, a backslash escapes even with standard quoting: write \\ for each one to keep`,
+				strings.ToUpper(before.text)))
+			continue
+		}
 		isDelimiter := before.is("by") && len(t.text) == 1 // as in TERMINATED BY '\|'
 		if c := droppedEscape(sql[t.start:t.end]); c != 0 && !isDelimiter {
 			all.AddNew(warning.SuspiciousSQL.Newf(
@@ -30,6 +37,11 @@ func CheckStrings(d dialect.Dialect, sql string) (all warning.List) {
 		}
 	}
 	return all
+}
+
+// hasLoneBackslash reports whether a string literal has an escape other than that of a backslash or a quote.
+func hasLoneBackslash(literal string) bool {
+	return strings.Contains(strings.NewReplacer(`\\`, "", `\'`, "", `\"`, "").Replace(literal), `\`)
 }
 
 // droppedEscape returns the first character of a string literal that loses its backslash, and that would have another

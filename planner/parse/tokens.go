@@ -53,8 +53,25 @@ func Requote(d dialect.Dialect, sql string, quote func(name string) string) (str
 			mark := sql[t.start : t.start+1]
 			out.WriteString(sql[done:t.start] + quote(strings.ReplaceAll(sql[t.start+1:t.end-1], mark+mark, mark)))
 			done = t.end
-		} else if t.kind == kString && d.DoubledQuotes {
+		} else if t.kind == kString && d.DoubledQuotes && !t.double { // which can be an alias, as in location "l"
 			out.WriteString(sql[done:t.start] + ast.Quote(t.text))
+			done = t.end
+		}
+	}
+	return out.String() + sql[done:], nil
+}
+
+// StandardStrings returns sql with its strings in the form of standard SQL.
+func StandardStrings(d dialect.Dialect, sql string) (string, error) {
+	all, err := lex(d, sql, false)
+	if err != nil {
+		return "", err
+	}
+	var out strings.Builder
+	done := 0
+	for _, t := range all {
+		if t.kind == kString {
+			out.WriteString(sql[done:t.start] + ast.StandardText(t.text))
 			done = t.end
 		}
 	}
