@@ -13,7 +13,8 @@ var hiveClauses = map[string][]string{
 	"comment": {"'"}, "location": {"'"}, "managedlocation": {"'"}, "like": {"file '"},
 	"terminated": {"by '"}, "escaped": {"by '"}, "null": {"defined as '"},
 	"serde": {"'"}, "inputformat": {"'"}, "outputformat": {"'"}, "stored": {"by '", "as log '"},
-	"tblproperties": {"(", "if exists ("}, "serdeproperties": {"("}, "dbproperties": {"("}, "properties": {"( ' ="},
+	"tblproperties": {"( '", "if exists ( '"}, "serdeproperties": {"( '"}, "dbproperties": {"( '"},
+	"properties": {"( ' ="},
 }
 
 // hiveClauseEnd returns the end of the clause of hiveClauses at s[i]. It returns i if there is none, or if d does not
