@@ -17,8 +17,8 @@ import (
 	"github.com/winnowdb/winnow/cluster/server/flightsql"
 )
 
-// PasswordHeader carries the password of a Private server in each call.
-const PasswordHeader = "winnow-password"
+// passwordHeader carries the password of a Private server in each call.
+const passwordHeader = "winnow-password"
 
 // privateClientTimeout is long, since a notebook's reader may pause and holds up nobody else.
 const privateClientTimeout = 7 * 24 * time.Hour
@@ -56,7 +56,7 @@ func (p *Private) Run(ctx context.Context, version string) error {
 }
 
 func (p *Private) checkPassword(ctx context.Context, call *tap.Info) (context.Context, error) {
-	given := call.Header.Get(PasswordHeader)
+	given := call.Header.Get(passwordHeader)
 	if len(given) == 0 || subtle.ConstantTimeCompare([]byte(given[0]), []byte(p.Password)) != 1 {
 		return ctx, status.Error(codes.Unauthenticated, "this engine is private to the program that started it")
 	}

@@ -14,8 +14,9 @@ import (
 // eight random bytes, a checksum of those, and a checksum of those and the user.
 
 const (
-	idLength       = 36
-	metadataSuffix = ".metadata"
+	idLength = 36
+	// MetadataSuffix ends the name of the file that describes a result.
+	MetadataSuffix = ".metadata"
 )
 
 // ResultID returns the ID of the execution that a user starts with a request token.
@@ -44,7 +45,7 @@ func resultIn(path string) []byte {
 		return nil
 	}
 	follows := func(kind string) bool { return strings.HasPrefix(strings.ToLower(name[idLength:]), kind) }
-	if !slices.ContainsFunc([]string{".csv", ".txt", metadataSuffix, "-manifest.csv"}, follows) {
+	if !slices.ContainsFunc([]string{".csv", ".txt", MetadataSuffix, "-manifest.csv"}, follows) {
 		return nil
 	}
 	id, err := hex.DecodeString(strings.ReplaceAll(name[:idLength], "-", ""))
@@ -68,7 +69,7 @@ func isMarked(id []byte) bool { return id != nil && bytes.Equal(id[8:12], result
 
 // describesResult reports whether path is the metadata file of one of winnow's results.
 func describesResult(path string) bool {
-	return strings.HasSuffix(path, metadataSuffix) && isMarked(resultIn(path))
+	return strings.HasSuffix(path, MetadataSuffix) && isMarked(resultIn(path))
 }
 
 // isUnfinished reports whether path is the temporary name of a local file, which may become anybody's result.

@@ -5,8 +5,6 @@ import "google.golang.org/protobuf/encoding/protowire"
 // Athena's JDBC driver reads a result from S3, and takes its columns from a file beside it. That is a message of
 // Protocol Buffers. AWS publishes no schema, so the numbers of its fields are those seen in Athena's files.
 
-const metadataSuffix = ".metadata"
-
 // metadataFile returns the content of that file.
 func (j *job) metadataFile(out *outcome) []byte {
 	m := message{}.text(1, j.ID)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/values/datatype"
@@ -93,7 +94,7 @@ func (j *job) store(ctx context.Context, res *coord.Result, out *outcome) error 
 	if err := j.storeRows(ctx, res, out); err != nil || len(out.Columns) == 0 {
 		return err
 	}
-	return j.put(ctx, j.Results.OutputLocation+metadataSuffix, bytes.NewReader(j.metadataFile(out)))
+	return j.put(ctx, j.Results.OutputLocation+visibility.MetadataSuffix, bytes.NewReader(j.metadataFile(out)))
 }
 
 // storeRows writes the result file or the manifest.

@@ -24,7 +24,7 @@ const (
 
 // labelOf returns the label of a call, or "".
 func labelOf(ctx context.Context) string {
-	labels := metadata.ValueFromIncomingContext(ctx, labelHeader)
+	labels := metadata.ValueFromIncomingContext(ctx, labelHeader) // called for each batch, so it copies no other header
 	if len(labels) == 0 {
 		return ""
 	}

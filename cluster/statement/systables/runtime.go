@@ -57,8 +57,9 @@ func (s *scan) openRuntimeQueries(ctx context.Context) (supplied.Batches, error)
 	if err != nil {
 		return nil, err
 	}
+	view := s.Tracker.View(s.who)
 	return streamed(s, all, func(out *batcher, q *history.Statement) {
-		if !s.Tracker.View(s.who).Sees(q.User) {
+		if !view.Sees(q.User) {
 			return
 		}
 		state, failure := strings.ToUpper(q.State), TrinoError{}
