@@ -117,6 +117,8 @@ type Folder struct {
 	Copy bool `json:",omitempty"`
 	// Root is the folder of the table, if that contains Path and is outside the warehouse.
 	Root string `json:",omitempty"`
+	// Lease is the folder in which the write that has replaced the files has its markers, if it has any.
+	Lease string `json:",omitempty"`
 	// Header is the number of lines that the table skips at the start of each file.
 	Header int `json:",omitempty"`
 }

@@ -77,6 +77,27 @@ func (s *Set) Remove(ctx context.Context, p string) error {
 	return nil
 }
 
+// fileRemover is a Store that deletes many files in one request.
+type fileRemover interface {
+	RemoveFiles(ctx context.Context, paths []string) error
+}
+
+// RemoveFiles deletes files of one disk, bucket or cluster, in any order. It is not an error if some are gone.
+func (s *Set) RemoveFiles(ctx context.Context, paths ...string) error {
+	if len(paths) == 0 {
+		return nil
+	}
+	if r, ok := s.Stores[Scheme(paths[0])].(fileRemover); ok {
+		return r.RemoveFiles(ctx, paths)
+	}
+	for _, p := range paths {
+		if err := s.Remove(ctx, p); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // RemoveEmpty removes folder if it is empty, and then each parent folder that has become empty. It stops below the folder top, which is never removed.
 func (s *Set) RemoveEmpty(ctx context.Context, folder, top string) error {
 	store, err := s.Store(folder)

@@ -19,8 +19,11 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// tombstone is in the names of the only folder markers that listings yield; see visibility.EarlierAttempts.
-const tombstone = ".winnow-replaced-"
+// hidesFiles reports whether a folder marker is of the kinds that listings yield; see visibility.EarlierAttempts and
+// visibility.Void.
+func hidesFiles(key string) bool {
+	return strings.Contains(key, ".winnow-replaced-") || strings.HasSuffix(key, ".pending.void/")
+}
 
 // List yields the objects under prefix, and also the object whose name is exactly prefix; see connectors.Store. It omits the empty "folder/" marker
 // objects that some tools create.
@@ -238,8 +241,8 @@ func (p *pager) entries(out *s3.ListObjectsV2Output) ([]connectors.Object, error
 		}
 		size := aws.ToInt64(c.Size)
 		marker := strings.HasSuffix(key, "/") && (size == 0 || p.delimiter != "")
-		hidesFiles := marker && p.delimiter == "" && strings.Contains(key, tombstone)
-		if marker && !p.markers && !hidesFiles {
+		needed := marker && p.delimiter == "" && hidesFiles(key)
+		if marker && !p.markers && !needed {
 			continue
 		}
 		page = append(page, connectors.Object{

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -58,6 +59,31 @@ func (s *Store) Remove(ctx context.Context, path string) error {
 	}
 	err = flush(1)
 	return cmp.Or(err, denied)
+}
+
+// RemoveFiles deletes objects of one bucket without listing them; see connectors.Set.RemoveFiles.
+func (s *Store) RemoveFiles(ctx context.Context, paths []string) error {
+	var denied error // one protected object must not keep the others
+	for batch := range slices.Chunk(paths, deleteBatch) {
+		b, _, base, err := s.locate(batch[0])
+		if err != nil {
+			return err
+		}
+		keys := make([]string, len(batch))
+		for i, p := range batch {
+			if !strings.HasPrefix(p, base) {
+				return diag.Errorf(diag.Internal, "%s is not in %s", p, base)
+			}
+			keys[i] = p[len(base):]
+		}
+		err = b.explain(b.remove(ctx, keys), batch[0])
+		if diag.KindOf(err) == diag.Denied {
+			denied = err
+		} else if err != nil {
+			return err
+		}
+	}
+	return denied
 }
 
 // remove deletes the objects with the given keys. It retries the keys for which the server reports a temporary failure.
