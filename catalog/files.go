@@ -79,7 +79,7 @@ func (f *Files) Wrote(p string) (bool, error) {
 	commit, err := f.Commit(WriteOf(p), p)
 	if commit.State == Foreign && f != nil { // in a folder that the take-over did not know
 		w, _ := ParseWrite(WriteOf(p))
-		return slices.Contains(f.Predecessors, w.Tag), err
+		return slices.Contains(f.Predecessors, w.CatalogTag()), err
 	}
 	return commit.State == Committed, err
 }

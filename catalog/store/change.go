@@ -83,7 +83,7 @@ func put(b *bbolt.Bucket, values map[string][]byte) error {
 // newTag returns a catalog tag of six letters and digits, derived from the random number r.
 func newTag(r uint64) string {
 	const letters = "abcdefghijkmnpqrstuvwxyz23456789"
-	tag := make([]byte, 6)
+	tag := make([]byte, catalog.TagLength)
 	for i := range tag {
 		tag[i] = letters[r%uint64(len(letters))]
 		r /= uint64(len(letters))

@@ -126,6 +126,9 @@ type writes struct {
 	seen state
 	next uint64 // commits from this number on are after the snapshot
 
+	tags  []string // see Store.writeTags
+	older bool     // as in catalog.Files
+
 	// Format 2 numbered its writes, and stored the names of those that had not committed.
 	numberedTag  string
 	numberedNext uint64
@@ -140,7 +143,12 @@ type writes struct {
 // writesOf returns a value that looks up write records as of the snapshot that tx sees.
 func (s *Store) writesOf(tx *bbolt.Tx, now state) (*writes, error) {
 	meta := tx.Bucket(metaBucket)
+	tags, err := s.writeTags(tx)
+	if err != nil {
+		return nil, err
+	}
 	w := &writes{
+		tags: tags, older: s.older(tx, now),
 		s: s, seen: now, next: number(meta.Get(nextKey)), numberedTag: string(meta.Get(numberedTagKey)), numberedNext: number(meta.Get(numberedNextKey)),
 		open: map[string]bool{}, blocks: map[string]bool{}, ended: map[string]ended{}, unknown: map[string]bool{},
 	}
@@ -163,7 +171,7 @@ func (w *writes) Lookup(write, folder string) (catalog.Commit, error) {
 	defer w.mu.Unlock()
 	block := name.ID[:blockDigits]
 	e, ok := w.ended[name.ID]
-	if !ok && !w.unknown[name.ID] && (name.Tag == w.seen.tag || !w.blocks[block] || exists(w.s.folderOf(write))) {
+	if !ok && !w.unknown[name.ID] && (name.CatalogTag() == w.seen.tag || !w.blocks[block] || exists(w.s.folderOf(write))) {
 		running, err := w.read(write, name.ID, folder)
 		if running || err != nil {
 			return catalog.Commit{State: catalog.Uncommitted}, err
@@ -175,11 +183,20 @@ func (w *writes) Lookup(write, folder string) (catalog.Commit, error) {
 		return catalog.Commit{State: catalog.Committed, Number: e.number, Export: e.export, User: e.user}, nil
 	case ok:
 		return catalog.Commit{State: catalog.Uncommitted}, nil
-	case name.Tag != w.seen.tag:
+	case !w.shouldKnow(name, folder):
 		return catalog.Commit{State: catalog.Foreign}, nil
 	}
 	w.s.metUnknown.Store(&w.seen.tag)
 	return catalog.Commit{State: catalog.Unknown}, nil
+}
+
+// shouldKnow reports whether only an outdated catalog can lack the record of a write with a file in folder.
+func (w *writes) shouldKnow(name catalog.WriteName, folder string) bool {
+	if name.CatalogTag() != w.seen.tag {
+		return false
+	}
+	// A catalog that was put back can be from before the warehouse was moved, and so lack its latest tag.
+	return slices.Contains(w.tags, name.Tag) || w.older || w.s.inside(folder)
 }
 
 // Recorded implements catalog.Writes.

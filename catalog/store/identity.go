@@ -17,8 +17,8 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// A catalog records the path and the identity of its own file. A catalog that finds a different identity is a copy, and its first change records the
-// folders that it has inherited. This only decides who owns a folder, never which files are visible.
+// A catalog records the path and the identity of its own file. A catalog that finds a different identity is a copy, and
+// its first change records the folders that it has inherited and the tag under which it writes.
 
 // ancestry describes the catalogs from which this catalog was copied.
 type ancestry struct {
@@ -93,7 +93,7 @@ func (s *Store) identity(tx *bbolt.Tx) (me catalog.Identity, err error) {
 	file, err := identityOf(s.path)
 	me = catalog.Identity{
 		Family: line.Family, Parent: line.Parent, Predecessors: line.Predecessors, Vacated: line.Vacated, Inherited: from.Folders,
-		Tag: string(tx.Bucket(metaBucket).Get(tagKey)), Instance: fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(file))),
+		Tag: string(tx.Bucket(metaBucket).Get(tagKey)), Instance: instanceOf(file),
 	}
 	for _, f := range from.Originals {
 		if identity, err := identityOf(f.Path); err == nil && f.is(identity) {
@@ -101,6 +101,37 @@ func (s *Store) identity(tx *bbolt.Tx) (me catalog.Identity, err error) {
 		}
 	}
 	return me, err
+}
+
+func instanceOf(identity string) string {
+	return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(identity)))
+}
+
+// lastFile returns the file in which the catalog was last changed.
+func lastFile(meta *bbolt.Bucket) catalogFile {
+	return catalogFile{string(meta.Get(pathKey)), string(meta.Get(identityKey))}
+}
+
+// copiedTo reports whether f is known, and is not the file with the given identity.
+func (f catalogFile) copiedTo(identity string) bool { return f.Identity != "" && !f.is(identity) }
+
+// writeTags returns the tags under which the catalog and its originals have written. New writes get the last one.
+//
+// A copy adds a suffix to the catalog's tag. Its original then takes its files for those of another warehouse, and a
+// take-over still recognizes them. The reverse does not hold: a copy that meets later writes of its original cannot be
+// told from an old catalog that was put back, and is as outdated.
+func (s *Store) writeTags(tx *bbolt.Tx) ([]string, error) {
+	meta := tx.Bucket(metaBucket)
+	tag := string(meta.Get(tagKey))
+	tags := strings.Fields(string(meta.Get(writeTagsKey)))
+	if !slices.Contains(tags, tag) { // the catalog has got a new tag since
+		tags = []string{tag}
+	}
+	identity, err := identityOf(s.path)
+	if lastFile(meta).copiedTo(identity) {
+		tags = append(tags, tag+instanceOf(identity))
+	}
+	return tags, err
 }
 
 // ancestry returns the catalogs from which this catalog was copied. copied is true if the catalog file was copied after its last change, in which case
@@ -115,9 +146,9 @@ func (s *Store) ancestry(tx *bbolt.Tx) (from ancestry, copied bool, err error) {
 			return from, false, s.damaged(err)
 		}
 	}
-	last := catalogFile{string(meta.Get(pathKey)), string(meta.Get(identityKey))}
+	last := lastFile(meta)
 	identity, err := identityOf(s.path)
-	if err != nil || last.Identity == "" || last.is(identity) {
+	if err != nil || !last.copiedTo(identity) {
 		return from, false, err
 	}
 	folders, err := s.managedOutside(tx)
@@ -172,6 +203,10 @@ func (c *change) recordFile() error {
 		return err
 	}
 	if copied {
+		tags, err := c.s.writeTags(c.tx)
+		if err := errors.Join(err, meta.Put(writeTagsKey, []byte(strings.Join(tags, " ")))); err != nil {
+			return err
+		}
 		encoded, err := json.Marshal(from)
 		if err := errors.Join(err, meta.Put(ancestryKey, encoded)); err != nil {
 			return err

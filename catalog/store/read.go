@@ -45,6 +45,7 @@ var (
 	identityKey     = []byte("identity")     // of the file; a copy has another one
 	pathKey         = []byte("path")         // of the file
 	ancestryKey     = []byte("ancestry")     // JSON; only a copy has it
+	writeTagsKey    = []byte("write tags")   // separated by spaces; see Store.writeTags
 	lineageKey      = []byte("lineage")      // JSON; without it, the tag is the family
 	olderKey        = []byte("older")        // it is set while the catalog is known to be older than its files
 	numberedTagKey  = []byte("numbered tag") // the tag and the next number when the catalog left format 2
@@ -114,7 +115,7 @@ func (s *Store) read(tx *bbolt.Tx, now state) (*catalog.Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	snap.Files = &catalog.Files{Tag: now.tag, Writes: writes, Replaced: map[string]catalog.File{}, Older: s.older(tx, now)}
+	snap.Files = &catalog.Files{Tag: now.tag, Writes: writes, Replaced: map[string]catalog.File{}, Older: writes.older}
 	line, err := s.lineage(tx)
 	if err != nil {
 		return nil, err

@@ -103,7 +103,7 @@ func (s *Store) abandon(ctx context.Context, k catalog.Keeper, w *catalog.Write)
 		name, _ := catalog.ParseWrite(w.Name)
 		if name.ID == "" {
 			committed = tx.Bucket(openBucket).Get([]byte(w.Name)) == nil
-		} else if b := tx.Bucket(writesBucket); b == nil || name.Tag != now.tag && b.Get([]byte(name.ID)) == nil {
+		} else if b := tx.Bucket(writesBucket); b == nil || name.CatalogTag() != now.tag && b.Get([]byte(name.ID)) == nil {
 			return errUnknown
 		} else {
 			committed = decodeEnded(b.Get([]byte(name.ID))).number > 0

@@ -10,6 +10,8 @@ import (
 	"runtime"
 	"slices"
 
+	"go.etcd.io/bbolt"
+
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -54,8 +56,15 @@ func (s *Store) Begin(ctx context.Context, seen *catalog.Snapshot) (*catalog.Wri
 			return nil, err
 		}
 	}
+	var tags []string
+	if err := s.view(func(tx *bbolt.Tx) (err error) {
+		tags, err = s.writeTags(tx)
+		return err
+	}); err != nil {
+		return nil, err
+	}
 	for {
-		w := catalog.NewWrite(s.state.tag, seen.Version, s.machine.Rand())
+		w := catalog.NewWrite(tags[len(tags)-1], seen.Version, s.machine.Rand())
 		ok, err := s.locks.take(lockOf(w.Name))
 		if err != nil {
 			return nil, s.unlocked(err)

@@ -213,7 +213,7 @@ func TestJobWithANewWarehouseEachTime(t *testing.T) {
 			job := processIn(t, t.TempDir())
 			job.do("create table m (a int) location '" + shared + "/m'")
 			warnings := job.warns("insert overwrite table m values (" + value + ")")
-			if night > 0 && !strings.Contains(warnings, "belongs to another warehouse") {
+			if warnings != "" {
 				t.Errorf("night %d: the warnings are %q", night, warnings)
 			}
 			job.has("m", value)
@@ -227,7 +227,7 @@ func TestJobWithANewWarehouseClearsItsPartition(t *testing.T) {
 		for _, sql := range []string{"truncate table p", "delete from p where k = 1", "alter table p drop partition (k = 1)"} {
 			job := processIn(t, t.TempDir())
 			job.do("create table p (a int) partitioned by (k int) location '" + shared + "/p'; msck repair table p")
-			if warnings := job.warns(sql); !strings.Contains(warnings, "belongs to another warehouse") {
+			if warnings := job.warns(sql); warnings != "" {
 				t.Errorf("%s: the warnings are %q", sql, warnings)
 			}
 			job.do("insert into p values (3, 1)")

@@ -265,11 +265,12 @@ func TestSameDefinitionsInAnotherWarehouse(t *testing.T) {
 	onEachStore(t, func(t *testing.T, shared string) {
 		first, second := sharingWarehouse(t, shared), processIn(t, t.TempDir())
 		second.do("create table m (a int) location '" + shared + "/m'")
-		if w := second.warns("drop table m"); !strings.Contains(w, "another warehouse") {
+		if w := second.warns("drop table m"); w != "" {
 			t.Errorf("the warnings are %q", w)
 		}
-		second.vacuum()
-		first.has("d.m", "1")
+		if left, files := second.vacuum(), first.paths(shared+"/m"); left > 0 || len(files) > 0 {
+			t.Errorf("vacuum left %d tables and %q", left, files)
+		}
 	})
 }
 
@@ -280,12 +281,10 @@ func TestFoldersWithoutARecord(t *testing.T) {
 			t.Fatal(err)
 		}
 		first.copied().fails("truncate table d.m", "--take-over")
-		second.do("create table m (a int) location '" + shared + "/m'; drop table m")
-		second.vacuum()
+		second.do("create table m (a int) location '" + shared + "/m'")
 		first.do("insert overwrite table d.m select a + 1 from d.m")
 		first.has("d.m", "2")
-		second.do("create table m (a int) location '" + shared + "/m'")
-		if w := second.warns("truncate table m"); !strings.Contains(w, "another warehouse") {
+		if w := second.warns("truncate table m"); w != "" {
 			t.Errorf("the warnings are %q", w)
 		}
 	})

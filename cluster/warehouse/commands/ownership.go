@@ -117,8 +117,8 @@ func (t *transaction) addDefined(ctx context.Context, tables []*catalog.Table, d
 	return nil
 }
 
-// checkOwnership returns an error if the transaction changes a folder that was taken over, or removes files of another
-// warehouse.
+// checkOwnership returns an error if the transaction changes a folder that was taken over, or removes inherited
+// files.
 func (t *transaction) checkOwnership(ctx context.Context) error {
 	snap, err := t.s.Snapshot(ctx)
 	if err != nil {
@@ -133,7 +133,6 @@ func (t *transaction) checkOwnership(ctx context.Context) error {
 	if err := t.addDefined(ctx, t.redefined, false); err != nil || len(t.roots) == 0 {
 		return err
 	}
-	t.known = snap.Files
 	if t.write == nil {
 		if err := t.open(ctx); err != nil {
 			return err
@@ -165,10 +164,12 @@ func (t *transaction) checkOwnership(ctx context.Context) error {
 	return t.publishEarlier(ctx, snap)
 }
 
+const recordsAtOnce = 16
+
 // readRecords reads the records of all roots, and returns an error if one fences the warehouse off.
 func (t *transaction) readRecords(ctx context.Context) error {
 	var reads errgroup.Group
-	reads.SetLimit(probesAtOnce)
+	reads.SetLimit(recordsAtOnce)
 	for folder, r := range t.roots {
 		reads.Go(func() (err error) {
 			r.record, err = ownership.Read(ctx, t.s.Set, folder)
@@ -184,30 +185,17 @@ func (t *transaction) readRecords(ctx context.Context) error {
 	return reads.Wait()
 }
 
-// checkRemovals returns an error if the transaction removes files from a folder of another warehouse.
+// checkRemovals returns an error if a copy of a warehouse removes files from a folder that it has inherited.
 func (t *transaction) checkRemovals() error {
-	byOthers := func(f catalog.File) bool {
-		w, _ := catalog.ParseWrite(catalog.WriteOf(f.Name))
-		return w.Tag != t.me.Tag
-	}
 	for _, c := range t.replaced() {
 		r := t.roots[catalog.Canonical(c.RootFolder())]
-		if len(c.Files) == 0 || r == nil || !r.record.Foreign(t.me) {
+		if r == nil || !t.inherited(c.Folder) {
 			continue
 		}
-		owner, recorded := r.record.Owner()
-		inherited := t.inherited(c.Folder)
-		unrelated := recorded && owner.Family != t.me.Family
-		if isGuest := unrelated || !inherited; isGuest && !slices.ContainsFunc(c.Files, byOthers) {
-			continue // it takes back only what it has added
-		}
-		if !recorded && !inherited {
-			continue
-		}
-		certain := recorded || t.me.Original != ""
-		// A job in a container declares its table in a new warehouse each time, and then replaces its rows.
-		isJob := unrelated && !inherited
-		if certain && !isJob && !t.s.force() {
+		// Version 0.1.0 recorded no owner, and its warehouses can be moved without a take-over.
+		_, recorded := r.record.Owner()
+		hasOriginal := recorded || t.me.Original != ""
+		if hasOriginal && !t.s.force() {
 			return diag.Errorf(diag.Denied,
 				"the folder belongs to another warehouse, which would lose rows because it also uses the files in %s", c.Path).
 				WithHint("%s; winnow.force.overwrite=true changes both warehouses", ownership.TakeOverHint)
@@ -247,14 +235,12 @@ func (t *transaction) publishEarlier(ctx context.Context, snap *catalog.Snapshot
 
 // sign brings the records of the roots up to date after the commit.
 func (t *transaction) sign(ctx context.Context) {
-	isStranger := func(write string) bool { return t.me.Stranger(t.known, write) }
-	for folder, r := range t.roots {
-		if r.record == nil || r.record.Foreign(t.me) {
+	for _, r := range t.roots {
+		if r.record == nil || !r.record.Follows(t.me) {
 			continue
 		}
-		_, recorded := r.record.Owner()
 		var err error
-		if claims := r.managed && !r.dropped; claims && (recorded || !t.probe(ctx, folder, isStranger)) {
+		if r.managed && !r.dropped {
 			err = r.record.Claim(ctx, t.s.Set, t.me)
 		}
 		if r.defined && err == nil {

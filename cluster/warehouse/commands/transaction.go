@@ -48,7 +48,6 @@ type transaction struct {
 	roots     map[string]*root // by canonical folder
 	redefined []*catalog.Table
 	me        catalog.Identity // set by checkOwnership if there are roots
-	known     *catalog.Files   // likewise
 
 	overwritten map[string]bool // folders in which new files take the place of replaced ones
 	plain       map[string]bool // folders that checkPlain has accepted

@@ -100,11 +100,15 @@ func (r *Record) Owner() (owner catalog.Identity, recorded bool) {
 
 func same(a, b catalog.Identity) bool { return a.Family == b.Family && a.Instance == b.Instance }
 
-// Foreign reports whether the folder belongs to another warehouse than me.
+// Follows reports whether the record follows the tables of me, or can begin to. It follows only one warehouse, so that
+// it does not grow with each run of a job.
+func (r *Record) Follows(me catalog.Identity) bool {
+	owner, recorded := r.Owner()
+	return !r.Foreign(me) && (!recorded || same(owner, me))
+}
+
+// Foreign reports whether me has to leave the files of the folder to its heir or its original.
 func (r *Record) Foreign(me catalog.Identity) bool {
-	if owner, recorded := r.Owner(); recorded {
-		return !same(owner, me)
-	}
 	return r.Heirs[me.Family] != nil || me.Inherits(new(catalog.Resolver).Folder(r.Folder))
 }
 
@@ -117,10 +121,10 @@ func (r *Record) Fence(me catalog.Identity) error {
 		WithHint("use the warehouse that has taken over; %s", TakeOverHint)
 }
 
-// Claim records me as the owner, unless the folder is Foreign.
+// Claim records me as the owner, if the record Follows it.
 func (r *Record) Claim(ctx context.Context, set *connectors.Set, me catalog.Identity) error {
 	recorded := slices.ContainsFunc(r.Owners, func(o catalog.Identity) bool { return same(o, me) && o.Tag == me.Tag })
-	if recorded || r.Foreign(me) {
+	if recorded || !r.Follows(me) {
 		return nil
 	}
 	if err := r.FenceOff(ctx, set, me, me.Predecessors...); err != nil { // they may have had a table of this location

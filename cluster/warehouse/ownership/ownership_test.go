@@ -9,21 +9,21 @@ import (
 
 func TestEntries(t *testing.T) {
 	me := catalog.Identity{Family: "b", Instance: "1", Tag: "b"}
-	for entries, want := range map[string]struct{ foreign, fenced bool }{
+	for entries, want := range map[string]struct{ ignored, fenced bool }{
 		"":                                   {},
 		"owner owner-a fenced-b later-b-c":   {},
 		"owner-b-1-x":                        {},
-		"owner-b-2-b":                        {foreign: true},
-		"owner-a-1-a owner-b-1-b":            {foreign: true},
+		"owner-b-2-b":                        {ignored: true},
+		"owner-a-1-a owner-b-1-b":            {ignored: true},
 		"fenced-a-b owner-a-1-a owner-b-1-b": {},
-		"fenced-b-c owner-b-1-b":             {foreign: true, fenced: true},
+		"fenced-b-c owner-b-1-b":             {ignored: true, fenced: true},
 	} {
 		r := &Record{Folder: "s3://b/t", Heirs: map[string][]string{}}
 		for entry := range strings.FieldsSeq(entries) {
 			r.add(strings.Split(entry, "-"))
 		}
-		if foreign, err := r.Foreign(me), r.Fence(me); foreign != want.foreign || (err != nil) != want.fenced {
-			t.Errorf("%q: foreign is %t with %v, want %+v", entries, foreign, err, want)
+		if ignored, err := !r.Follows(me), r.Fence(me); ignored != want.ignored || (err != nil) != want.fenced {
+			t.Errorf("%q: ignored is %t with %v, want %+v", entries, ignored, err, want)
 		}
 	}
 }

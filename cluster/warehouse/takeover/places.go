@@ -219,5 +219,5 @@ func (t *takeover) probe(ctx context.Context, p *place) error {
 // isFormer reports whether a former owner began the write.
 func (t *takeover) isFormer(write string) bool {
 	w, _ := catalog.ParseWrite(write)
-	return w.ID != "" && t.former[w.Tag]
+	return w.ID != "" && t.former[w.CatalogTag()]
 }

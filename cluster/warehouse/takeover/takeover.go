@@ -18,8 +18,8 @@ import (
 
 // Options are the choices of a take-over.
 type Options struct {
-	// Accept goes on although the catalog has missed changes to definitions. It also takes the folders of managed tables
-	// from unrelated warehouses.
+	// Accept goes on although the catalog has missed changes to definitions. It also fences off unrelated
+	// warehouses that are recorded as the owners of managed tables.
 	Accept bool
 	// Version is the version that the catalog had when it was copied, if it has been changed since; 0: it has not.
 	Version uint64
@@ -203,10 +203,6 @@ func (t *takeover) conclude(p *place) {
 		p.warn("winnow vacuum will delete the dropped table %s: if an earlier version of winnow has used its files again "+
 			"since the catalog was copied, run UNDROP TABLE first", p.dropped[0].Name)
 	}
-	if !p.record.Foreign(t.next.Heir) {
-		t.Folders = append(t.Folders, p.folder)
-	} else if p.managed {
-		p.warn("the folder stays with its owner, which is an unrelated warehouse")
-	}
+	t.Folders = append(t.Folders, p.folder)
 	t.Warnings = append(t.Warnings, p.warnings...)
 }

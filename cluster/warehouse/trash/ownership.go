@@ -5,7 +5,9 @@ import (
 	"errors"
 	"path"
 	"slices"
-	"strings"
+	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
@@ -75,8 +77,8 @@ func discardedRoots(d *catalog.Discarded) (roots []string) {
 	return roots
 }
 
-// foreign reports whether another warehouse owns a folder, or one inside it to which it has written. files are all files
-// below the folder.
+// foreign reports whether DROP and vacuum must spare a folder: the warehouse has inherited it or lost it in a take-over,
+// or another warehouse has a managed table inside it. files are all files below the folder.
 func (t *Trash) foreign(ctx context.Context, folder string, files map[string]connectors.Object) (bool, error) {
 	if t.InWarehouse(folder) {
 		return false, nil
@@ -85,36 +87,49 @@ func (t *Trash) foreign(ctx context.Context, folder string, files map[string]con
 	if err != nil {
 		return false, err
 	}
+	record, err := ownership.Read(ctx, t.Set, folder)
+	if err != nil || record.Foreign(me) {
+		return true, err
+	}
+	subfolders, err := t.writtenByOthers(ctx, files)
+	if err != nil {
+		return true, err
+	}
+	var nested atomic.Bool
+	reads, ctx := errgroup.WithContext(ctx)
+	reads.SetLimit(foldersAtOnce)
+	for name := range subfolders {
+		reads.Go(func() error {
+			inner, err := ownership.Read(ctx, t.Set, record.Folder+"/"+name)
+			if err != nil || !inner.Follows(me) {
+				nested.Store(true)
+			}
+			return err
+		})
+	}
+	err = reads.Wait()
+	return nested.Load(), err
+}
+
+// writtenByOthers returns the relative folders below which other warehouses have written some of the files.
+func (t *Trash) writtenByOthers(ctx context.Context, files map[string]connectors.Object) (map[string]bool, error) {
 	snap, err := t.Source.Load(ctx)
 	if err != nil {
-		return false, err
+		return nil, err
 	}
-	roots := map[string]bool{folder: true}
+	folders := map[string]bool{}
 	for name := range files {
-		if !me.Stranger(snap.Files, catalog.WriteOf(name)) {
+		write := catalog.WriteOf(name)
+		commit, err := snap.Files.Recorded(write)
+		if err != nil {
+			return nil, err
+		}
+		if write == "" || commit.State != catalog.Unknown {
 			continue
 		}
 		for dir := path.Dir(name); dir != "." && dir != "/"; dir = path.Dir(dir) {
-			roots[strings.TrimSuffix(folder, "/")+"/"+dir] = true
+			folders[dir] = true
 		}
 	}
-	for root := range roots {
-		record, err := ownership.Read(ctx, t.Set, root)
-		if err != nil || record.Foreign(me) {
-			return true, err
-		}
-		if _, recorded := record.Owner(); root == folder && !recorded && hasStrangers(me, snap.Files, files) {
-			return true, nil
-		}
-	}
-	return false, nil
-}
-
-func hasStrangers(me catalog.Identity, known *catalog.Files, files map[string]connectors.Object) bool {
-	for name := range files {
-		if me.Stranger(known, catalog.WriteOf(name)) {
-			return true
-		}
-	}
-	return false
+	return folders, nil
 }

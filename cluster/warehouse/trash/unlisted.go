@@ -102,11 +102,7 @@ func (s *search) allowed(ctx context.Context) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	folder := new(catalog.Resolver).Folder(s.root)
-	owner, _ := record.Owner()
-	copied := owner.Family == me.Family || me.Inherits(folder) || slices.Contains(me.Vacated, folder)
-	ofOriginal := me.Original != "" || copied && record.Foreign(me)
-	return record.Fence(me) == nil && !ofOriginal, nil
+	return me.Original == "" && !record.Foreign(me), nil
 }
 
 // inRoot notes an object below the root. Subfolders other than partitions may belong to other tables.
