@@ -36,11 +36,13 @@ func (p process) filesBelow(folder string) (n int) {
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	for _, err := range store.List(p.t.Context(), folder+"/") {
+	for o, err := range store.List(p.t.Context(), folder+"/") {
 		if err != nil {
 			p.t.Fatal(err)
 		}
-		n++
+		if !strings.HasSuffix(o.Path, "/") {
+			n++
+		}
 	}
 	return n
 }
@@ -65,6 +67,7 @@ func TestNightlyJob(t *testing.T) {
 				server.AddDatabase(db, folder)
 				begin := func(n string) (process, string) {
 					p, r := jobOn(t, server), strings.NewReplacer("GLUE", "use hive."+db, "$", folder, "N", n)
+					p.outlasts(p)
 					p.do("set winnow.strict = true;" + r.Replace(c.declare))
 					return p, r.Replace(c.write)
 				}
@@ -113,25 +116,6 @@ func TestNightlyJobLeavesOtherFiles(t *testing.T) {
 		declared("t", folder).fails("insert overwrite table t values (2)", "winnow.force.overwrite")
 		processIn(t, t.TempDir()).fails("create external table t location '"+shared+"/"+folder+"' as select 2 a", "already contains")
 	}
-}
-
-// TestOvertakenRunFails: a run whose first files were taken for debris must not commit the rest.
-func TestOvertakenRunFails(t *testing.T) {
-	enginetest.StartBucket(t)
-	slow, next := processIn(t, t.TempDir()), processIn(t, t.TempDir())
-	for _, p := range []process{slow, next} {
-		p.do("create external table t (a int) location 's3://b/t'; create table u (a int)")
-	}
-	var done atomic.Bool
-	slow.Machine.Fault = func(point string) error {
-		if point == "write.rows" && next.filesBelow("s3://b/t") > 1 && !done.Swap(true) {
-			next.do("insert overwrite table t values (2)")
-		}
-		return nil
-	}
-	slow.fails("from (select 1 a) x insert into t select a insert into u select a", "another warehouse is replacing")
-	slow.has("u", "")
-	slow.has("t", "2")
 }
 
 // TestFailuresInGlue fails each call to Glue and each commit of the warehouse in turn.

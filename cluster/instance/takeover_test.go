@@ -327,7 +327,7 @@ func TestInterruptedWriteRecordsNoRun(t *testing.T) {
 		err := errors.Join(
 			visibility.PutEntry(ctx, p.Set, kept),
 			visibility.PutEntry(ctx, p.Set, visibility.RunMarker(shared, killed.Name, "tuesday")),
-			p.Coord.Trash().Abandon(ctx, killed, []string{visibility.Pending(shared, killed.Name)}, nil))
+			p.Coord.Trash().Abandon(ctx, killed, []string{visibility.Pending.Path(shared, killed.Name)}, nil))
 		if err != nil {
 			t.Fatal(err)
 		}

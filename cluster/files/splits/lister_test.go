@@ -129,7 +129,7 @@ func TestMarkersHideFilesOfEveryPart(t *testing.T) {
 	_, set := storeOf(want,
 		replacedBy(committed, "/t/p", "-e", "e", "g"), replacedBy(committed, "/t/p/d", "$e", "e"),
 		replacedBy(pending, "/t/p", "-f00000", "f02000")[2:],
-		[]string{visibility.Pending("/t/p", pending), "/t/p/+a/" + catalog.FilePrefix + pending + "-0", "/t/p/" + catalog.FilePrefix + pending + "-0"})
+		[]string{visibility.Pending.Path("/t/p", pending), "/t/p/+a/" + catalog.FilePrefix + pending + "-0", "/t/p/" + catalog.FilePrefix + pending + "-0"})
 	l, err := Collect(t.Context(), set, sourceOf("p"), &winnowpb.Scan{Format: "delimited"}, DefaultConfig)
 	if err != nil {
 		t.Fatal(err)

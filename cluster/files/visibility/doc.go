@@ -9,13 +9,13 @@
 //
 //   - The files of a write are visible if it committed before the snapshot, and hidden if it is running, was aborted or
 //     committed later. Exports do not wait for a new snapshot.
-//   - The files of a write with the tag of another catalog are visible, unless the write has a pending marker.
+//   - The files of a write with the tag of another catalog are visible, unless it is Marks.Uncommitted.
 //   - A write with this catalog's tag but without a record shows that the catalog is outdated, or that a copy of it has
 //     written. Unless it is pending, a managed table then fails, because its partitions and columns may have changed
 //     too. Other tables read the files and warn.
 //
 // Markers give other warehouses, and copies of this one, the information that they lack in their catalogs. A write
-// therefore leaves them outside the warehouse folder (see markers.go). A tombstone is in effect exactly when the data
+// therefore leaves them outside the warehouse folder (see pending.go). A tombstone is in effect exactly when the data
 // files of its write are. Each write is decided once per listing, so that its new files and its tombstones count
 // together. Tombstones are removed only after the files that they hide.
 //

@@ -38,6 +38,15 @@ func PutEntry(ctx context.Context, set *connectors.Set, p string) error {
 
 // Entries returns the sorted paths of the entries in a folder.
 func Entries(ctx context.Context, set *connectors.Set, folder string) (paths []string, err error) {
+	objects, err := children(ctx, set, folder)
+	for _, o := range objects {
+		paths = append(paths, strings.TrimSuffix(o.Path, "/"))
+	}
+	return paths, err
+}
+
+// children returns the files and entries in a folder.
+func children(ctx context.Context, set *connectors.Set, folder string) (objects []connectors.Object, err error) {
 	store, err := set.Store(folder)
 	if err != nil {
 		return nil, err
@@ -50,9 +59,9 @@ func Entries(ctx context.Context, set *connectors.Set, folder string) (paths []s
 		if err != nil {
 			return nil, err
 		}
-		paths = append(paths, strings.TrimSuffix(o.Path, "/"))
+		objects = append(objects, o)
 	}
-	return paths, nil
+	return objects, nil
 }
 
 // HasEntries reports whether a folder without files exists in an object store, because of entries such as KeepFolder's.

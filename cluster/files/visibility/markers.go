@@ -20,13 +20,6 @@ import (
 
 // Markers are empty hidden files. All their information is in their names, so a listing is enough to read them.
 const (
-	// pendingSuffix is appended to the name of a write to form its marker in connectors.WritingFolder. The marker exists from before the write's first
-	// file until its commit.
-	pendingSuffix = ".pending"
-	// doneSuffix is appended to the name of a pending marker to form a second marker that cancels it, for stores in which the writer may not delete.
-	doneSuffix = ".done"
-	// voidSuffix is appended to the name of a pending marker to form one that its writer does not remove.
-	voidSuffix = ".void"
 	// goneKey is the key of the tombstone for a whole partition. It hides no file; a take-over reads it.
 	goneKey = "partition"
 	// tombstonePrefix begins the name of a tombstone. The rest of the name is a write and the key of files in the same folder, and records that the
@@ -45,39 +38,6 @@ func Root(t *catalog.Table, folder string) string {
 	return folder
 }
 
-// Pending returns the path of the pending marker for a write to root. The marker file exists until the write has committed.
-func Pending(root, write string) string {
-	return root + "/" + connectors.WritingFolder + "/" + write + pendingSuffix
-}
-
-// Publish removes the pending marker of a write (see Pending). It is called when the write has committed or its files have been removed.
-func Publish(ctx context.Context, set *connectors.Set, root, write string) error {
-	marker := Pending(root, write)
-	err := set.Remove(ctx, marker)
-	if diag.KindOf(err) == diag.Denied {
-		return Mark(ctx, set, marker+doneSuffix)
-	}
-	return errors.Join(err, set.RemoveEmpty(ctx, root+"/"+connectors.WritingFolder, root))
-}
-
-// Void marks a write as uncommitted for good.
-func Void(ctx context.Context, set *connectors.Set, root, write string) error {
-	return Mark(ctx, set, Pending(root, write)+voidSuffix)
-}
-
-// Outcome reports whether one write is pending in any folder, and whether it is void, given all its markers.
-func Outcome(markers []connectors.Object) (pending, void bool) {
-	has := map[string]bool{}
-	for _, o := range markers {
-		has[o.Path] = true
-	}
-	for p := range has {
-		pending = pending || strings.HasSuffix(p, pendingSuffix) && !has[p+doneSuffix]
-		void = void || strings.HasSuffix(p, voidSuffix)
-	}
-	return pending, void
-}
-
 // WriterOf returns the write that created the data file, tombstone or marker at p, or "".
 func WriterOf(p string) string {
 	name := path.Base(p)
@@ -85,7 +45,7 @@ func WriterOf(p string) string {
 		write, _ := catalog.CutWrite(rest)
 		return write
 	}
-	if write, _, isMarker := strings.Cut(name, pendingSuffix); isMarker && path.Base(path.Dir(p)) == connectors.WritingFolder {
+	if write, _ := markerAt(p); write != "" {
 		return write
 	}
 	return catalog.WriteOf(p)
@@ -106,33 +66,6 @@ func Gone(folder, write string) string { return folder + "/" + tombstonePrefix +
 
 // Emptied is like Gone, for a folder from which a write has only removed files.
 func Emptied(folder, write string) string { return folder + "/" + tombstonePrefix + write + "-files" }
-
-func pendingIn(ctx context.Context, set *connectors.Set, root string) (map[string]bool, error) {
-	store, err := set.Store(root)
-	if err != nil {
-		return nil, err
-	}
-	var markers []connectors.Object
-	for o, err := range store.List(ctx, root+"/"+connectors.WritingFolder+"/") {
-		if err != nil {
-			return nil, listError(root, err)
-		}
-		markers = append(markers, o)
-	}
-	return pendingAmong(markers), nil
-}
-
-// pendingAmong returns the set of uncommitted writes, according to the markers in a sorted listing.
-func pendingAmong(objects []connectors.Object) map[string]bool {
-	pending := map[string]bool{}
-	for _, o := range objects {
-		name, done := strings.CutSuffix(strings.TrimSuffix(path.Base(o.Path), voidSuffix), doneSuffix)
-		if write, ok := strings.CutSuffix(name, pendingSuffix); ok {
-			pending[write] = !done
-		}
-	}
-	return pending
-}
 
 // Tombstones returns the paths of the tombstones for f. A tombstone is a marker file that records that the given write has replaced files of f.
 func Tombstones(write string, f catalog.Folder) []string {

@@ -308,7 +308,9 @@ func (l *listing) tell(kind string, w warning.Warning) {
 // only once per statement.
 func (l *listing) isPending(ctx context.Context, write string) (bool, error) {
 	root := Root(l.table, l.folder)
-	if here := pendingAmong(l.markers)[write]; here || root == l.folder {
+	store, _ := l.set.Store(root) // it has listed the folder
+	_, omitsEntries := store.(connectors.DirMaker)
+	if here := ByWrite(l.markers)[write].Uncommitted(); here || root == l.folder && !omitsEntries {
 		return here, nil
 	}
 	l.mu.Lock()

@@ -70,7 +70,7 @@ func New(cfg Config) *Coordinator {
 	c.Requests = requests.NewGate()
 	c.shareMemory()
 	c.metastore, _ = cfg.Source.(execution.CachedCatalog)
-	c.trash = &trash.Trash{Set: cfg.Set, Warehouse: cfg.Warehouse, Source: c.source, Background: trash.NewBackground()}
+	c.trash = trash.New(cfg.Set, cfg.Warehouse, c.source)
 	c.executor = execution.New(c.cfg.Cluster, c.trash, c.metastore)
 	c.Tracker = tracker.New(cfg.Options, cfg.Machine, func() {
 		// Files that only the ended statement could still read can be removed. If that fails, the next statement that writes reports it.

@@ -11,7 +11,6 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/tableformat"
-	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -110,37 +109,16 @@ func tableFolder(t *catalog.Table) string {
 	return folderOf(catalog.PartitionSpec{Location: t.Location})
 }
 
-// keepUnpublished leaves the changes to the definition out of the commit. It returns an error if another warehouse is
-// creating the same table. Each looks after it has placed its own files, so at least one of them notices.
-func (t *transaction) keepUnpublished(ctx context.Context) error {
+// keepUnpublished leaves the changes to the definition out of the commit.
+func (t *transaction) keepUnpublished() {
 	all := len(t.changes)
 	t.changes = slices.DeleteFunc(t.changes, func(c catalog.Change) bool {
 		_, replaces := c.(catalog.Replace)
 		return !replaces
 	})
-	if creates := len(t.changes) < all; !creates || len(t.placed) == 0 {
-		return nil
+	if creates := len(t.changes) < all; creates && len(t.placed) > 0 {
+		t.write.Access.Moved = append(t.write.Access.Moved, tableFolder(t.unpublished))
 	}
-	folder, o := tableFolder(t.unpublished), outputOf(t.unpublished)
-	t.write.Access.Moved = append(t.write.Access.Moved, folder) // for statements of this warehouse
-	store, err := t.s.Set.Store(folder)
-	if err != nil {
-		return err
-	}
-	replaced := t.replacedPaths()
-	for f, err := range store.List(ctx, folder+"/") {
-		if err != nil {
-			return err
-		}
-		rival, err := t.s.ofEarlierRun(o, f.Path)
-		if err != nil {
-			return err
-		}
-		if rival && !replaced[f.Path] && !visibility.Hidden(f.Path[len(folder):]) {
-			return takenMeanwhile(t.unpublished)
-		}
-	}
-	return nil
 }
 
 // replaceInPlace runs CREATE OR REPLACE TABLE in the folder of old. The definition and the files cannot change at the

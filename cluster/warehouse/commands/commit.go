@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -70,15 +71,13 @@ func (t *transaction) commit(ctx context.Context) (err error) {
 	}
 	files = t.placed // before markers are added
 	if t.unrecorded {
-		return t.commitUnrecorded(ctx)
+		return t.commitUnrecorded(ctx, files)
 	}
 	if t.write != nil {
 		t.keepEmptied(ctx)
 	}
 	if t.unpublished != nil {
-		if err := t.keepUnpublished(ctx); err != nil {
-			return err
-		}
+		t.keepUnpublished()
 	}
 	if t.write != nil {
 		if err := t.markReplaced(ctx); err != nil {
@@ -88,40 +87,45 @@ func (t *transaction) commit(ctx context.Context) (err error) {
 		if err := t.markRuns(ctx); err != nil {
 			return err
 		}
+		if err := t.claim(ctx, files); err != nil {
+			return err
+		}
 	}
 	t.tried = true
 	if err := t.s.Source.Apply(ctx, t.write, t.changes...); err != nil {
 		return err
 	}
 	t.warnDiscoveryOff()
-	t.finish(context.WithoutCancel(ctx))
+	err = t.finish(context.WithoutCancel(ctx))
 	t.s.Changed = true
-	return t.confirm(context.WithoutCancel(ctx))
+	return cmp.Or(t.confirm(context.WithoutCancel(ctx)), err)
 }
 
-// finish cleans up after the commit.
-func (t *transaction) finish(ctx context.Context) {
-	w := t.write
+// finish completes what the catalog has committed. An error means that other warehouses may not count the write.
+func (t *transaction) finish(ctx context.Context) (err error) {
+	w, settled := t.write, true
 	if w != nil {
 		t.sign(ctx)
 		t.write = nil
-		err := t.s.Trash.RemoveMarkers(ctx, w, t.folders)
-		if err != nil && len(w.Roots) > 0 {
-			err = fmt.Errorf("other warehouses and a take-over can miss this commit until its marker is removed: %w", err)
+		settled, err = t.commitLeases(ctx, w)
+		hasOldFiles := slices.ContainsFunc(t.replaced(), func(r catalog.Replace) bool { return len(r.Files) > 0 })
+		if settled && !hasOldFiles { // otherwise a lease tells the next writer to finish the moves
+			t.releaseLeases(ctx)
 		}
-		t.s.warnCleanUp(errors.Join(err, t.s.Source.End(ctx, w, true, err == nil)))
-		if err == nil { // other warehouses now see the tombstones
-			t.s.warnCleanUp(t.clearOvertaken(ctx))
-		}
+		t.s.warnCleanUp(t.s.Source.End(ctx, w, true, settled))
 	}
 	t.s.Release()
 	if w != nil && len(t.replaced()) > 0 {
-		if err := t.s.Trash.Clear(ctx, w, t.s.Warn); err != nil {
-			t.s.warnCleanUp(fmt.Errorf("other programs may still see the old files: %w", err))
-			return
+		if left := t.s.Trash.Clear(ctx, w, t.s.Warn); left != nil {
+			t.s.warnCleanUp(fmt.Errorf("other programs may still see the old files: %w", left))
+			return err
 		}
 	}
+	if settled {
+		t.releaseLeases(ctx)
+	}
 	t.s.warnCleanUp(errors.Join(t.s.Trash.Background.Failure(), t.s.Trash.Tidy(ctx)))
+	return err
 }
 
 // declare fills in the write's list of new files and the folders that it has read, added to and replaced. The catalog uses these to detect conflicts.
@@ -216,9 +220,13 @@ func (t *transaction) markReplaced(ctx context.Context) error {
 
 // commitUnrecorded completes an export without recording it in the catalog, for use when the catalog is not writable. It moves the replaced files to the
 // trash immediately.
-func (t *transaction) commitUnrecorded(ctx context.Context) error {
+func (t *transaction) commitUnrecorded(ctx context.Context, files []string) error {
 	if len(t.changes) > len(t.replaced()) {
 		return diag.Errorf(diag.Denied, "the warehouse is read-only: nothing was changed")
+	}
+	t.declare()
+	if err := t.claim(ctx, files); err != nil {
+		return err
 	}
 	name, _ := catalog.ParseWrite(t.write.Name)
 	for _, r := range t.replaced() {
@@ -234,9 +242,12 @@ func (t *transaction) commitUnrecorded(ctx context.Context) error {
 				InFile(folder))
 		}
 	}
-	t.s.warnCleanUp(t.s.Trash.RemoveMarkers(ctx, t.write, t.folders))
+	settled, err := t.commitLeases(ctx, t.write)
+	if settled {
+		t.releaseLeases(ctx)
+	}
 	t.write = nil
-	return nil
+	return err
 }
 
 // place moves the files to their final folders, with one call per store.
@@ -281,10 +292,7 @@ func (t *transaction) placeFolder(ctx context.Context, f freshFolder) error {
 	if err != nil {
 		return err
 	}
-	if err := t.enter(visibility.Pending(f.To, t.write.Name)); err != nil {
-		return err
-	}
-	if err := visibility.Mark(ctx, t.s.Set, visibility.Pending(f.From, t.write.Name)); err != nil { // this also creates the folder of an empty result
+	if err := t.markFresh(ctx, f); err != nil { // this also creates the folder of an empty result
 		return err
 	}
 	if flusher, ok := store.(connectors.Flusher); ok {
@@ -296,15 +304,22 @@ func (t *transaction) placeFolder(ctx context.Context, f freshFolder) error {
 	for _, file := range f.files {
 		t.placed = append(t.placed, file.final)
 	}
-	if err = store.(connectors.Mover).Move(ctx, f.From, f.To); !errors.Is(err, fs.ErrExist) {
+	err = store.(connectors.Mover).Move(ctx, f.From, f.To)
+	if errors.Is(err, fs.ErrExist) {
+		t.add(f.files)
+		err = visibility.Mark(ctx, t.s.Set, visibility.Pending.Path(f.To, t.write.Name))
+	}
+	if err != nil {
 		return err
 	}
-	t.add(f.files)
-	return visibility.Mark(ctx, t.s.Set, visibility.Pending(f.To, t.write.Name))
+	return t.joinFresh(ctx, f)
 }
 
 // end removes the files of the transaction if it was not committed. It does so even if the statement was cancelled.
 func (t *transaction) end() {
+	for _, l := range t.leases {
+		defer l.Stop()
+	}
 	w := t.write
 	if w == nil {
 		return
@@ -319,7 +334,7 @@ func (t *transaction) end() {
 			return
 		}
 		if committed {
-			t.finish(ctx)
+			t.s.warnCleanUp(t.finish(ctx))
 			return
 		}
 	}
@@ -356,7 +371,7 @@ func (t *transaction) removeFiles(ctx context.Context) error {
 	if err := errors.Join(errs...); err != nil { // the markers stay, and keep the files hidden from other warehouses
 		return err
 	}
-	errs = append(errs, t.s.Trash.RemoveMarkers(ctx, t.write, t.folders))
+	errs = append(errs, t.s.Trash.Withdraw(ctx, t.write, t.folders))
 	for _, p := range t.placed {
 		for _, folder := range t.folders {
 			errs = append(errs, t.s.Set.RemoveEmpty(ctx, connectors.Parent(p), folder))

@@ -30,13 +30,16 @@ func (s *Statement) delete(ctx context.Context, st *ast.Delete) (Outcome, error)
 		return Outcome{}, diag.At(st.Table.Span(), diag.Unsupported, "rows cannot be deleted from %s, which is read-only: %s", t.FullName(), why).
 			WithHint("remove them with the program that writes its files, or filter them out in a view: CREATE VIEW v AS SELECT * FROM %s WHERE …", t.FullName())
 	}
+	tx := s.begin()
+	defer tx.end()
+	if err := tx.join(ctx, t, tableFolder(t)); err != nil {
+		return Outcome{}, err
+	}
 	parts, err := s.deleted(ctx, t, st)
 	if err != nil {
 		return Outcome{}, err
 	}
 	s.read = append(s.read, t.Location) // it would also remove a partition that another statement adds meanwhile
-	tx := s.begin()
-	defer tx.end()
 	tx.change(catalog.Into{Table: t})
 	tx.outdate(t)
 	drop := catalog.DropPartitions{Database: t.Database, Name: t.Name}

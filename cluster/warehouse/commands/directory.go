@@ -6,6 +6,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/splits"
+	"github.com/winnowdb/winnow/cluster/warehouse/lease"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
@@ -42,6 +43,10 @@ func (s *Statement) writeFolder(ctx context.Context, tx *transaction, plan logic
 		return err
 	}
 	s.warnDisplaced(t.location)
+	fresh, err := tx.pendExport(ctx, t.location)
+	if err != nil {
+		return err
+	}
 	c, err := s.pinnedContents(ctx, exportTo(t.location), t.location, true)
 	if err != nil {
 		return err
@@ -84,21 +89,14 @@ func (s *Statement) writeFolder(ctx context.Context, tx *transaction, plan logic
 	if t.dynamic > 0 { // the folders below must still be empty at the commit
 		tx.write.Access.Moved = append(tx.write.Access.Moved, t.location)
 	}
-	tx.change(catalog.Replace{At: s.Session.Now, Table: path.Base(t.location), Folder: catalog.Folder{Path: t.location, Files: old, Copy: true}})
-	store, err := s.Set.Store(t.location)
-	if err != nil {
-		return err
-	}
-	fresh := moves(store) && diag.KindOf(splits.Missing(ctx, s.Set, "", t.location)) == diag.NotFound
-	node := s.writeNode(plan, t)
-	if fresh && !s.Trash.InWarehouse(t.location) {
-		tx.root(t.location).written = true
-	}
+	replaced := catalog.Folder{Path: t.location, Files: old, Copy: true, Lease: tx.homeOf(nil, t.location)}
+	tx.change(catalog.Replace{At: s.Session.Now, Table: path.Base(t.location), Folder: replaced})
+	beside := t.location
 	if fresh {
-		node.Staging, node.Name, err = tx.stage(c.of, t.location, connectors.Parent(t.location))
-	} else if err = tx.pend(ctx, nil, t.location); err == nil {
-		node.Staging, node.Name, err = tx.stage(c.of, t.location, t.location)
+		beside = connectors.Parent(t.location)
 	}
+	node := s.writeNode(plan, t)
+	node.Staging, node.Name, err = tx.stage(c.of, t.location, beside)
 	if err != nil {
 		return err
 	}
@@ -109,6 +107,24 @@ func (s *Statement) writeFolder(ctx context.Context, tx *transaction, plan logic
 		tx.add(files)
 	}
 	return err
+}
+
+// pendExport is like pend. It does not create a fresh folder, which is going to appear all at once.
+func (t *transaction) pendExport(ctx context.Context, folder string) (fresh bool, err error) {
+	store, err := t.s.Set.Store(folder)
+	if err != nil {
+		return false, err
+	}
+	if !moves(store) || diag.KindOf(splits.Missing(ctx, t.s.Set, "", folder)) != diag.NotFound {
+		return false, t.pend(ctx, nil, folder)
+	}
+	if !t.s.Trash.InWarehouse(folder) {
+		t.root(folder).written = true
+	}
+	if lease.Home(folder) != folder {
+		err = t.join(ctx, nil, folder)
+	}
+	return true, err
 }
 
 // checkWriter prevents a non-administrator from replacing another user's files where table privileges do not protect them. It returns an error if

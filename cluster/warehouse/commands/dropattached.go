@@ -91,6 +91,9 @@ func (s *Statement) otherReader(
 func (t *transaction) stampedFiles(
 	ctx context.Context, table *catalog.Table, folder string, deep bool,
 ) (files, debris []catalog.File, _ error) {
+	if err := t.join(ctx, table, folder); err != nil {
+		return nil, nil, err
+	}
 	o := outputOf(table)
 	c, err := t.s.contentsOf(ctx, o, folder, deep)
 	if err != nil {
@@ -161,7 +164,7 @@ func (s *Statement) reused(ctx context.Context, t *catalog.Table, emptied bool) 
 	}
 	c, err := s.contentsOf(ctx, outputOf(t), tableFolder(t), true)
 	written := slices.ContainsFunc(c.visible, func(f connectors.Object) bool { return catalog.WriteOf(f.Path) != "" })
-	return written || c.busy || len(c.debris) > 0, err
+	return written || c.busy || len(c.strays) > 0, err
 }
 
 // droppedFiles finds the files of a dropped table, in the trash or still in place. It groups them by their folders

@@ -12,8 +12,6 @@ import (
 	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/cluster/files/pinned"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
-	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
-	"github.com/winnowdb/winnow/cluster/warehouse/trash"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -91,11 +89,8 @@ type contents struct {
 
 	visible []connectors.Object
 	indexes map[string]connectors.Object // by the path of the indexed file
-	// debris are the files that earlier runs have left uncommitted, or have replaced but not removed. Only winnow skips
-	// them, and the warehouse that would clean up may be gone.
-	debris     []connectors.Object
-	unfinished []string // earlier writes that have left staged files or tombstones
-	busy       bool     // it has invisible files that are not those of earlier runs
+	strays  []string                     // earlier runs that have left tombstones, or files that only winnow skips
+	busy    bool                         // it has invisible files that are not those of earlier runs
 }
 
 // contentsOf lists a folder. It refuses the files of a table format.
@@ -138,7 +133,7 @@ func (s *Statement) listContents(
 		}
 	}
 	warn := func(w warning.Warning) {
-		if w.Code != warning.UncommittedFiles || o.stamps == nil { // strict mode would never get past a killed run
+		if w.Code != warning.UncommittedFiles || o.stamps == nil { // the commit tells whether they matter
 			s.Warn(w)
 		}
 	}
@@ -165,14 +160,12 @@ func (s *Statement) listContents(
 			return c, err
 		case !earlier:
 			c.busy = true
-		case staged, visible[f.Path]:
-			c.unfinished = append(c.unfinished, catalog.WriteOf(f.Path))
-		default:
-			c.debris = append(c.debris, f)
+		case !slices.Contains(c.strays, catalog.WriteOf(f.Path)):
+			c.strays = append(c.strays, catalog.WriteOf(f.Path))
 		}
 	}
 	if !deep {
-		c.visible, c.debris = directlyIn(folder, c.visible), directlyIn(folder, c.debris)
+		c.visible = directlyIn(folder, c.visible)
 	}
 	return c, watch.Check(ctx, c.visible)
 }
@@ -188,47 +181,18 @@ func (c contents) visibleIndexes() (indexes []connectors.Object) {
 	return indexes
 }
 
-// overtaken is an unfinished write of an earlier run, with the folder that has its markers.
-type overtaken struct{ root, write string }
-
-// sweep returns the debris and indexes of c, for the transaction to replace. A write that looks killed may be alive, so
-// it is first barred from committing. If that comes too late, it counts as a write before this one.
+// sweep cleans up after the strays of c, and returns its indexes for the transaction to replace.
 func (t *transaction) sweep(ctx context.Context, c contents) ([]catalog.File, error) {
-	o, folder := c.of, c.folder
-	writes := slices.Clone(c.unfinished)
-	for _, f := range c.debris {
-		writes = append(writes, catalog.WriteOf(f.Path))
-	}
-	if len(writes) == 0 {
-		return t.s.records(ctx, folder, c.visibleIndexes())
-	}
-	root := visibility.Root(o.table, folder)
-	if err := t.s.Trash.Fence(ctx, root); err != nil { // the writes may be those of an heir
-		return nil, err
-	}
-	for _, write := range writes {
-		if slices.Contains(t.overtaken, overtaken{root, write}) {
-			continue
-		}
-		if err := ownership.Abort(ctx, t.s.Set, root, write); err != nil {
+	strays := slices.DeleteFunc(slices.Clone(c.strays), func(write string) bool { return slices.Contains(t.swept, write) })
+	if len(strays) > 0 && t.homeOf(c.of.table, c.folder) != "" { // taking the lease has checked for a fence
+		t.swept = append(t.swept, strays...)
+		err := t.s.Trash.Sweep(ctx, visibility.Root(c.of.table, c.folder), strays)
+		if errors.Is(err, connectors.ErrChanged) {
 			return nil, err
 		}
-		t.overtaken = append(t.overtaken, overtaken{root, write})
+		t.s.warnCleanUp(err)
 	}
-	now, err := t.s.contentsOf(ctx, o, folder, c.deep) // they may have added files meanwhile
-	if err != nil {
-		return nil, err
-	}
-	seen := map[string]bool{}
-	for _, f := range c.visible {
-		seen[f.Path] = true
-	}
-	unrelated := func(f connectors.Object) bool {
-		return seen[f.Path] || !slices.Contains(t.overtaken, overtaken{root, catalog.WriteOf(f.Path)})
-	}
-	debris, committed := slices.DeleteFunc(now.debris, unrelated), slices.DeleteFunc(now.visible, unrelated)
-	t.lateCommits = append(t.lateCommits, committed...)
-	return t.s.records(ctx, folder, slices.Concat(debris, committed, c.visibleIndexes()))
+	return t.s.records(ctx, c.folder, c.visibleIndexes())
 }
 
 // startAfresh replaces the contents of the folder of a new table.
@@ -259,58 +223,4 @@ func (s *Statement) isEarlierOutput(t *catalog.Table, c contents) (bool, error) 
 	}
 	others, err := s.neighbours(t, c.folder)
 	return len(others) == 0, err
-}
-
-// clearOvertaken removes the staged files of the overtaken writes after the commit, and their markers unless those
-// still concern a file that the transaction has not replaced.
-func (t *transaction) clearOvertaken(ctx context.Context) (err error) {
-	for _, w := range t.overtaken {
-		err = errors.Join(err, t.clear(ctx, w))
-	}
-	return err
-}
-
-func (t *transaction) clear(ctx context.Context, w overtaken) error {
-	set, emptied := t.s.Set, map[string]bool{}
-	for _, r := range t.replaced() {
-		emptied[r.Path] = true
-		for _, f := range r.Files {
-			emptied[connectors.Parent(r.Path+"/"+f.Name)] = true
-		}
-	}
-	store, err := set.Store(w.root)
-	if err != nil {
-		return err
-	}
-	if err := set.Remove(ctx, trash.Staging(w.root, &catalog.Write{Name: w.write})); err != nil {
-		return err
-	}
-	var tombstones []string
-	replaced, stays := t.replacedPaths(), map[string]bool{}
-	for f, err := range store.List(ctx, w.root+"/") {
-		if err != nil {
-			return err
-		}
-		if !visibility.Wrote(w.write, f.Path) {
-			if emptied[connectors.Parent(f.Path)] && !replaced[f.Path] {
-				stays[visibility.AsTarget(f)] = true
-			}
-			continue
-		}
-		if !emptied[connectors.Parent(f.Path)] {
-			return nil
-		}
-		if visibility.Replaces(f.Path) {
-			tombstones = append(tombstones, f.Path)
-		}
-	}
-	for _, p := range tombstones {
-		if target, _ := visibility.TargetOf(p); stays[target] {
-			return nil
-		}
-		if err := set.Remove(ctx, p); err != nil {
-			return err
-		}
-	}
-	return visibility.Publish(ctx, set, w.root, w.write)
 }

@@ -219,6 +219,9 @@ func (s *Statement) discard(ctx context.Context, tx *transaction, t *catalog.Tab
 		}
 		return tx.replace(ctx, t, catalog.Folder{Path: folder, Files: append(files, debris...), Gone: true, Copy: true})
 	}
+	if err := tx.join(ctx, t, folder); err != nil {
+		return err
+	}
 	files, err := s.filesIn(ctx, t, folder, bind.Recursive(s.env.Bind, t))
 	if err != nil {
 		return err
@@ -275,6 +278,9 @@ func (s *Statement) copyPartition(ctx context.Context, tx, copies *transaction, 
 			return diag.Errorf(diag.Exists, "the folder for the partition already contains files: %s", to).
 				WithHint("choose other values, or remove the files if no partition has them")
 		}
+	}
+	if err := tx.join(ctx, t, folderOf(p)); err != nil {
+		return err
 	}
 	files, err := s.objectsIn(ctx, t, folderOf(p), bind.Recursive(s.env.Bind, t))
 	if err != nil {

@@ -30,6 +30,9 @@ func (s *Statement) replace(ctx context.Context, tx *transaction, t *catalog.Tab
 // replaceable lists the files in a folder of t that is about to be emptied. If t is external, or the folder is outside the location of t, this warehouse
 // must have written all the files. Any other file is then an error.
 func (s *Statement) replaceable(ctx context.Context, tx *transaction, t *catalog.Table, folder string) (catalog.Folder, error) {
+	if err := tx.join(ctx, t, folder); err != nil {
+		return catalog.Folder{}, err
+	}
 	c, err := s.pinnedContents(ctx, outputOf(t), folder, bind.Recursive(s.env.Bind, t))
 	if err != nil {
 		return catalog.Folder{}, err
@@ -89,11 +92,14 @@ func (t *transaction) remove(ctx context.Context, c catalog.Replace) error {
 	}
 	old.Header = int(property.Header.Get(table.Properties()))
 	c.At, c.Table = t.s.Session.Now, table.FullName()
-	t.change(c)
-	if len(old.Files) == 0 {
-		return nil
+	if len(old.Files) > 0 {
+		if err := t.pend(ctx, table, old.Path); err != nil {
+			return err
+		}
+		old.Lease = t.homeOf(table, old.Path)
 	}
-	return t.pend(ctx, table, old.Path)
+	t.change(c)
+	return nil
 }
 
 // force reports whether the user allows external data to be moved to the trash.

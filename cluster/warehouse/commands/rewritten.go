@@ -81,11 +81,6 @@ func (t *transaction) checkRewritten(ctx context.Context) error {
 	if s.pins == nil {
 		return nil
 	}
-	for _, o := range t.lateCommits {
-		if o.Size > 0 && s.wasRead(o) {
-			return changedError(o.Path)
-		}
-	}
 	var read []connectors.Object
 	for _, c := range t.rewritten {
 		for _, o := range c.visible {

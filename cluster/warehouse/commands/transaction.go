@@ -12,10 +12,10 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
+	"github.com/winnowdb/winnow/cluster/warehouse/lease"
 	"github.com/winnowdb/winnow/cluster/warehouse/trash"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // transaction holds the new files and the catalog changes of one statement.
@@ -37,13 +37,15 @@ type transaction struct {
 	unpublished *catalog.Table  // a table of an attached catalog that does not read the new files yet
 	begun       map[string]bool // folders of partitions that get their first rows
 	outdated    []catalog.DropStatistics
-	overtaken   []overtaken
 	nearby      []catalog.Owner // see warnBorrowers
 	searched    bool            // for nearby
 
 	rewritten    []contents
-	readRemotely bool                // another engine has read those folders
-	lateCommits  []connectors.Object // replaced files that an overtaken write has committed since the listing
+	readRemotely bool // another engine has read those folders
+
+	leases map[string]*lease.Lease // by resolved folder
+	swept  []string                // writes
+	denied map[string]bool         // the folders in which it may not have one
 
 	roots     map[string]*root // by canonical folder
 	redefined []*catalog.Table
@@ -68,7 +70,7 @@ type freshFolder struct {
 func (s *Statement) begin() *transaction {
 	return &transaction{
 		s: s, roots: map[string]*root{}, overwritten: map[string]bool{}, exports: map[string]bool{}, plain: map[string]bool{},
-		begun: map[string]bool{},
+		begun: map[string]bool{}, leases: map[string]*lease.Lease{}, denied: map[string]bool{},
 	}
 }
 
@@ -151,37 +153,6 @@ func (t *transaction) stage(o output, folder, beside string) (staging, name stri
 	}
 	staging = trash.Staging(beside, t.write)
 	return staging + "/" + at, name, t.enter(folder, staging)
-}
-
-// pend creates a marker to tell other warehouses that the write has not committed yet. It is called before the write changes a folder, and does nothing
-// for a folder inside the warehouse. table may be nil.
-func (t *transaction) pend(ctx context.Context, table *catalog.Table, folder string) error {
-	if err := t.checkPlain(ctx, visibility.Root(table, folder)); err != nil || t.s.Trash.InWarehouse(folder) {
-		return err
-	}
-	if err := t.mark(ctx, table, folder); err != nil {
-		return err
-	}
-	return t.enterRoot(ctx, table, visibility.Root(table, folder))
-}
-
-func (t *transaction) mark(ctx context.Context, table *catalog.Table, folder string) error {
-	for _, root := range slices.Compact([]string{visibility.Root(table, folder), folder}) { // the user may be allowed to write only to partitions
-		marker := visibility.Pending(root, t.write.Name)
-		if slices.Contains(t.folders, marker) {
-			return nil
-		}
-		if err := t.enter(marker); err != nil {
-			return err
-		}
-		if err := visibility.Mark(ctx, t.s.Set, marker); diag.KindOf(err) != diag.Denied {
-			return err
-		}
-		t.folders = t.folders[:len(t.folders)-1]
-	}
-	t.s.Warn(warning.SharedFolder.Newf("no permission to create a marker file in %s: "+
-		"other warehouses can see the new files before the commit", folder))
-	return nil
 }
 
 // enter records in the catalog that the write uses these paths. If this process is killed, another process can then find and remove the files that the

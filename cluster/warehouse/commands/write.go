@@ -47,6 +47,9 @@ func (s *Statement) insertAll(ctx context.Context, st ast.Statement) error {
 		plans = append(plans, t.Plan)
 		if inFiles := t.Table != nil && t.Table.InFiles(); inFiles && s.overwrites(t.Target.Overwrite) {
 			s.pins.Target(t.Table.Location)
+			if err := tx.joinTable(ctx, t.Table); err != nil {
+				return err
+			}
 		}
 	}
 	for i, t := range targets {

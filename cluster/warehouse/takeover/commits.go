@@ -17,8 +17,8 @@ import (
 type write struct {
 	name     string
 	recorded catalog.State
-	markers  []connectors.Object
-	files    []file // with tombstones
+	markers  map[string][]connectors.Object // by folder
+	files    []file                         // with tombstones
 	replaced []file
 }
 
@@ -39,16 +39,17 @@ func (t *takeover) rollForward(ctx context.Context) error {
 	}
 	var missed []*write
 	for _, w := range writes {
-		pending, void := visibility.Outcome(w.markers)
+		pending, void := w.outcome()
 		switch {
 		case void && w.recorded == catalog.Uncommitted: // by an earlier take-over
 		case void, pending && w.recorded != catalog.Committed:
 			err = t.abort(ctx, w)
-		case pending:
-			err = t.publish(ctx, w)
 		case w.recorded == catalog.Unknown && len(w.files) > 0:
 			t.commit(w)
 			missed = append(missed, w)
+			fallthrough
+		default:
+			err = t.publish(ctx, w)
 		}
 		if err != nil {
 			return err
@@ -66,22 +67,28 @@ func (t *takeover) scan(ctx context.Context, p *place) error {
 	if err != nil {
 		return err
 	}
-	for _, prefix := range []string{p.folder + "/" + connectors.WritingFolder + "/", p.folder + "/"} {
-		for o, err := range store.List(ctx, prefix) {
-			if err != nil {
-				return err
-			}
-			if !trash.Contains(o.Path[len(p.folder):]) {
-				o.Path = strings.TrimSuffix(o.Path, "/") // see visibility.IsTombstoneEntry
-				p.found = append(p.found, o)
-			}
+	marks, err := visibility.MarksIn(ctx, t.set, p.folder)
+	if err != nil {
+		return err
+	}
+	for _, m := range marks {
+		p.found = slices.AppendSeq(p.found, maps.Values(m))
+	}
+	for o, err := range store.List(ctx, p.folder+"/") {
+		if err != nil {
+			return err
+		}
+		if visibility.IsTombstoneEntry(o.Path) {
+			o.Path = strings.TrimSuffix(o.Path, "/")
+		}
+		if !trash.Contains(o.Path[len(p.folder):]) {
+			p.found = append(p.found, o)
 		}
 	}
 	if !slices.ContainsFunc(p.tables, registers) {
 		return nil
 	}
-	bins := trash.Trash{Set: t.set, Warehouse: t.store.Warehouse(), Source: t.store}
-	left, err := bins.Tombstones(ctx, p.folder)
+	left, err := t.trash().Tombstones(ctx, p.folder)
 	p.found = append(p.found, left...)
 	return err
 }
@@ -107,11 +114,12 @@ func (t *takeover) gather() ([]*write, error) {
 			if err != nil {
 				return nil, err
 			}
-			writes[name] = &write{name: name, recorded: commit.State}
+			writes[name] = &write{name: name, recorded: commit.State, markers: map[string][]connectors.Object{}}
 		}
 		w := writes[name]
-		if trash.Transient(p) {
-			w.markers = append(w.markers, files[p].Object)
+		if marker := strings.TrimSuffix(p, "/"); trash.Transient(marker) {
+			root := connectors.Parent(connectors.Parent(marker))
+			w.markers[root] = append(w.markers[root], files[p].Object)
 			continue
 		}
 		w.files = append(w.files, files[p])
@@ -131,35 +139,49 @@ func (t *takeover) gather() ([]*write, error) {
 	}), nil
 }
 
-// markedRoots returns the folders in which w has markers.
-func (w *write) markedRoots() (roots []string) {
-	for _, m := range w.markers {
-		roots = append(roots, connectors.Parent(connectors.Parent(m.Path)))
-	}
-	return slices.Compact(roots)
+func (w *write) marksIn(root string) visibility.Marks {
+	return visibility.ByWrite(w.markers[root])[w.name]
 }
 
-// publish completes a write that the catalog has committed.
+// outcome reports whether w is uncommitted in any folder, and whether it is aborted in any.
+func (w *write) outcome() (pending, void bool) {
+	for root := range w.markers {
+		pending = pending || w.marksIn(root).Uncommitted()
+		void = void || w.marksIn(root).Aborted()
+	}
+	return pending, void
+}
+
+// publish removes the markers of a write that the catalog has committed.
 func (t *takeover) publish(ctx context.Context, w *write) error {
-	for _, root := range w.markedRoots() {
-		if err := visibility.Publish(ctx, t.set, root, w.name); err != nil {
-			return err
+	var paths []string
+	for root := range w.markers {
+		if w.marksIn(root).Has(visibility.Lease) {
+			paths = append(paths, visibility.Lease.Path(root, w.name))
+		}
+		if w.marksIn(root).Unpublished() {
+			paths = append(paths, visibility.Pending.Path(root, w.name))
 		}
 	}
-	return nil
+	return t.trash().Complete(ctx, &catalog.Write{Name: w.name}, paths)
 }
+
+func (t *takeover) trash() *trash.Trash { return trash.New(t.set, t.store.Warehouse(), t.store) }
 
 // abort hides a write from all warehouses, even if its writer is alive and removes its markers. Its files are left for
 // winnow vacuum.
 func (t *takeover) abort(ctx context.Context, w *write) error {
-	roots := w.markedRoots()
+	roots := slices.Sorted(maps.Keys(w.markers))
 	for _, f := range w.files {
 		if !slices.ContainsFunc(roots, func(root string) bool { return connectors.Below(f.Path, root) }) {
 			roots = append(roots, f.in.folder)
 		}
 	}
 	for _, root := range roots {
-		if err := visibility.Void(ctx, t.set, root, w.name); err != nil {
+		if w.marksIn(root).Has(visibility.Void) {
+			continue
+		}
+		if err := visibility.PutEntry(ctx, t.set, visibility.Void.Path(root, w.name)); err != nil {
 			return err
 		}
 	}

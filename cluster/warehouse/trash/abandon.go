@@ -3,12 +3,14 @@ package trash
 import (
 	"context"
 	"errors"
+	"fmt"
 	"path"
 	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
+	"github.com/winnowdb/winnow/cluster/warehouse/lease"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -26,7 +28,53 @@ func (t *Trash) Finish(ctx context.Context, w *catalog.Write, folders []string) 
 	if fenced, err := t.fenced(ctx, markedRoots(w, folders)...); fenced || err != nil {
 		return err
 	}
-	return t.RemoveMarkers(ctx, w, folders)
+	return t.Complete(ctx, w, folders)
+}
+
+// Complete is Finish without the check for a fence.
+func (t *Trash) Complete(ctx context.Context, w *catalog.Write, folders []string) error {
+	aborted, err := t.Decide(ctx, w, folders)
+	if err != nil {
+		return err
+	}
+	for _, home := range aborted {
+		t.Background.fail(fmt.Errorf("another warehouse has undone an interrupted write to %s, but not its changes "+
+			"to definitions: check them, also with MSCK, and repeat the statement or the scheduled run", home))
+	}
+	return t.leave(ctx, w, folders)
+}
+
+// Decide commits in its folders a write that the catalog has committed. It returns those in which another warehouse
+// has aborted it first.
+func (t *Trash) Decide(ctx context.Context, w *catalog.Write, folders []string) (aborted []string, _ error) {
+	for _, home := range homesOf(w, folders) {
+		err := t.Leases.Commit(ctx, home, w.Name)
+		if errors.Is(err, lease.ErrExpired) {
+			aborted = append(aborted, home)
+			err = t.undo(ctx, home, w) // the catalog would count the files that the other has not removed yet
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return aborted, nil
+}
+
+func (t *Trash) undo(ctx context.Context, home string, w *catalog.Write) error {
+	if fenced, err := t.fenced(ctx, home); fenced || err != nil {
+		return err
+	}
+	return t.Leases.Settle(ctx, home, w.Name)
+}
+
+// homesOf returns the folders in which a write has leases, given all paths that it has entered.
+func homesOf(w *catalog.Write, paths []string) (homes []string) {
+	for _, p := range paths {
+		if home := rootOf(p); p == visibility.Lease.Path(home, w.Name) {
+			homes = append(homes, home)
+		}
+	}
+	return homes
 }
 
 // rootOf returns the folder to which a Transient path belongs.
@@ -34,18 +82,62 @@ func rootOf(p string) string {
 	return strings.TrimSuffix(p, "/"+connectors.WritingFolder+"/"+path.Base(p))
 }
 
-// RemoveMarkers is Finish for the writer itself, which checks for fences on its own.
-func (t *Trash) RemoveMarkers(ctx context.Context, w *catalog.Write, folders []string) error {
-	var errs []error
-	for _, p := range folders {
-		root := rootOf(p)
-		if p == visibility.Pending(root, w.Name) {
-			errs = append(errs, visibility.Publish(ctx, t.Set, root, w.Name))
-		} else if Transient(p) {
-			errs = append(errs, t.Set.Remove(ctx, p), t.Set.RemoveEmpty(ctx, root+"/"+connectors.WritingFolder, root))
+// RemoveMarkers removes the staging folders and pending markers of a write. Its leases stay.
+func (t *Trash) RemoveMarkers(ctx context.Context, w *catalog.Write, folders []string) (err error) {
+	for _, p := range slices.Backward(folders) { // the marker beside a lease is the last to go
+		switch root := rootOf(p); p {
+		case visibility.Pending.Path(root, w.Name):
+			err = errors.Join(err, visibility.Publish(ctx, t.Set, root, w.Name))
+		case Staging(root, w):
+			err = errors.Join(err, t.Set.Remove(ctx, p), t.Set.RemoveEmpty(ctx, connectors.Parent(p), root))
 		}
 	}
-	return errors.Join(errs...)
+	return err
+}
+
+// Withdraw removes all markers of a failed write, whose files must be gone.
+func (t *Trash) Withdraw(ctx context.Context, w *catalog.Write, folders []string) error {
+	for _, home := range homesOf(w, folders) {
+		if err := t.Leases.Withdraw(ctx, home, w.Name); err != nil {
+			return err
+		}
+	}
+	return t.leave(ctx, w, folders)
+}
+
+func (t *Trash) leave(ctx context.Context, w *catalog.Write, folders []string) error {
+	if err := t.RemoveMarkers(ctx, w, folders); err != nil {
+		return err
+	}
+	return t.release(ctx, w.Name, homesOf(w, folders))
+}
+
+func (t *Trash) release(ctx context.Context, write string, homes []string) (err error) {
+	for _, home := range homes {
+		err = errors.Join(err, t.Leases.Release(ctx, home, write))
+	}
+	return err
+}
+
+// spareAborted removes from d the folders in which its write was aborted after the catalog had committed it. It
+// returns the folders of the write's leases.
+func (t *Trash) spareAborted(ctx context.Context, d *catalog.Discarded) (homes []string, _ error) {
+	aborted := map[string]bool{}
+	for _, f := range d.Folders {
+		if _, known := aborted[f.Lease]; known || f.Lease == "" {
+			continue
+		}
+		marks, err := visibility.MarksIn(ctx, t.Set, f.Lease)
+		if err != nil {
+			return nil, err
+		}
+		aborted[f.Lease] = marks[d.Write].Aborted()
+		if len(marks[d.Write]) > 0 && !marks[d.Write].Unpublished() {
+			homes = append(homes, f.Lease)
+		}
+	}
+	d.Folders = slices.DeleteFunc(d.Folders, func(f catalog.Folder) bool { return aborted[f.Lease] })
+	return homes, nil
 }
 
 // Abandon implements catalog.Keeper. The markers are removed last, since they hide the files from other warehouses.
@@ -64,7 +156,7 @@ func (t *Trash) Abandon(ctx context.Context, w *catalog.Write, folders []string,
 			return err
 		}
 	}
-	if err := t.RemoveMarkers(ctx, w, folders); err != nil {
+	if err := t.Withdraw(ctx, w, folders); err != nil {
 		return err
 	}
 	for _, folder := range slices.DeleteFunc(data, owned) { // the write has created them

@@ -56,7 +56,7 @@ func (t *Trash) fenced(ctx context.Context, roots ...string) (bool, error) {
 // markedRoots returns the folders in which a write has pending markers, given all paths that it has entered.
 func markedRoots(w *catalog.Write, paths []string) (roots []string) {
 	for _, p := range paths {
-		if root := rootOf(p); p == visibility.Pending(root, w.Name) {
+		if root := rootOf(p); p == visibility.Pending.Path(root, w.Name) {
 			roots = append(roots, root)
 		}
 	}

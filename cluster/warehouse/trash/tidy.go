@@ -56,6 +56,16 @@ func (b *Background) start(number uint64, move func(context.Context) error) {
 	}()
 }
 
+// fail keeps an error for Failure. b may be nil.
+func (b *Background) fail(err error) {
+	if b == nil {
+		return
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.failed = err
+}
+
 // Failure returns the error of the last failed move, once.
 func (b *Background) Failure() (err error) {
 	b.mu.Lock()

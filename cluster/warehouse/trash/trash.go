@@ -14,6 +14,7 @@ import (
 	"syscall"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/warehouse/lease"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -29,9 +30,17 @@ type Trash struct {
 	Set       *connectors.Set
 	Warehouse string // folder of managed tables
 	Source    catalog.Warehouse
+	Leases    *lease.Keeper
 
 	Background *Background  // nil: Tidy waits for copies
 	Warn       warning.Func // for List; may be nil
+}
+
+// New returns the trash of a warehouse.
+func New(set *connectors.Set, warehouse string, source catalog.Warehouse) *Trash {
+	t := &Trash{Set: set, Warehouse: warehouse, Source: source, Background: NewBackground()}
+	t.Leases = lease.NewKeeper(set, t)
+	return t
 }
 
 // pathOf returns the trash folder to which the files of d in a folder of the warehouse are moved.
@@ -60,11 +69,18 @@ func (t *Trash) Discard(ctx context.Context, d *catalog.Discarded) error {
 		d.Stays = fenced
 		return err
 	}
+	homes, err := t.spareAborted(ctx, d)
+	if err != nil {
+		return err
+	}
 	if found, err := t.formatOfReplaced(ctx, d); found != nil || err != nil {
 		d.Stays = found != nil
 		return err
 	}
-	return t.discardFiles(ctx, d)
+	if err := t.discardFiles(ctx, d); err != nil {
+		return err
+	}
+	return t.release(ctx, d.Write, homes)
 }
 
 // discardTable moves the folder of a dropped table to the trash. It leaves the folder in place if it is on another machine or disk, or if another table

@@ -12,6 +12,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
+	"github.com/winnowdb/winnow/cluster/warehouse/lease"
 	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -70,6 +71,13 @@ func (t *Trash) unlisted(ctx context.Context) (out []Entry, err error) {
 
 func (s *search) run(ctx context.Context) error {
 	if allowed, err := s.allowed(ctx); !allowed || err != nil {
+		return err
+	}
+	warn := s.Warn
+	if warn == nil {
+		warn = warning.Discard
+	}
+	if err := s.Leases.SettleDead(ctx, lease.Home(s.root), warn); err != nil && diag.KindOf(err) != diag.Denied {
 		return err
 	}
 	store, err := s.Set.Store(s.root)
