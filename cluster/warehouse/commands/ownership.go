@@ -151,9 +151,6 @@ func (t *transaction) checkOwnership(ctx context.Context) error {
 		switch {
 		case r.record == nil:
 			t.s.Warn(warning.SharedFolder.Newf("%s cannot be read, so its owner was not checked", folder))
-		case slices.Contains(r.record.Aborted, t.write.Name):
-			return diag.Errorf(diag.Conflict, "write conflict: another warehouse is replacing the files of %s", folder).
-				WithHint("nothing was written: run the statement again if you still need it")
 		case r.dropped && r.record.Foreign(t.me):
 			t.s.Warn(warning.SharedFolder.Newf("the files stay in %s, which belongs to another warehouse", folder))
 		}

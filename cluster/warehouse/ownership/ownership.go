@@ -37,7 +37,6 @@ type Record struct {
 	Owners  []catalog.Identity  // present and former ones
 	Heirs   map[string][]string // by the family that they have fenced off
 	Defined map[string][]uint64 // versions, by family
-	Aborted []string            // writes that may no longer commit
 }
 
 // Read returns the record of a folder. It is empty if the folder has none, or if the credentials are limited to
@@ -64,8 +63,6 @@ func (r *Record) add(fields []string) {
 		r.Owners = append(r.Owners, catalog.Identity{Family: fields[1], Instance: fields[2], Tag: fields[3]})
 	case kind == fencedEntry && len(fields) == 3:
 		r.Heirs[fields[1]] = append(r.Heirs[fields[1]], fields[2])
-	case kind == abortedEntry && len(fields) == 3:
-		r.Aborted = append(r.Aborted, fields[1]+"-"+fields[2])
 	case kind == definedEntry && len(fields) == 3:
 		if version, err := strconv.ParseUint(fields[2], 10, 64); err == nil {
 			r.Defined[fields[1]] = append(r.Defined[fields[1]], version)
@@ -146,7 +143,7 @@ func (r *Record) FenceOff(ctx context.Context, set *connectors.Set, heir catalog
 	return nil
 }
 
-// Abort bars one unfinished write of another warehouse from committing in a folder.
+// Abort bars an unfinished write of version 0.2.0 from committing in a folder.
 func Abort(ctx context.Context, set *connectors.Set, folder, write string) error {
 	r := Record{Folder: catalog.Canonical(folder)}
 	return r.put(ctx, set, abortedEntry, write)
