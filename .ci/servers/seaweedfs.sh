@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A second real S3 server on loopback: SeaweedFS from conda-forge. eval "$(seaweedfs.sh start)"; seaweedfs.sh stop
-# It has the buckets "private" and "open". Anybody may read the second.
+# It has the buckets "private", "open", which anybody may read, and "scratch", which anybody may also write.
 . "$(dirname "$0")/lib.sh"
 D=$(run_dir seaweedfs); shared_verb "$D" "${1:-}"
 version=4.18
@@ -15,7 +15,7 @@ rm -rf "$D/root"; mkdir -p "$D/root"
 cat > "$D/users.json" <<X
 {"identities": [
   {"name": "winnow", "credentials": [{"accessKey": "winnow", "secretKey": "winnowsecret"}], "actions": ["Admin"]},
-  {"name": "anonymous", "actions": ["Read:open", "List:open"]}]}
+  {"name": "anonymous", "actions": ["Read:open", "List:open", "Read:scratch", "List:scratch", "Write:scratch"]}]}
 X
 P=$(free_port)
 ports=("-s3.port=$P" -s3.port.iceberg=0)
@@ -29,7 +29,9 @@ put() {
 }
 wait_for "$D" 90 put private
 wait_for "$D" 30 put open
+wait_for "$D" 30 put scratch
 wait_for "$D" 60 put private/ready yes # The volumes are ready later than the buckets.
+wait_for "$D" 60 put scratch/ready yes
 cat > "$D/env" <<X
 export AWS_ACCESS_KEY_ID=winnow
 export AWS_SECRET_ACCESS_KEY=winnowsecret
