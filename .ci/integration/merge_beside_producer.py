@@ -19,9 +19,11 @@ import tempfile
 import threading
 import time
 from collections import Counter
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from pathlib import Path
+from subprocess import PIPE, Popen
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -185,14 +187,26 @@ def run(winnow: str, home: Path, store: S3, objects: int) -> None:
         raise Broken(f"the bounds are {MAX_MEGABYTES} MB and {MAX_REQUESTS} requests for each object")
 
 
+@contextmanager
+def mock() -> Iterator[dict[str, str]]:
+    """Runs the S3 mock of the fault tests in a process of its own, until its input is closed."""
+    command = [sys.executable, "-c", "import mocks, sys; print(mocks.S3().url, flush=True); sys.stdin.read()"]
+    with Popen(command, cwd=Path(__file__).parents[1] / "faults", stdin=PIPE, stdout=PIPE, text=True) as process:
+        assert process.stdout
+        url = process.stdout.readline().strip()
+        yield {"AWS_ENDPOINT_URL": url, "AWS_REGION": "us-east-1", "AWS_ACCESS_KEY_ID": "x", "AWS_SECRET_ACCESS_KEY": "x"}
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("winnow", type=os.path.abspath)
     parser.add_argument("--objects", type=int, default=1200)
+    parser.add_argument("--mock", action="store_true", help="use a mock of S3, which takes less CPU time")
     args = parser.parse_args()
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))  # The relays have hundreds of connections.
-    with tempfile.TemporaryDirectory(prefix="winnow-test-") as home, server("seaweedfs") as env:
+    s3 = mock() if args.mock else server("seaweedfs")
+    with tempfile.TemporaryDirectory(prefix="winnow-test-") as home, s3 as env:
         try:
             run(args.winnow, Path(home), S3(env), args.objects)
         except Broken as failure:
