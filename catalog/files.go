@@ -56,7 +56,12 @@ type Files struct {
 	Older    bool            // an old copy of the catalog was restored over a newer one
 	// Predecessors are as in Identity.
 	Predecessors []string
+	// Replacers are the writes whose replaced files in a Canonical folder are all in Replaced.
+	Replacers map[WriteIn]bool
 }
+
+// WriteIn identifies what one write has done directly in one folder.
+type WriteIn struct{ Write, Folder string }
 
 // Commit returns the commit record of the named write, which created the file at path p. If f is nil or write is "", it returns the zero Commit.
 func (f *Files) Commit(write, p string) (Commit, error) {
@@ -151,7 +156,7 @@ type Discarded struct {
 	Table    *Table   // nil: the files were replaced
 	Write    string   // name of the write that replaced the files, as recorded in their tombstones; "": no tombstones
 	Export   bool     // as in Write
-	Folders  []Folder // the replaced files, with their original folders
+	Folders  []Folder // the replaced files, with their original folders; only a sample once all are in the trash, unless a table was dropped
 	Trash    []string // the trash folders that hold it now; empty: it is in its original place
 	Deleting bool     // vacuum has begun to delete the table, which cannot be restored any more
 	Stays    bool     // files could not be moved, so they stay in their original place

@@ -65,6 +65,9 @@ func (s *Store) discarded(tx *bbolt.Tx, bucket []byte) (all []*catalog.Discarded
 	if b == nil {
 		return nil, nil
 	}
+	if slices.Equal(bucket, replacedBucket) {
+		return s.inPlace.read(s, b)
+	}
 	err = b.ForEach(func(k, v []byte) error {
 		d, err := s.decodeDiscarded(k, v)
 		if err != nil {

@@ -14,6 +14,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -128,11 +129,14 @@ func (s *Store) read(tx *bbolt.Tx, now state) (*catalog.Snapshot, error) {
 	if err := errors.Join(err, more); err != nil {
 		return nil, err
 	}
+	snap.Files.Replacers = map[catalog.WriteIn]bool{}
 	for _, d := range append(old, hidden...) {
 		s.untidy = s.untidy || !d.Stays
 		for _, folder := range d.Folders {
 			for _, f := range folder.Files {
-				snap.Files.Replaced[catalog.Canonical(folder.Path+"/"+f.Name)] = f
+				p := catalog.Canonical(folder.Path + "/" + f.Name)
+				snap.Files.Replaced[p] = f
+				snap.Files.Replacers[catalog.WriteIn{Write: d.Write, Folder: connectors.Parent(p)}] = true
 			}
 		}
 	}

@@ -51,6 +51,8 @@ type Store struct {
 	first first
 	// untidy reports whether snap, or a change of this process since, has something for Tidy to do.
 	untidy bool
+
+	inPlace decodedEntries
 }
 
 // cached is the cached partition list of one table.

@@ -18,6 +18,10 @@ import (
 // planningTime is how long Discard waits for statements that do not know yet which folders they read.
 const planningTime = 100 * time.Millisecond
 
+// namesInTrash is how many files of a folder stay on record after their move. Vacuum deletes whole entries, and needs
+// names only to recognize a table format.
+const namesInTrash = 100
+
 // waiting returns the dropped tables and replaced files that have yet to go to the trash, oldest first.
 func (s *Store) waiting() (all []*catalog.Discarded, err error) {
 	s.mu.Lock()
@@ -213,6 +217,11 @@ func (c *change) recordDiscarded(d *catalog.Discarded) error {
 	if d.Table != nil {
 		if err := c.unindexTable(d.Table); err != nil {
 			return err
+		}
+	}
+	if onlyFiles(d) && !d.Stays {
+		for i, f := range d.Folders {
+			d.Folders[i].Files = f.Files[:min(len(f.Files), namesInTrash)]
 		}
 	}
 	return c.discard(trashBucket, d)

@@ -118,12 +118,17 @@ func pathsOf(l *Listing) (paths []string) {
 func TestMarkersHideFilesOfEveryPart(t *testing.T) {
 	committed, pending := catalog.NewWrite("tag", 1, 1).Name, catalog.NewWrite("tag", 2, 2).Name
 	replacedBy := func(write, folder string, names ...string) (paths []string) {
-		f := catalog.Folder{Path: folder}
-		for _, name := range names {
+		var markers []string
+		for _, name := range names { // one by one, since the store has no contents for a list
 			paths = append(paths, folder+"/"+name)
-			f.Files = append(f.Files, catalog.File{Name: name, Size: 10, Modified: time.Unix(1000, 0).UnixNano()})
+			file := catalog.File{Name: name, Size: 10, Modified: time.Unix(1000, 0).UnixNano()}
+			tombstones, err := visibility.Tombstones(t.Context(), nil, write, catalog.Folder{Path: folder, Files: []catalog.File{file}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			markers = append(markers, tombstones[0].Path)
 		}
-		return append(paths, visibility.Tombstones(write, f)...)
+		return append(paths, markers...)
 	}
 	want := slices.Concat(numbered("/t/p/+a/f", manyFiles), numbered("/t/p/-f", manyFiles), numbered("/t/p/d/$f", manyFiles), numbered("/t/p/f", 2*manyFiles))
 	_, set := storeOf(want,

@@ -25,8 +25,8 @@ func IsTombstoneEntry(p string) bool {
 	return strings.HasSuffix(p, "/") && strings.HasPrefix(path.Base(p), tombstonePrefix)
 }
 
-// asAttempt is like AsTarget, for the tombstones of EarlierAttempts.
-func asAttempt(p string) string { return path.Dir(p) + "/" + attemptKey(attemptOf(p)) }
+// asAttempt is like targetsOf, for the tombstones of EarlierAttempts.
+func asAttempt(p string) target { return target{path.Dir(p), attemptKey(attemptOf(p))} }
 
 func attemptKey(task string, attempt int) string { return task + "-" + strconv.Itoa(attempt) }
 

@@ -2,8 +2,11 @@ package visibility
 
 import (
 	"context"
+	"errors"
+	"iter"
 	"maps"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -13,8 +16,56 @@ import (
 
 // Replaces reports whether p is a tombstone that can be removed with its files, unlike those of EarlierAttempts.
 func Replaces(p string) bool {
-	target, isTombstone := TargetOf(p)
-	return isTombstone && WriterOf(p) != "" && !strings.HasPrefix(path.Base(target), WriterOf(p)+"-")
+	key, isTombstone := keyInName(p)
+	return isTombstone && WriterOf(p) != "" && (isList(p) || !strings.HasPrefix(key, WriterOf(p)+"-"))
+}
+
+// Burial is a tombstone with the files that it names.
+type Burial struct {
+	Tombstone connectors.Object
+	Files     []connectors.Object
+	Err       error // from reading the tombstone; connectors.ErrChanged if it is gone
+}
+
+// Burials matches tombstones with files, whether or not their writes have committed. It does not read a tombstone if
+// only files of its own write are beside it.
+func Burials(
+	ctx context.Context, set *connectors.Set, tombstones []connectors.Object, files iter.Seq[connectors.Object],
+) (all []Burial) {
+	if len(tombstones) == 0 {
+		return nil
+	}
+	byTarget := map[target][]connectors.Object{}
+	inFolder, ofWrite := Folders{}, map[catalog.WriteIn]int{}
+	for o := range files {
+		inFolder.Add(o.Path)
+		ofWrite[writeIn(o.Path)]++
+		for _, t := range targetsOf(o) {
+			byTarget[t] = append(byTarget[t], o)
+		}
+	}
+	var needed []connectors.Object
+	for _, o := range tombstones {
+		if inFolder[connectors.Parent(o.Path)] > ofWrite[writeIn(o.Path)] {
+			needed = append(needed, o)
+		} else {
+			all = append(all, Burial{Tombstone: o})
+		}
+	}
+	keys, errs := readKeys(ctx, set, needed)
+	for i, o := range needed {
+		b, folder := Burial{Tombstone: o, Err: errs[i]}, path.Dir(o.Path)
+		for _, key := range keys[i] {
+			b.Files = append(b.Files, byTarget[target{folder, key}]...)
+		}
+		slices.SortFunc(b.Files, func(x, y connectors.Object) int { return strings.Compare(x.Path, y.Path) })
+		all = append(all, b)
+	}
+	return all
+}
+
+func writeIn(p string) catalog.WriteIn {
+	return catalog.WriteIn{Write: WriterOf(p), Folder: connectors.Parent(p)}
 }
 
 // EachBuried calls each with those of the listed tombstones whose writes have certainly committed, and with the files
@@ -24,40 +75,43 @@ func EachBuried(
 	ctx context.Context, set *connectors.Set, snap *catalog.Snapshot, tombstones []connectors.Object,
 	each func(tombstone connectors.Object, files []connectors.Object),
 ) error {
-	byFolder := map[string][]connectors.Object{}
+	folders := Folders{}
 	for _, o := range tombstones {
-		folder := o.Path[:strings.LastIndexByte(o.Path, '/')]
-		byFolder[folder] = append(byFolder[folder], o)
+		folders.Add(o.Path)
 	}
-	pending, err := pendingAbove(ctx, set, byFolder)
+	pending, err := pendingAbove(ctx, set, folders)
 	if err != nil {
 		return err
 	}
-	for folder, tombstones := range byFolder {
-		targets, err := targetsIn(ctx, set, folder)
+	there, err := folders.Files(ctx, set)
+	if err != nil {
+		return err
+	}
+	var committed []connectors.Object
+	for _, o := range tombstones {
+		write := WriterOf(o.Path)
+		commit, err := snap.Files.Commit(write, o.Path)
 		if err != nil {
 			return err
 		}
-		for _, o := range tombstones {
-			write := WriterOf(o.Path)
-			commit, err := snap.Files.Commit(write, o.Path)
-			if err != nil {
-				return err
-			}
-			ended := !pending[write] && targets[AsTarget(o)] != nil
-			if ended && (commit.State == catalog.Committed || commit.State == catalog.Foreign) {
-				target, _ := TargetOf(o.Path)
-				each(o, targets[target])
-			}
+		now, exists := there[o.Path]
+		ended := exists && !pending[write]
+		if ended && (commit.State == catalog.Committed || commit.State == catalog.Foreign) {
+			committed = append(committed, now)
+		}
+	}
+	for _, b := range Burials(ctx, set, committed, maps.Values(there)) {
+		if b.Err == nil {
+			each(b.Tombstone, b.Files)
+		} else if !errors.Is(b.Err, connectors.ErrChanged) { // otherwise another process has finished the move
+			return b.Err
 		}
 	}
 	return nil
 }
 
 // pendingAbove returns the writes that are pending in the folders or above them, wherever their tables begin.
-func pendingAbove(
-	ctx context.Context, set *connectors.Set, folders map[string][]connectors.Object,
-) (map[string]bool, error) {
+func pendingAbove(ctx context.Context, set *connectors.Set, folders Folders) (map[string]bool, error) {
 	all, seen := map[string]bool{}, map[string]bool{}
 	for folder := range folders {
 		for _, root := range catalog.Upwards(folder) {
@@ -74,20 +128,4 @@ func pendingAbove(
 		}
 	}
 	return all, nil
-}
-
-// targetsIn returns the files below a folder by AsTarget.
-func targetsIn(ctx context.Context, set *connectors.Set, folder string) (map[string][]connectors.Object, error) {
-	store, err := set.Store(folder)
-	if err != nil {
-		return nil, err
-	}
-	targets := map[string][]connectors.Object{}
-	for o, err := range store.List(ctx, folder+"/") {
-		if err != nil {
-			return nil, listError(folder, err)
-		}
-		targets[AsTarget(o)] = append(targets[AsTarget(o)], o)
-	}
-	return targets, nil
 }

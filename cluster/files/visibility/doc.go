@@ -15,9 +15,9 @@
 //     too. Other tables read the files and warn.
 //
 // Markers give other warehouses, and copies of this one, the information that they lack in their catalogs. A write
-// therefore leaves them outside the warehouse folder (see pending.go). A tombstone is in effect exactly when the data
-// files of its write are. Each write is decided once per listing, so that its new files and its tombstones count
-// together. Tombstones are removed only after the files that they hide.
+// therefore leaves them outside the warehouse folder (see pending.go and tombstones.go). A tombstone is in effect
+// exactly when the data files of its write are. Each write is decided once per listing, so that its new files and its
+// tombstones count together. Tombstones are removed only after the files that they hide.
 //
 // The pending marker is in the table's folder (see Root). Another warehouse that reads only a subfolder, by path or as
 // a table of its own, does not see it, and can read uncommitted files. TestSecondWarehouseSeesWholeWrites and

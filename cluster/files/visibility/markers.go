@@ -18,7 +18,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Markers are empty hidden files. All their information is in their names, so a listing is enough to read them.
+// Markers are hidden files. Their names say what they record, so a listing is usually enough to read them.
 const (
 	// goneKey is the key of the tombstone for a whole partition. It hides no file; a take-over reads it.
 	goneKey = "partition"
@@ -51,35 +51,11 @@ func WriterOf(p string) string {
 	return catalog.WriteOf(p)
 }
 
-// TargetOf returns what AsTarget returns for the files that the tombstone at p hides.
-func TargetOf(p string) (target string, isTombstone bool) {
-	rest, isTombstone := strings.CutPrefix(path.Base(p), tombstonePrefix)
-	_, key := catalog.CutWrite(rest)
-	return path.Dir(p) + "/" + key, isTombstone
-}
-
-// AsTarget identifies a file to tombstones.
-func AsTarget(o connectors.Object) string { return path.Dir(o.Path) + "/" + keyOf(catalog.FileOf(o)) }
-
 // Gone returns the path of the tombstone which records that a write has dropped the partition in folder.
 func Gone(folder, write string) string { return folder + "/" + tombstonePrefix + write + "-" + goneKey }
 
 // Emptied is like Gone, for a folder from which a write has only removed files.
 func Emptied(folder, write string) string { return folder + "/" + tombstonePrefix + write + "-files" }
-
-// Tombstones returns the paths of the tombstones for f. A tombstone is a marker file that records that the given write has replaced files of f.
-func Tombstones(write string, f catalog.Folder) []string {
-	var paths []string
-	for _, file := range f.Files {
-		below, _ := path.Split(file.Name)
-		paths = append(paths, f.Path+"/"+below+tombstonePrefix+write+"-"+keyOf(file))
-	}
-	if f.Gone && len(f.Files) > 0 {
-		paths = append(paths, Gone(f.Path, write))
-	}
-	slices.Sort(paths)
-	return slices.Compact(paths)
-}
 
 // Wrote reports whether the file or tombstone at p belongs to write.
 func Wrote(write, p string) bool {
@@ -92,35 +68,30 @@ func unique(name string) bool {
 	return w.ID != ""
 }
 
-// keyOf returns the key that identifies the file f in the name of a tombstone. The files of one write in one folder are always replaced together, so
-// they share a key.
-func keyOf(f catalog.File) string {
-	if unique(f.Name) {
-		return catalog.WriteOf(f.Name)
-	}
-	sum := sha256.Sum256(fmt.Appendf(nil, "%s/%d/%d", path.Base(f.Name), f.Size, f.Modified))
-	return fmt.Sprintf("%x", sum[:12])
-}
-
-// marksAtOnce is the number of markers that are created concurrently.
+// marksAtOnce is the number of markers that are created or read concurrently.
 const marksAtOnce = 16
+
+// Marker is a marker file that has yet to be created.
+type Marker struct{ Path, Text string }
 
 // Mark creates empty marker files at the given paths.
 func Mark(ctx context.Context, set *connectors.Set, paths ...string) error {
+	markers := make([]Marker, len(paths))
+	for i, p := range paths {
+		markers[i].Path = p
+	}
+	return Put(ctx, set, markers)
+}
+
+// Put creates marker files.
+func Put(ctx context.Context, set *connectors.Set, markers []Marker) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(marksAtOnce)
-	for _, p := range paths {
+	for _, m := range markers {
 		g.Go(func() error {
-			store, err := set.Store(p)
-			if err != nil {
-				return err
-			}
 			const tries = 10 // another write removes the folder of markers when it is empty
 			for try := 1; ; try++ {
-				w, err := store.Create(ctx, p)
-				if err == nil {
-					return w.Close()
-				}
+				err := set.Put(ctx, m.Path, strings.NewReader(m.Text))
 				if !errors.Is(err, fs.ErrNotExist) || try == tries {
 					return err
 				}

@@ -1,11 +1,13 @@
 package visibility
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"iter"
 	"path"
+	"slices"
 	"strings"
 	"sync"
 
@@ -176,28 +178,54 @@ type listing struct {
 
 	found, tombstones []connectors.Object // since the last part was passed on
 	waitsFor          string              // the markers that can hide them have paths before this one
-	replaced          map[string]bool     // by folder and key
+	replaced          map[target]bool
 	markers           []connectors.Object
 	counted           map[string]bool // by write; each is decided once, so that its files count together
 }
 
-func (l *listing) filter(ctx context.Context, files, tombstones []connectors.Object) ([]connectors.Object, error) {
-	if len(tombstones) > 0 && l.replaced == nil {
-		l.replaced = map[string]bool{}
-	}
+// bury notes the targets of the tombstones that are in effect.
+func (l *listing) bury(ctx context.Context, tombstones []connectors.Object) error {
+	var effective []connectors.Object
 	for _, o := range tombstones {
 		counts, err := l.counts(ctx, WriterOf(o.Path), o.Path)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		if counts {
-			target, _ := TargetOf(o.Path)
-			l.replaced[target] = true
+		if counts && !l.inSnapshot(o.Path) {
+			effective = append(effective, o)
 		}
 	}
+	if len(effective) == 0 {
+		return nil
+	}
+	if l.replaced == nil {
+		l.replaced = map[target]bool{}
+	}
+	keys, errs := readKeys(ctx, l.set, effective)
+	for i, o := range effective {
+		folder := path.Dir(o.Path)
+		for _, key := range keys[i] {
+			l.replaced[target{folder, key}] = true
+		}
+	}
+	return cmp.Or(errs...)
+}
+
+// inSnapshot reports whether p is a list whose files the snapshot hides anyway. The queries of the writer's own
+// warehouse thus need no request for it, and no restart when it is removed.
+func (l *listing) inSnapshot(p string) bool {
+	replacer := catalog.WriteIn{Write: WriterOf(p), Folder: catalog.Canonical(connectors.Parent(p))}
+	return isList(p) && l.files() != nil && l.files().Replacers[replacer]
+}
+
+func (l *listing) filter(ctx context.Context, files, tombstones []connectors.Object) ([]connectors.Object, error) {
+	if err := l.bury(ctx, tombstones); err != nil {
+		return nil, err
+	}
+	isReplaced := func(t target) bool { return l.replaced[t] }
 	out := files[:0]
 	for _, o := range files {
-		if len(l.replaced) > 0 && l.replaced[AsTarget(o)] {
+		if len(l.replaced) > 0 && slices.ContainsFunc(targetsOf(o), isReplaced) {
 			continue
 		}
 		if len(l.replaced) > 0 && l.replaced[asAttempt(o.Path)] {

@@ -197,27 +197,6 @@ func (t *transaction) keepEmptied(ctx context.Context) {
 	}
 }
 
-// markReplaced creates tombstone files for the replaced files outside the warehouse. Like new data files, tombstones take effect only once the write has
-// committed.
-func (t *transaction) markReplaced(ctx context.Context) error {
-	var folders, tombstones []string
-	for _, r := range t.replaced() {
-		if len(r.Files) > 0 && !t.s.Trash.InWarehouse(r.Path) {
-			folders, tombstones = append(folders, r.Path), append(tombstones, visibility.Tombstones(t.write.Name, r.Folder)...)
-		}
-	}
-	if len(folders) == 0 {
-		return nil
-	}
-	if err := t.enter(folders...); err != nil {
-		return err
-	}
-	slices.Sort(tombstones)
-	tombstones = slices.Compact(tombstones)
-	t.placed = append(t.placed, tombstones...)
-	return visibility.Mark(ctx, t.s.Set, tombstones...)
-}
-
 // commitUnrecorded completes an export without recording it in the catalog, for use when the catalog is not writable. It moves the replaced files to the
 // trash immediately.
 func (t *transaction) commitUnrecorded(ctx context.Context, files []string) error {
@@ -257,6 +236,10 @@ func (t *transaction) place(ctx context.Context) error {
 			return err
 		}
 	}
+	return t.placeFiles(ctx)
+}
+
+func (t *transaction) placeFiles(ctx context.Context) error {
 	for len(t.moves) > 0 {
 		to := t.moves[0].To
 		scheme := connectors.Scheme(to)

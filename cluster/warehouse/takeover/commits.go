@@ -33,7 +33,7 @@ func (t *takeover) rollForward(ctx context.Context) error {
 	if err := t.each(ctx, t.scan); err != nil {
 		return err
 	}
-	writes, err := t.gather()
+	writes, err := t.gather(ctx)
 	if err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func (t *takeover) scan(ctx context.Context, p *place) error {
 }
 
 // gather sorts the objects of all places by write, and returns the writes in the order in which they began.
-func (t *takeover) gather() ([]*write, error) {
+func (t *takeover) gather(ctx context.Context) ([]*write, error) {
 	files := map[string]file{}
 	for _, p := range t.places { // inner ones come later
 		for _, o := range p.found {
@@ -103,8 +103,9 @@ func (t *takeover) gather() ([]*write, error) {
 	}
 	paths := slices.Sorted(maps.Keys(files))
 	writes := map[string]*write{}
-	replacers := map[string][]*write{}
+	var objects, tombstones []connectors.Object
 	for _, p := range paths {
+		objects = append(objects, files[p].Object)
 		name := visibility.WriterOf(p)
 		if !t.isFormer(name) {
 			continue
@@ -123,13 +124,17 @@ func (t *takeover) gather() ([]*write, error) {
 			continue
 		}
 		w.files = append(w.files, files[p])
-		if target, isTombstone := visibility.TargetOf(p); isTombstone {
-			replacers[target] = append(replacers[target], w)
+		if visibility.Replaces(p) && w.recorded == catalog.Unknown {
+			tombstones = append(tombstones, files[p].Object)
 		}
 	}
-	for _, p := range paths {
-		for _, w := range replacers[visibility.AsTarget(files[p].Object)] {
-			w.replaced = append(w.replaced, files[p])
+	for _, b := range visibility.Burials(ctx, t.set, tombstones, slices.Values(objects)) {
+		if b.Err != nil {
+			return nil, connectors.ExplainChange(b.Err)
+		}
+		w := writes[visibility.WriterOf(b.Tombstone.Path)]
+		for _, o := range b.Files {
+			w.replaced = append(w.replaced, files[o.Path])
 		}
 	}
 	return slices.SortedFunc(maps.Values(writes), func(a, b *write) int {

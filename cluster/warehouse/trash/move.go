@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 
 	"golang.org/x/sync/errgroup"
@@ -18,15 +18,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-const (
-	foldersAtOnce = 8
-	copiesAtOnce  = 8 // in each folder
-)
-
-// relocator is an object store, which moves a file by copying it. pinned means that no destination would do.
-type relocator interface {
-	Relocate(ctx context.Context, from connectors.Object, to string) (pinned bool, err error)
-}
+const foldersAtOnce = 8
 
 // destination is a place in a trash for the files of one folder.
 type destination struct {
@@ -36,7 +28,8 @@ type destination struct {
 	suffix string
 }
 
-// move takes one set of replaced files to the trash. Its steps can be repeated after a kill.
+// move takes one set of replaced files to the trash. Its steps can be repeated after a kill, and another
+// process may take the same files to another entry meanwhile.
 type move struct {
 	*Trash
 	d       *catalog.Discarded
@@ -67,12 +60,16 @@ func (t *Trash) discardFiles(ctx context.Context, d *catalog.Discarded) (err err
 			}
 		}
 	}
+	groups, err := m.groups()
+	if err != nil {
+		return err
+	}
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(atOnce)
-	for i, f := range d.Folders {
+	for _, parts := range groups {
 		g.Go(func() error {
-			if err := m.clear(ctx, f, m.destinations(i)); err != nil {
-				return fmt.Errorf("cannot move files of %s to the trash: %w", f.Path, err)
+			if err := m.clear(ctx, parts); err != nil {
+				return fmt.Errorf("cannot move files of %s to the trash: %w", parts[0].Path, err)
 			}
 			return nil
 		})
@@ -81,6 +78,25 @@ func (t *Trash) discardFiles(ctx context.Context, d *catalog.Discarded) (err err
 	slices.Sort(d.Trash)
 	d.Trash = slices.Compact(d.Trash)
 	return err
+}
+
+// groups returns the folders that move together. In an object store, those of one table share their requests.
+func (m *move) groups() (groups [][]*part, _ error) {
+	shared := map[string]int{} // indexes of groups
+	for i, f := range m.d.Folders {
+		store, err := m.Set.Store(f.Path)
+		if err != nil {
+			return nil, err
+		}
+		key := connectors.Scheme(f.Path) + " " + f.RootFolder() // partitions can differ in the spelling of the scheme
+		_, copies := store.(relocator)
+		if _, begun := shared[key]; !begun || !copies {
+			shared[key] = len(groups)
+			groups = append(groups, nil)
+		}
+		groups[shared[key]] = append(groups[shared[key]], &part{Folder: f, destinations: m.destinations(i)})
+	}
+	return groups, nil
 }
 
 func isRemote(f catalog.Folder) bool { return connectors.Scheme(catalog.Canonical(f.Path)) != "" }
@@ -110,70 +126,113 @@ func (m *move) destinations(i int) (all []destination) {
 	return all
 }
 
-// clear moves the files of f, and then removes their tombstones.
-func (m *move) clear(ctx context.Context, f catalog.Folder, destinations []destination) error {
-	store, err := m.Set.Store(f.Path)
+// destination returns the destination of a rank, or the last one.
+func (p *part) destination(rank int) destination {
+	return p.destinations[min(rank, len(p.destinations)-1)]
+}
+
+// clear moves the files of a group, and then removes their tombstones.
+func (m *move) clear(ctx context.Context, parts []*part) error {
+	store, err := m.Set.Store(parts[0].Path)
 	if err != nil {
 		return err
 	}
-	stays, err := m.toFirst(ctx, store, f, destinations)
-	if err == nil {
-		err = m.keepAppended(ctx, f, destinations, stays)
-	}
-	if stays || err != nil {
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		m.d.Stays = m.d.Stays || stays
+	others, err := m.survey(ctx, m.visible, parts)
+	if err != nil {
 		return err
 	}
-	var removals errgroup.Group
-	removals.SetLimit(copiesAtOnce)
-	for _, p := range m.tombstones(m.d, f) {
-		removals.Go(func() error { return m.Set.Remove(ctx, p) })
+	tombstones, err := m.spent(ctx, m.d.Write, others)
+	if err != nil {
+		return err
 	}
-	err = removals.Wait()
-	if dirs, ok := store.(connectors.DirMaker); ok && f.Gone && err == nil {
-		return dirs.RemoveDir(ctx, f.Path)
+	var earlier []destination
+	for _, p := range parts {
+		if resumed := len(p.files) < len(p.Files); resumed {
+			earlier = append(earlier, p.destinations...)
+		}
+	}
+	if err := m.recordUsed(ctx, store, earlier); err != nil {
+		return err
+	}
+	if err := m.toFirst(ctx, store, parts); err != nil {
+		return err
+	}
+	var staying []catalog.Folder
+	for _, p := range parts {
+		stays := len(p.files) > 0
+		if err := m.keepAppended(ctx, p.Folder, p.destinations, stays); err != nil {
+			return err
+		}
+		if stays {
+			staying = append(staying, p.Folder)
+		}
+	}
+	m.mu.Lock()
+	m.d.Stays = m.d.Stays || len(staying) > 0
+	m.mu.Unlock()
+	err = m.Set.RemoveFiles(ctx, slices.DeleteFunc(tombstones, visibility.FoldersOf(staying...).Contains)...)
+	if dirs, ok := store.(connectors.DirMaker); ok && parts[0].Gone && len(staying) == 0 && err == nil {
+		return dirs.RemoveDir(ctx, parts[0].Path)
 	}
 	return err
 }
 
-// toFirst moves the files of f to the first destination that takes them. stays reports that some cannot be moved.
-func (m *move) toFirst(
-	ctx context.Context, store connectors.Store, f catalog.Folder, destinations []destination,
-) (stays bool, refusal error) {
+// toFirst moves the files of a group to the first destination that takes them. The parts keep those that cannot move.
+func (m *move) toFirst(ctx context.Context, store connectors.Store, parts []*part) (refusal error) {
 	_, renames := store.(connectors.Mover)
-	for i, to := range destinations {
-		files, continued, err := m.inPlace(ctx, m.visible, f)
-		files = append(files, continued...)
-		if resumed := i == 0 && len(files) < len(f.Files); resumed && err == nil {
-			err = m.recordUsed(ctx, store, destinations...)
+	for rank := 0; ; {
+		parts = slices.DeleteFunc(slices.Clone(parts), func(p *part) bool { return len(p.files) == 0 })
+		if len(parts) == 0 {
+			return nil
 		}
-		if len(files) == 0 || err != nil {
-			return false, err
+		if !slices.ContainsFunc(parts, func(p *part) bool { return rank < len(p.destinations) }) {
+			break
 		}
-		if renames {
-			refusal = m.rename(ctx, store.(connectors.Mover), f, files, to)
-		} else {
-			stays, refusal = m.relocate(ctx, store, f, files, to)
+		complete, err := m.transfer(ctx, store, parts, rank)
+		if complete {
+			for _, p := range parts {
+				m.record(p.destination(rank))
+				p.files = nil
+			}
+			return nil
 		}
-		if refusal == nil && !stays {
-			m.record(to)
-			return false, nil
-		}
+		refusal = err
 		// A rename can fail for many lasting reasons: other disks, encryption zones, quotas.
 		lasting := refusal == nil || diag.KindOf(refusal) == diag.Denied || renames && !connectors.IsOutage(refusal)
 		if !lasting {
-			return false, refusal
+			return refusal
 		}
-		if err := m.recordUsed(ctx, store, to); err != nil || refusal == nil {
-			return stays, err
+		var tried []destination
+		for _, p := range parts {
+			tried = append(tried, p.destination(rank))
+		}
+		if err := m.recordUsed(ctx, store, tried); err != nil {
+			return err
+		}
+		before := len(parts[0].files)
+		if _, err := m.survey(ctx, m.visible, parts); err != nil || refusal == nil {
+			return err
+		}
+		if raced := errors.Is(refusal, fs.ErrNotExist) && len(parts[0].files) < before; !raced {
+			rank++
 		}
 	}
 	if !renames || errors.Is(refusal, syscall.EXDEV) || errors.Is(refusal, syscall.ENAMETOOLONG) {
-		return true, nil
+		return nil
 	}
-	return false, refusal
+	return refusal
+}
+
+// transfer moves the files of a group to the destinations of a rank, and reports whether all have arrived.
+func (m *move) transfer(ctx context.Context, store connectors.Store, parts []*part, rank int) (bool, error) {
+	switch s := store.(type) {
+	case relocator:
+		return m.relocate(ctx, s, parts, rank)
+	case connectors.Mover:
+		err := m.rename(ctx, s, parts[0].Folder, parts[0].files, parts[0].destination(rank))
+		return err == nil, err
+	}
+	return false, nil
 }
 
 func (to destination) pathOf(f catalog.Folder, o connectors.Object) string {
@@ -199,41 +258,6 @@ func (m *move) rename(
 	return err
 }
 
-func (m *move) relocate(
-	ctx context.Context, store connectors.Store, f catalog.Folder, files []connectors.Object, to destination,
-) (stays bool, err error) {
-	r, ok := store.(relocator)
-	if !ok {
-		return true, nil
-	}
-	if err := m.mayDelete(ctx, to.entry); err != nil {
-		return false, err
-	}
-	var anyPinned atomic.Bool
-	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(copiesAtOnce)
-	for _, o := range files {
-		g.Go(func() error {
-			pinned, err := r.Relocate(ctx, o, to.pathOf(f, o))
-			anyPinned.CompareAndSwap(false, pinned)
-			return err
-		})
-	}
-	err = g.Wait()
-	return anyPinned.Load(), err
-}
-
-// mayDelete returns an error if vacuum could not delete the copies in an entry.
-func (m *move) mayDelete(ctx context.Context, entry string) error {
-	m.mu.Lock()
-	if m.deletes[entry] == nil {
-		m.deletes[entry] = sync.OnceValue(func() error { return m.Set.Remove(ctx, entry+"/.absent") })
-	}
-	try := m.deletes[entry]
-	m.mu.Unlock()
-	return try()
-}
-
 func (m *move) record(to destination) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -249,9 +273,17 @@ func (m *move) used(destinations []destination) []destination {
 }
 
 // recordUsed records the destinations to which an incomplete attempt has moved files.
-func (m *move) recordUsed(ctx context.Context, store connectors.Store, destinations ...destination) error {
+func (m *move) recordUsed(ctx context.Context, store connectors.Store, destinations []destination) error {
+	seen := map[string]bool{}
+	for _, to := range m.used(destinations) {
+		seen[to.entry] = true
+	}
 	for _, to := range destinations {
-		for _, err := range store.List(ctx, to.folder+"/") {
+		if seen[to.entry] {
+			continue
+		}
+		seen[to.entry] = true
+		for _, err := range store.List(ctx, to.entry+"/") {
 			if err == nil {
 				m.record(to)
 			} else if connectors.IsOutage(err) || ctx.Err() != nil { // otherwise it cannot be used at all

@@ -166,11 +166,11 @@ func (s *search) followTombstones(ctx context.Context) error {
 		f := catalog.Folder{Path: folder, Root: s.root}
 		for _, o := range files {
 			f.Files = append(f.Files, catalog.FileOf(o))
-			e.paths = append(e.paths, o.Path)
+			e.files = append(e.files, o.Path)
 			e.Files++
 			e.Bytes += o.Size
 		}
 		e.buried = append(e.buried, f)
-		e.paths = append(e.paths, tombstone.Path)
+		e.tombstones = append(e.tombstones, tombstone.Path)
 	})
 }

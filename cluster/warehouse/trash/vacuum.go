@@ -28,7 +28,8 @@ type Entry struct {
 	// Kept is set if the files are not deleted, because they belong to a table of a table format.
 	Kept *tableformat.Found
 
-	paths  []string // files and folders to delete
+	files, tombstones, paths []string // what to delete, in this order; paths can be folders
+
 	known  *catalog.Discarded
 	root   string           // of an entry outside the warehouse that is not known
 	buried []catalog.Folder // its files, if they are still in the folder of a table
@@ -200,19 +201,25 @@ func (t *Trash) stayed(ctx context.Context, e *Entry, d *catalog.Discarded) erro
 	if err != nil {
 		return err
 	}
+	var parts []*part
 	for _, f := range d.Folders {
-		files, _, err := t.inPlace(ctx, visible, f)
-		if err != nil {
-			return err
-		}
-		for _, o := range files {
-			e.Files++
-			e.Bytes += o.Size
-			e.paths = append(e.paths, o.Path)
-		}
-		e.paths = append(e.paths, t.tombstones(d, f)...)
+		parts = append(parts, &part{Folder: f})
 	}
-	return nil
+	others, err := t.survey(ctx, visible, parts)
+	if err != nil {
+		return err
+	}
+	for _, p := range parts {
+		for _, o := range p.files {
+			if !p.grown[o.Path] {
+				e.Files++
+				e.Bytes += o.Size
+				e.files = append(e.files, o.Path)
+			}
+		}
+	}
+	e.tombstones, err = t.spent(ctx, d.Write, others)
+	return err
 }
 
 // stayedTable adds to e the folder of the dropped table d, which could not be moved to the trash. If files have been put in that folder since the drop,
@@ -244,10 +251,11 @@ func (t *Trash) stayedTable(ctx context.Context, e *Entry, d *catalog.Discarded)
 		}
 		e.Files++
 		e.Bytes += o.Size
-		e.paths = append(e.paths, o.Path)
+		e.files = append(e.files, o.Path)
 	}
 	e.paths = append(e.paths, folder+"/"+ownership.Folder, folder+"/"+visibility.RunsFolder)
 	if whole {
+		e.files = nil
 		e.paths = []string{folder + "/"} // an object with the folder's name is not the table's
 	}
 	return nil
@@ -306,6 +314,12 @@ func (t *Trash) Vacuum(ctx context.Context, e Entry) error {
 			return err
 		}
 	}
+	if err := t.removeFiles(ctx, e.files); err != nil {
+		return err
+	}
+	if err := t.removeFiles(ctx, e.tombstones); err != nil {
+		return err
+	}
 	for _, p := range e.paths {
 		if err := t.Set.Remove(ctx, p); err != nil {
 			return err
@@ -325,4 +339,21 @@ func (t *Trash) Vacuum(ctx context.Context, e Entry) error {
 		return nil
 	}
 	return t.Source.Forget(ctx, e.known)
+}
+
+// removeFiles deletes files in batches. The partitions of a table can be in several buckets.
+func (t *Trash) removeFiles(ctx context.Context, paths []string) error {
+	byStorage := map[string][]string{}
+	for _, p := range paths {
+		scheme := connectors.Scheme(p)
+		host, _, _ := strings.Cut(strings.TrimPrefix(p, scheme+"://"), "/")
+		storage := scheme + "://" + host
+		byStorage[storage] = append(byStorage[storage], p)
+	}
+	for _, files := range byStorage {
+		if err := t.Set.RemoveFiles(ctx, files...); err != nil {
+			return err
+		}
+	}
+	return nil
 }

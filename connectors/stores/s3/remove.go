@@ -3,7 +3,9 @@ package s3
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -86,24 +88,45 @@ func (s *Store) RemoveFiles(ctx context.Context, paths []string) error {
 	return denied
 }
 
-// remove deletes the objects with the given keys. It retries the keys for which the server reports a temporary failure.
+// remove deletes the objects with the given keys.
 func (b *bucket) remove(ctx context.Context, keys []string) error {
-	left := append([]string(nil), keys...)
-	return b.do(ctx, "s3.put", 3*b.s.cfg.Stall, func(ctx context.Context, region func(*s3.Options)) error {
+	_, err := b.removeMatching(ctx, keys, nil)
+	return err
+}
+
+var errNoCondition = errors.New("the server does not implement conditional deletes")
+
+// removeMatching is like remove, with the ETags that keys must have. It returns the keys that the server has spared
+// for that reason, and retries those for which it reports a temporary failure.
+func (b *bucket) removeMatching(ctx context.Context, keys []string, etags map[string]string) (spared []string, _ error) {
+	left := keys
+	err := b.do(ctx, "s3.put", 3*b.s.cfg.Stall, func(ctx context.Context, region func(*s3.Options)) error {
 		batch := make([]types.ObjectIdentifier, len(left))
 		for i := range left {
 			batch[i].Key = &left[i]
+			if etag := etags[left[i]]; etag != "" {
+				batch[i].ETag = &etag
+			}
 		}
 		out, err := b.conn.client.DeleteObjects(ctx, &s3.DeleteObjectsInput{
 			Bucket: &b.name, Delete: &types.Delete{Objects: batch, Quiet: aws.Bool(true)},
 		}, region, b.sum)
+		if etags != nil && status(err) == http.StatusNotImplemented {
+			return errNoCondition
+		}
 		if err != nil {
 			return err
 		}
 		var failed []string
 		for _, e := range out.Errors {
 			code := aws.ToString(e.Code)
-			if code == "NoSuchKey" {
+			switch {
+			case code == "NoSuchKey":
+				continue
+			case etags != nil && code == "NotImplemented":
+				return errNoCondition
+			case etags != nil && (code == "PreconditionFailed" || code == "ConditionalRequestConflict"):
+				spared = append(spared, aws.ToString(e.Key))
 				continue
 			}
 			failed = append(failed, aws.ToString(e.Key))
@@ -116,4 +139,5 @@ func (b *bucket) remove(ctx context.Context, keys []string) error {
 		left = failed
 		return err
 	})
+	return spared, err
 }

@@ -9,6 +9,7 @@ import (
 	"crypto/md5"
 	"encoding/xml"
 	"fmt"
+	"html"
 	"io"
 	"maps"
 	"net/http"
@@ -183,6 +184,8 @@ func (f *Server) copy(w http.ResponseWriter, r *http.Request, key string) {
 	switch {
 	case !ok || err != nil:
 		Fail(w, 404, "NoSuchKey")
+	case !matches(r.Header.Get("X-Amz-Copy-Source-If-Match"), o):
+		Fail(w, 412, "PreconditionFailed")
 	case o.class != "" && !o.restored:
 		Fail(w, 403, "InvalidObjectState")
 	case !q.Has("uploadId"):
@@ -298,17 +301,24 @@ func (f *Server) get(w http.ResponseWriter, r *http.Request, key string) {
 
 func (f *Server) delete(w http.ResponseWriter, body []byte) {
 	var in struct {
-		Object []struct{ Key string }
+		Object []struct{ Key, ETag string }
 	}
 	if err := xml.Unmarshal(body, &in); err != nil {
 		Fail(w, 400, "MalformedXML")
 		return
 	}
+	fmt.Fprint(w, "<DeleteResult>")
 	for _, o := range in.Object {
-		delete(f.objects, o.Key)
+		if now, exists := f.objects[o.Key]; exists && !matches(o.ETag, now) {
+			fmt.Fprintf(w, "<Error><Key>%s</Key><Code>PreconditionFailed</Code></Error>", html.EscapeString(o.Key))
+		} else {
+			delete(f.objects, o.Key)
+		}
 	}
-	fmt.Fprint(w, "<DeleteResult></DeleteResult>")
+	fmt.Fprint(w, "</DeleteResult>")
 }
+
+func matches(condition string, o object) bool { return condition == "" || condition == o.etag }
 
 func (f *Server) list(w http.ResponseWriter, q url.Values, restores bool) {
 	type entry struct{ name, key string }

@@ -16,7 +16,6 @@ import (
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/client/awsclient"
-	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
@@ -31,58 +30,6 @@ const (
 // errNoCopy means that the server does not copy objects.
 var errNoCopy = errors.New("the server has not copied the object")
 
-// Relocate moves an object within its bucket: the server copies it, and then it is deleted. The copy is encrypted like
-// the original, unless the session has encryption settings. pinned reports that the object cannot go anywhere, because
-// it is archived or may not be read or deleted. It is not an error if the object is gone.
-func (s *Store) Relocate(ctx context.Context, from connectors.Object, to string) (pinned bool, err error) {
-	b, source, err := s.object(from.Path)
-	if err != nil {
-		return false, err
-	}
-	_, key, err := s.object(to)
-	if err != nil {
-		return false, err
-	}
-	head, err := b.unchanged(ctx, source, from)
-	if diag.KindOf(err) == diag.Denied || len(key+probeSuffix) > maxKeyBytes {
-		return true, nil
-	}
-	if head == nil {
-		return false, err
-	}
-	if ctx, err = b.encryptLike(ctx, head); err != nil {
-		return false, err
-	}
-	c := &copier{from: from, head: head, source: httpbinding.EscapePath(b.name+"/"+source, false), uploader: uploader{
-		b: b, path: to, key: key, id: fmt.Sprintf("%016x", s.machine.Rand()), settings: settings.FromContext(ctx),
-	}}
-	if pinned, err := c.copy(ctx); pinned || err != nil {
-		return pinned, err
-	}
-	if tookLong := from.Size > s.copyPart; tookLong {
-		if head, err := b.unchanged(ctx, source, from); head == nil {
-			return false, err
-		}
-	}
-	err = b.explain(b.remove(ctx, []string{source}), from.Path)
-	if diag.KindOf(err) == diag.Denied {
-		return true, nil
-	}
-	return false, err
-}
-
-// unchanged returns the metadata of a listed object, nil if it is gone, and an error if it has another version by now.
-func (b *bucket) unchanged(ctx context.Context, key string, o connectors.Object) (*s3.HeadObjectOutput, error) {
-	head, err := b.metadata(ctx, key)
-	if head == nil || err != nil {
-		return nil, b.explain(err, o.Path)
-	}
-	if now := version(head.ETag); now != "" && o.ETag != "" && !connectors.SameETag(now, o.ETag) {
-		return nil, fmt.Errorf("%s: %w", o.Path, connectors.ErrChanged)
-	}
-	return head, nil
-}
-
 // copier creates an object from another one.
 type copier struct {
 	uploader
@@ -90,19 +37,37 @@ type copier struct {
 	head       *s3.HeadObjectOutput
 	source     string                            // bucket and key, escaped
 	encryption transfermanager.UploadObjectInput // only those fields
+	downloads  chan struct{}                     // limits byUpload
+}
+
+// copier returns a copier that encrypts like head, and the context for its methods.
+func (a *copyBatch) copier(
+	ctx context.Context, from connectors.Object, to, key string, head *s3.HeadObjectOutput,
+) (context.Context, *copier, error) {
+	b := a.b
+	ctx, err := b.encryptLike(ctx, head)
+	if err != nil {
+		return nil, nil, err
+	}
+	source := httpbinding.EscapePath(b.name+"/"+from.Path[len(a.base):], false)
+	c := &copier{from: from, head: head, source: source, downloads: a.downloads, uploader: uploader{
+		b: b, path: to, key: key, id: fmt.Sprintf("%016x", b.s.machine.Rand()), settings: settings.FromContext(ctx),
+	}}
+	return ctx, c, b.encrypt(ctx, &c.encryption)
+}
+
+func isArchived(err error) bool {
+	code := awsclient.Code(err)
+	return code == "InvalidObjectState" || code == "ObjectNotInActiveTierError"
 }
 
 func (c *copier) copy(ctx context.Context) (archived bool, err error) {
-	if err := c.b.encrypt(ctx, &c.encryption); err != nil {
-		return false, err
-	}
 	if c.from.Size > c.b.s.copyPart {
 		err = c.inParts(ctx)
 	} else {
-		err = c.whole(ctx)
+		_, err = c.whole(ctx, "")
 	}
-	code := awsclient.Code(err)
-	if code == "InvalidObjectState" || code == "ObjectNotInActiveTierError" {
+	if isArchived(err) {
 		return true, nil
 	}
 	// The copy of an object with tags needs permissions that an upload does not.
@@ -134,20 +99,24 @@ func (c *copier) request(
 	return etag, err
 }
 
-func (c *copier) whole(ctx context.Context) error {
+// whole copies in one request, and returns the ETag of the copy. ifMatch may be "".
+func (c *copier) whole(ctx context.Context, ifMatch string) (string, error) {
 	in := &s3.CopyObjectInput{
 		Bucket: &c.b.name, Key: &c.key, CopySource: &c.source,
 		ServerSideEncryption: types.ServerSideEncryption(c.encryption.ServerSideEncryption),
 		SSEKMSKeyId:          c.encryption.SSEKMSKeyID, SSEKMSEncryptionContext: c.encryption.SSEKMSEncryptionContext,
 	}
-	_, err := c.request(ctx, func(ctx context.Context, opts ...func(*s3.Options)) (*string, error) {
+	if ifMatch != "" {
+		in.CopySourceIfMatch = &ifMatch
+	}
+	etag, err := c.request(ctx, func(ctx context.Context, opts ...func(*s3.Options)) (*string, error) {
 		out, err := c.b.conn.client.CopyObject(ctx, in, opts...)
 		if err != nil || out.CopyObjectResult == nil {
 			return nil, err
 		}
 		return out.CopyObjectResult.ETag, nil
 	})
-	return err
+	return aws.ToString(etag), err
 }
 
 func (c *copier) inParts(ctx context.Context) error {
@@ -205,6 +174,8 @@ func (c *copier) parts(ctx context.Context, upload *string) ([]types.CompletedPa
 
 // byUpload copies the object through this process, once an empty object has shown that the upload is allowed.
 func (c *copier) byUpload(ctx context.Context) error {
+	c.downloads <- struct{}{}
+	defer func() { <-c.downloads }()
 	if err := c.put(ctx, c.path+probeSuffix, http.NoBody); err != nil {
 		return err
 	}
