@@ -97,6 +97,37 @@ func TestCopyKeepsTheOriginalsRows(t *testing.T) {
 	})
 }
 
+func TestCopyAddsRowsUnderItsOwnTag(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		original := sharingWarehouse(t, shared)
+		twin, heir := original.copied(), original.copied()
+		twin.do("insert into d.m values (2); insert into d.p values (3, 3)")
+		twin.copied().do("insert into d.m values (3); insert into d.p values (4, 4)")
+		for _, p := range []process{original, twin} {
+			if warned, err := p.has("d.m", "1 2 3"), p.Catalog.Ready(t.Context()); warned != "" || err != nil {
+				t.Errorf("the warnings are %q: %v", warned, err)
+			}
+		}
+		heir.takeOver()
+		heir.has("d.p", "2 3 4")
+		twin.fails("insert into d.m values (5)", takenOver)
+	})
+}
+
+func TestOlderCatalogInAMovedWarehouse(t *testing.T) {
+	for _, beforeSaving := range []string{"select 1", "insert into d.p values (3, 3)"} {
+		moved := sharingWarehouse(t, t.TempDir()).copied()
+		moved.do(beforeSaving)
+		saved := moved.copied()
+		moved.do("insert into d.m values (2)")
+		if err := os.Rename(saved.Warehouse+"/.catalog.db", moved.Warehouse+"/.catalog.db"); err != nil {
+			t.Fatal(err)
+		}
+		moved.do("create table other as select 1 a")
+		moved.fails("select * from d.m", "--adopt")
+	}
+}
+
 func TestCopyOwnsItsNewTables(t *testing.T) {
 	onEachStore(t, func(t *testing.T, shared string) {
 		twin := sharingWarehouse(t, shared).copied()

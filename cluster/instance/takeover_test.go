@@ -175,6 +175,30 @@ func TestFormerOwnerIsFenced(t *testing.T) {
 	})
 }
 
+func TestFenceOutlastsEitherOfItsPlaces(t *testing.T) {
+	for _, lost := range []string{"/m/" + ownership.Folder, "/" + ownership.TrashFolder} {
+		onEachStore(t, func(t *testing.T, shared string) {
+			old := sharingWarehouse(t, shared)
+			heir, later := old.copied(), old.copied()
+			heir.takeOver()
+			heir.do("insert overwrite table d.m values (3)")
+			heir.vacuum()
+			if err := heir.Set.Remove(t.Context(), shared+lost); err != nil {
+				t.Fatal(err)
+			}
+			old.fails("insert into d.m values (4)", takenOver)
+			heir.do("insert into d.m values (5)")
+			entries, err := visibility.Entries(t.Context(), heir.Set, shared+"/m/"+ownership.Folder)
+			if !strings.Contains(fmt.Sprint(entries), "/fenced-") {
+				t.Errorf("version 0.2.0 finds no fence in %q: %v", entries, err)
+			}
+			later.takeOver()
+			later.has("d.m", "3 5")
+			heir.fails("insert into d.m values (6)", takenOver)
+		})
+	}
+}
+
 // TestTakeOverDuringAWrite takes over before each request of a write to two tables, whose writer then goes on.
 func TestTakeOverDuringAWrite(t *testing.T) {
 	for at, reached := int32(1), true; reached; at++ {

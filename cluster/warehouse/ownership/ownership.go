@@ -7,6 +7,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
@@ -37,6 +40,8 @@ type Record struct {
 	Owners  []catalog.Identity  // present and former ones
 	Heirs   map[string][]string // by the family that they have fenced off
 	Defined map[string][]uint64 // versions, by family
+
+	entries []string // the paths of those in the folder itself
 }
 
 // Read returns the record of a folder. It is empty if the folder has none, or if the credentials are limited to
@@ -46,14 +51,34 @@ func Read(ctx context.Context, set *connectors.Set, folder string) (*Record, err
 	if _, err := set.Store(r.Folder); err != nil {
 		return nil, err
 	}
-	entries, err := visibility.Entries(ctx, set, r.Folder+"/"+Folder)
-	if kind := diag.KindOf(err); err != nil && kind != diag.Denied && kind != diag.NotFound {
+	var backstops []string
+	var reads errgroup.Group
+	reads.Go(func() (err error) {
+		r.entries, err = entriesIn(ctx, set, r.Folder)
+		return err
+	})
+	if bin := r.Bin(); bin != "" {
+		reads.Go(func() (err error) {
+			backstops, err = entriesIn(ctx, set, bin)
+			return err
+		})
+	}
+	if err := reads.Wait(); err != nil {
 		return nil, err
 	}
-	for _, entry := range entries {
+	for _, entry := range slices.Concat(r.entries, backstops) {
 		r.add(strings.Split(path.Base(entry), "-"))
 	}
 	return r, nil
+}
+
+func entriesIn(ctx context.Context, set *connectors.Set, folder string) ([]string, error) {
+	entries, err := visibility.Entries(ctx, set, folder+"/"+Folder)
+	cannotExist := errors.Is(err, syscall.ENOTDIR) || errors.Is(err, syscall.ENAMETOOLONG)
+	if kind := diag.KindOf(err); kind == diag.Denied || kind == diag.NotFound || cannotExist {
+		return nil, nil
+	}
+	return entries, err
 }
 
 // add ignores unknown entries, which a later version may have written.
@@ -62,7 +87,9 @@ func (r *Record) add(fields []string) {
 	case kind == ownerEntry && len(fields) == 4:
 		r.Owners = append(r.Owners, catalog.Identity{Family: fields[1], Instance: fields[2], Tag: fields[3]})
 	case kind == fencedEntry && len(fields) == 3:
-		r.Heirs[fields[1]] = append(r.Heirs[fields[1]], fields[2])
+		if heirs := r.Heirs[fields[1]]; !slices.Contains(heirs, fields[2]) {
+			r.Heirs[fields[1]] = append(heirs, fields[2])
+		}
 	case kind == definedEntry && len(fields) == 3:
 		if version, err := strconv.ParseUint(fields[2], 10, 64); err == nil {
 			r.Defined[fields[1]] = append(r.Defined[fields[1]], version)
@@ -70,20 +97,26 @@ func (r *Record) add(fields []string) {
 	}
 }
 
-func (r *Record) entry(fields ...string) string {
-	return r.Folder + "/" + Folder + "/" + strings.Join(fields, "-")
+func entryIn(folder string, fields ...string) string {
+	return folder + "/" + Folder + "/" + strings.Join(fields, "-")
 }
 
+// put adds an entry to the folder, unless it is there.
 func (r *Record) put(ctx context.Context, set *connectors.Set, fields ...string) error {
-	if err := visibility.PutEntry(ctx, set, r.entry(fields...)); err != nil {
+	entry := entryIn(r.Folder, fields...)
+	if slices.Contains(r.entries, entry) {
+		return nil
+	}
+	if err := visibility.PutEntry(ctx, set, entry); err != nil {
 		return err
 	}
+	r.entries = append(r.entries, entry)
 	r.add(fields)
 	return nil
 }
 
-// Empty reports whether the folder has no record.
-func (r *Record) Empty() bool { return len(r.Owners)+len(r.Heirs)+len(r.Defined) == 0 }
+// Empty reports whether the folder has no record. Backstops do not count, because they outlast a folder that is lost.
+func (r *Record) Empty() bool { return len(r.entries) == 0 }
 
 // Owner returns the recorded owner. Of two that have claimed the folder at once, it is the first in the listing.
 func (r *Record) Owner() (owner catalog.Identity, recorded bool) {
@@ -120,8 +153,7 @@ func (r *Record) Fence(me catalog.Identity) error {
 
 // Claim records me as the owner, if the record Follows it.
 func (r *Record) Claim(ctx context.Context, set *connectors.Set, me catalog.Identity) error {
-	recorded := slices.ContainsFunc(r.Owners, func(o catalog.Identity) bool { return same(o, me) && o.Tag == me.Tag })
-	if recorded || !r.Follows(me) {
+	if !r.Follows(me) {
 		return nil
 	}
 	if err := r.FenceOff(ctx, set, me, me.Predecessors...); err != nil { // they may have had a table of this location
@@ -130,13 +162,15 @@ func (r *Record) Claim(ctx context.Context, set *connectors.Set, me catalog.Iden
 	return r.put(ctx, set, ownerEntry, me.Family, me.Instance, me.Tag)
 }
 
-// FenceOff records that heir takes the place of the families.
+// FenceOff records that heir takes the place of the families. It also puts back the fences of which only the
+// backstops are left, because version 0.2.0 does not read those.
 func (r *Record) FenceOff(ctx context.Context, set *connectors.Set, heir catalog.Identity, families ...string) error {
 	for _, family := range families {
-		if r.Heirs[family] != nil {
-			continue
+		successor := heir.Family
+		if earlier := r.Heirs[family]; earlier != nil {
+			successor = earlier[0]
 		}
-		if err := r.put(ctx, set, fencedEntry, family, heir.Family); err != nil {
+		if err := r.put(ctx, set, fencedEntry, family, successor); err != nil {
 			return err
 		}
 	}
@@ -159,7 +193,7 @@ func (r *Record) Define(ctx context.Context, set *connectors.Set, me catalog.Ide
 		if v >= version {
 			continue
 		}
-		if err := set.Remove(ctx, r.entry(fields(v)...)); err != nil {
+		if err := set.Remove(ctx, entryIn(r.Folder, fields(v)...)); err != nil {
 			return err
 		}
 	}

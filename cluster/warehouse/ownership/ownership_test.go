@@ -27,3 +27,14 @@ func TestEntries(t *testing.T) {
 		}
 	}
 }
+
+func TestBin(t *testing.T) {
+	for folder, want := range map[string]string{
+		"s3://b/logs/t": "s3://b/logs/.winnow-trash/t", "/data/t/k=1": "/data/.winnow-trash/t%2Fk%3D1",
+		"s3://b": "", "s3://b/k=1": "", "/k=1": "",
+	} {
+		if got := (&Record{Folder: folder}).Bin(); got != want {
+			t.Errorf("%s: got %q, want %q", folder, got, want)
+		}
+	}
+}

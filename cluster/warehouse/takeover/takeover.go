@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/store"
 	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
+	"github.com/winnowdb/winnow/cluster/warehouse/trash"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -175,7 +176,13 @@ func (t *takeover) fence(ctx context.Context) error {
 			p.warn("the former owner is not fenced off: %v", err)
 			return nil
 		}
-		return err
+		if err != nil {
+			return err
+		}
+		if err := trash.KeepFences(ctx, t.set, p.record); err != nil {
+			p.warn("do not delete the empty folders in %s, because they are the only fence: %v", ownership.Folder, err)
+		}
+		return nil
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
+	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -21,7 +22,7 @@ import (
 
 const (
 	// OutsideFolder is the name of the hidden folders that hold the trash outside the warehouse.
-	OutsideFolder = ".winnow-trash"
+	OutsideFolder = ownership.TrashFolder
 	// Suffix ends the names of the files there, so that a pattern for the extension of data files misses them.
 	Suffix = ".replaced"
 	// goneFolder is an extra level above the files of a partition that was dropped, and not just emptied.

@@ -44,6 +44,20 @@ func (t *Trash) Fence(ctx context.Context, roots ...string) error {
 	return nil
 }
 
+// KeepFences stores the backstops of a record in its bin, where vacuum leaves them alone.
+func KeepFences(ctx context.Context, set *connectors.Set, r *ownership.Record) error {
+	bin := r.Bin()
+	if bin == "" {
+		return errors.New("there is no folder above it")
+	}
+	if connectors.Scheme(bin) == "" {
+		if err := makePrivate(bin, r.Folder); err != nil {
+			return err
+		}
+	}
+	return r.PutBackstops(ctx, set)
+}
+
 // fenced is Fence for cleaning up, which is left to the heir without an error.
 func (t *Trash) fenced(ctx context.Context, roots ...string) (bool, error) {
 	err := t.Fence(ctx, roots...)
