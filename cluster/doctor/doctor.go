@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/cluster/inference/sample"
 	"github.com/winnowdb/winnow/connectors"
@@ -66,7 +67,7 @@ func (t Table) Doctor(ctx context.Context) ([]Finding, error) {
 		return d.found, err
 	}
 	err = d.times(ctx, files)
-	d.sizes(files) // last, because its statement copies the table as the other statements have defined it
+	d.sizes(files) // last, because its statement reads the table as the other statements have defined it
 	return d.found, err
 }
 
@@ -148,15 +149,33 @@ func dayOf(name string) (time.Time, bool) {
 	return day, err == nil
 }
 
+// sizes reports large numbers of small files.
 func (d *doctor) sizes(files []File) {
-	sum := int64(0)
+	sum, folders, foreign := int64(0), map[string]bool{}, false
 	for _, f := range files {
 		sum += f.Size
+		folders[connectors.Parent(f.Path)] = true
+		foreign = foreign || catalog.WriteOf(f.Path) == ""
 	}
-	if len(files) >= smallFiles && sum/int64(len(files)) < smallBytes {
-		d.find("create table "+ast.QuoteName(d.t.Name+"_packed")+" as select * from "+d.name,
-			"there are %d files of %d bytes on average: a few large files are faster to read", len(files), sum/int64(len(files)))
+	average := sum / int64(len(files))
+	if len(files) < smallFiles || average >= smallBytes {
+		return
 	}
+	mend, consent := "alter table "+d.name+" concatenate", ""
+	switch shareFolders := len(files) >= 2*len(folders); {
+	case !shareFolders || !d.t.canConcatenate():
+		mend = "create table " + ast.QuoteName(d.t.Name+"_packed") + " as select * from " + d.name
+	case foreign && !d.t.OwnsFolder():
+		consent = "; to replace those of other programs, first run: set winnow.force.overwrite=true"
+	}
+	d.find(mend, "there are %d files of %d bytes on average: a few large files are faster to read%s",
+		len(files), average, consent)
+}
+
+// canConcatenate reports whether CONCATENATE merges files of the format of t.
+func (t Table) canConcatenate() bool {
+	format := serde.Columnar(t.Format.Reader())
+	return !t.Format.Links() && (format == nil || format.Output != nil)
 }
 
 // format reports where the table's delimiter, header or encoding differs from g, the definition inferred from its files.

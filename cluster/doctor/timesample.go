@@ -31,9 +31,19 @@ type TimeSample struct {
 // endFolders is the number of partitions sampled at each end of a table, the oldest and the newest. Only partitions with files count.
 const endFolders = 2
 
-// endFiles returns one file from each of the oldest and newest non-empty partitions. Empty partitions are skipped because a partition projection often
-// starts before the first file.
+// endFiles returns one file from each of the oldest and newest non-empty partitions.
 func (t Table) endFiles(ctx context.Context) ([]File, error) {
+	files, err := t.filesNearEnds(ctx)
+	files = slices.CompactFunc(files, func(a, b File) bool { return a.Partition == b.Partition })
+	if len(files) > 2*endFolders {
+		files = slices.Delete(files, endFolders, len(files)-endFolders)
+	}
+	return files, err
+}
+
+// filesNearEnds returns the files of the oldest and newest partitions. It looks further if they are empty, because a
+// partition projection often starts before the first file.
+func (t Table) filesNearEnds(ctx context.Context) ([]File, error) {
 	const farthest = 512
 	for n := endFolders; n <= farthest; n *= 16 {
 		files, more, err := t.filesAtEnds(ctx, n)
@@ -43,9 +53,6 @@ func (t Table) endFiles(ctx context.Context) ([]File, error) {
 		files = slices.DeleteFunc(files, File.IsArchived)
 		if len(files) == 0 && more {
 			continue
-		}
-		if files = slices.CompactFunc(files, func(a, b File) bool { return a.Partition == b.Partition }); len(files) > 2*endFolders {
-			files = slices.Delete(files, endFolders, len(files)-endFolders)
 		}
 		return files, nil
 	}

@@ -85,3 +85,21 @@ func TestDoctorFormat(t *testing.T) {
 		})
 	}
 }
+
+func TestDoctorSmallFiles(t *testing.T) {
+	p := processIn(t, t.TempDir())
+	for table, c := range map[string]struct{ path, advice string }{
+		"together": {"k=1/%d", "set winnow.force.overwrite=true\nalter table default.together concatenate"},
+		"apart":    {"k=%d/a", "faster to read\ncreate table apart_packed"},
+	} {
+		dir := t.TempDir()
+		for i := range 100 {
+			enginetest.Write(t, dir, txtar.File{Name: fmt.Sprintf(c.path, i), Data: []byte("1\n")})
+		}
+		p.do("create external table " + table + " (a int) partitioned by (k int) location '" + dir + "'")
+		found, err := p.conn.Browser().Doctor(t.Context(), table)
+		if err != nil || len(found) != 1 || !strings.Contains(found[0].What+"\n"+found[0].Mend, c.advice) {
+			t.Errorf("%s: got %v, %v; want %q", table, found, err, c.advice)
+		}
+	}
+}

@@ -76,7 +76,7 @@ func (r *report) guardRows(ctx context.Context, found coord.Evidence) error {
 	if err := guardBadRows(q, found); err != nil {
 		return err
 	}
-	if e.Rows == 0 {
+	if found.Empty {
 		switch property.Empty.Get(q.Props) {
 		case "skip":
 			return &skipped{"no rows"}

@@ -7,6 +7,7 @@ type CreateDatabase struct {
 	IfNotExists bool
 	Comment     string
 	Location    string // "" if not written
+	Managed     string // MANAGEDLOCATION, likewise
 	Props       []Property
 }
 

@@ -8,6 +8,7 @@ func (p *printer) ddl(s Statement) {
 		p.ident(s.Name)
 		p.optStr(" comment ", s.Comment)
 		p.optStr(" location ", s.Location)
+		p.optStr(" managedlocation ", s.Managed)
 		p.optProps(" with dbproperties ", s.Props)
 	case *DropDatabase:
 		p.WriteString("drop database ")

@@ -173,6 +173,9 @@ func (e *Env) CreateTable(st *ast.CreateTable, as []logical.Field) (*catalog.Tab
 	if st.Skewed != nil {
 		t.Bucketing.Skewed = skew(st.Skewed)
 	}
+	if forNewRows(t, st) {
+		e.warnLayout(t, st.Clustered, st.Skewed)
+	}
 	if t.Catalog != "" {
 		e.leaveOutBucketing(t)
 	}
@@ -181,6 +184,11 @@ func (e *Env) CreateTable(st *ast.CreateTable, as []logical.Field) (*catalog.Tab
 	}
 	t.Found = t.Catalog == "" && t.Kind == catalog.External && t.Handler == "" && t.IsPartitioned() && !t.PathPartitioned() && property.Partitions.Get(t.Props) == ""
 	return t, e.check(t, st.Span())
+}
+
+// forNewRows reports whether st creates t for rows that winnow writes, rather than to describe existing files.
+func forNewRows(t *catalog.Table, st *ast.CreateTable) bool {
+	return st.As != nil || t.Kind == catalog.Managed && st.Location == ""
 }
 
 // external reports whether a property makes the table external. The property value is case-insensitive.
@@ -340,10 +348,6 @@ func (e *Env) cluster(t *catalog.Table, st *ast.CreateTable) error {
 		if !t.Has(id.Name) {
 			return noColumn(t, id)
 		}
-	}
-	if t.Catalog == "" && t.Bucketing.Buckets > 1 {
-		e.Warn(warning.NoEffect.Newf("the %d buckets have no effect on the files of %s: "+
-			"only TABLESAMPLE uses their columns", t.Bucketing.Buckets, t.FullName()))
 	}
 	return nil
 }

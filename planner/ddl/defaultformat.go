@@ -74,7 +74,7 @@ func (e *Env) defaultFormat(t *catalog.Table, st *ast.CreateTable) error {
 	if chosen == "jsonfile" {
 		return e.format(t, nil, &ast.Stored{As: chosen})
 	}
-	forRows := st.As != nil || t.Kind == catalog.Managed && st.Location == ""
+	forRows := forNewRows(t, st)
 	needed := e.Bind.Session.Athena() && forRows || st.As != nil && anyType(t, ambiguousInText)
 	format := serde.Columnar(chosen)
 	if chosen == "" && needed {

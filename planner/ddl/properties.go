@@ -15,31 +15,6 @@ import (
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
-// promises lists the table properties of Hive, Athena and Glue that winnow does not implement, each with a suggested alternative. A key that ends with a
-// dot is a prefix. The list is used only for hints; the properties that have an effect are declared in package property.
-var promises = []struct{ key, instead string }{
-	{"transactional", "INSERT OVERWRITE replaces rows, and every INSERT is atomic"},
-	{"transactional_properties", "every INSERT is atomic"},
-	{compressionLevel, defaultLevel},
-	{"immutable", "use privileges to prevent writes: REVOKE INSERT"},
-	{"auto.purge", "replaced and dropped files are always retained in the trash for a while"},
-	{"partition.retention.period", "ALTER TABLE … DROP PARTITION drops old ones"},
-	{"has_encrypted_data", "S3 decrypts server-side encrypted objects automatically; client-side encrypted files cannot be read"},
-	{"avro.", ofStorage}, {"hbase.", ofStorage}, {"kafka.", ofStorage}, {"hive.sql.", ofStorage},
-	{"skip.header.lines", "skip.header.line.count skips lines at the start of a file"},
-	{"header", "skip.header.line.count skips lines at the start of a file"},
-	{"quotechar", ofSerDe}, {"separatorchar", ofSerDe}, {"escapechar", ofSerDe},
-}
-
-const (
-	compressionLevel = "compression_level"
-	defaultLevel     = "files are written with the default level of their compression"
-)
-
-var ofStorage = "tables are stored as " + serde.Written()
-
-const ofSerDe = "it applies only with ROW FORMAT SERDE 'org.apache.hadoop.hive.serde2.OpenCSVSerde'"
-
 // tolerant lists the properties that earlier versions did not validate. Scripts with an invalid value must keep running,
 // so such a value means the default and causes a warning. A new property does not belong here.
 var tolerant = settings.ListOf(
@@ -117,9 +92,7 @@ func (e *Env) checkProperty(t *catalog.Table, key, value string, inSerDe bool) *
 			e.Warn(warning.Definition.New(text))
 		}
 	default:
-		if why := unheeded(t, d, strings.ToLower(key), value); why != "" {
-			e.Warn(warning.NoEffect.Newf("the table property %q has no effect: %s", key, why))
-		}
+		e.warnUnheeded(t, key, value)
 	}
 	return nil
 }
@@ -158,13 +131,20 @@ func reads(t *catalog.Table, d *settings.Declaration, inSerDe bool) bool {
 	return slices.Contains(property.OfFiles, d) || serde.Heeds(t.Format.Reader(), d.Key)
 }
 
+// warnUnheeded warns about a table property that t does not read, unless it only describes the table.
+func (e *Env) warnUnheeded(t *catalog.Table, key, value string) {
+	if why := unheeded(t, property.Tables.Find(key), strings.ToLower(key), value); why != "" {
+		e.Warn(warning.NoEffect.Newf("the table property %q has no effect: %s", key, why))
+	}
+}
+
 // unheeded returns the hint for the warning about a property that has no effect on t. It returns "" if the property is purely descriptive and needs no
 // warning. d is the property's declaration, or nil.
 func unheeded(t *catalog.Table, d *settings.Declaration, key, value string) string {
-	if value == "" || strings.EqualFold(value, "false") {
+	if value == "" || strings.EqualFold(value, "false") || holdsAnyway(t, key) {
 		return ""
 	}
-	for _, p := range promises {
+	for _, p := range ignoredProperties {
 		if t.Handler == "" && (key == p.key || strings.HasSuffix(p.key, ".") && strings.HasPrefix(key, p.key)) {
 			return p.instead
 		}

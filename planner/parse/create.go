@@ -63,7 +63,7 @@ func (p *parser) createDatabase(start int) ast.Statement {
 		case p.accept("location"):
 			d.Location = p.location(HadoopPath)
 		case p.accept("managedlocation"):
-			p.str("a path in quotes")
+			d.Managed = p.str("a path in quotes")
 		case p.accept("with", "dbproperties"):
 			d.Props = p.properties()
 		case p.accept("with", "(", "location", "="):

@@ -24,7 +24,9 @@ func (s *statement) commands() *commands.Statement {
 		s.writes.Scheduled = &commands.Scheduled{
 			Key: run.Key, Saved: run.Saved, Commit: run.Commit,
 			Check: func() error {
-				return run.Check(Evidence{Rows: s.writes.Rows, Stats: s.AddStats(&winnowpb.Stats{}), Hidden: s.Hidden()})
+				return run.Check(Evidence{
+					Rows: s.writes.Rows, Empty: s.writes.Empty(), Stats: s.AddStats(&winnowpb.Stats{}), Hidden: s.Hidden(),
+				})
 			},
 			Delivered: func(sheets []commands.Sheet) error {
 				return run.Delivered(sheets, s.VisibleWarnings())

@@ -33,6 +33,7 @@ type Scheduled struct {
 // Evidence is what the guards of a scheduled query judge. It is complete, whichever user the query runs as.
 type Evidence struct {
 	Rows   int64 // returned or written
+	Empty  bool  // it has found no rows; a statement that does not count them has Rows 0 without being empty
 	Stats  *winnowpb.Stats
 	Hidden bool // the user may not see Stats
 }
@@ -48,7 +49,7 @@ func (e Evidence) Warnings() warning.List {
 // Evidence describes the rows that were read from r.
 func (r *Result) Evidence() Evidence {
 	stats, hidden := r.out.Load().AllStats()
-	return Evidence{Rows: r.summary.Rows, Stats: stats, Hidden: hidden}
+	return Evidence{Rows: r.summary.Rows, Empty: r.summary.Rows == 0, Stats: stats, Hidden: hidden}
 }
 
 // RunScheduled runs a statement as a run of a scheduled query. The caller calls Session.BeginRun first.

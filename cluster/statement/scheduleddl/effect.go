@@ -96,6 +96,8 @@ func (e *effects) checkStatement() {
 		e.refuse("it needs the typed columns of a query", needsRows, property.Attach, property.MailChart, property.ChartColumns, property.Formats)
 		return
 	case *ast.Unload, *ast.Delete:
+	case *ast.Load:
+		e.refuse("the statement copies files, and counts no rows", "", property.RowCount, property.MaxBadRows)
 	case *ast.CreateTable:
 		if st.As == nil {
 			e.refuse("the statement reads and writes no rows", "", property.Empty, property.RowCount, property.MaxBadRows)

@@ -113,7 +113,7 @@ func (s *Statement) warnLostName(ctx context.Context, c catalog.ReplaceTable, pa
 	if !byName {
 		return nil
 	}
-	hasLostValues, err := s.filesUseOldName(ctx, t, t.Columns[lost].Name, c.New.Columns[added].Name)
+	hasLostValues, err := s.filesUseOldName(ctx, c, t.Columns[lost].Name, c.New.Columns[added].Name)
 	if hasLostValues {
 		s.Warn(warning.ExistingFiles.Newf("%s matches the columns of its files by name, "+
 			"so %s is NULL in rows that were written under the name %s: "+
@@ -123,17 +123,22 @@ func (s *Statement) warnLostName(ctx context.Context, c catalog.ReplaceTable, pa
 	return err
 }
 
-// filesUseOldName reports whether the files of t are likely to store a renamed column under its old name.
-func (s *Statement) filesUseOldName(ctx context.Context, t *catalog.Table, oldName, newName string) (bool, error) {
+// filesUseOldName reports whether the files of a table are likely to store a renamed column under its old name.
+func (s *Statement) filesUseOldName(ctx context.Context, c catalog.ReplaceTable, oldName, newName string) (bool, error) {
+	t := c.Old
 	folder := strings.TrimSuffix(t.Location, "/")
 	if t.Kind == catalog.Managed || t.Catalog != "" {
 		files, err := s.objectsIn(ctx, t, folder, true)
 		return len(files) > 0, err
 	}
-	// The new name may correct the definition of an external table, so its first file decides. Such a table can be
+	// The new name may correct the definition of an external table, so a sample decides. Such a table can be
 	// altered even if its files cannot be read.
 	if serde.Columnar(t.Format.Reader()) == nil {
-		return false, nil
+		if !s.mayRead(t, t) {
+			return false, nil
+		}
+		loses, err := s.sampled(t, t).LosesValues(ctx, oldName, c.New, newName)
+		return err == nil && loses, nil
 	}
 	files, err := s.objectsIn(ctx, t, folder, true)
 	first := slices.IndexFunc(files, func(o connectors.Object) bool { return o.Size > 0 })

@@ -81,6 +81,8 @@ type Statement struct {
 	read  []string // folders that its queries read; see NoteRead
 	saved []saved  // rows of a scheduled run that the commit delivers
 
+	onlyRows bool // Rows counts all that it does; see Empty
+
 	pins  *pinned.Folders // nil unless mayRewrite
 	tag   string          // of the catalog, once a write has begun; the snapshot of an empty warehouse has none
 	later []logical.Node  // the queries of a multi-table INSERT after the present one
@@ -119,6 +121,8 @@ func (s *Statement) Run(ctx context.Context, st ast.Statement) (out Outcome, err
 	if err := s.completeTables(ctx, st); err != nil {
 		return out, err
 	}
+	s.env.WarnIneffective(st)
+	s.onlyRows = writesQuery(st)
 	switch st := st.(type) {
 	case *ast.Msck:
 		return s.repair(ctx, st)

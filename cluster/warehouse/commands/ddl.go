@@ -17,7 +17,6 @@ import (
 
 // define runs a DDL statement, and moves any files that the change affects.
 func (s *Statement) define(ctx context.Context, st ast.Statement) error {
-	s.env.WarnIneffective(st)
 	switch st := st.(type) {
 	case *ast.CreateTable:
 		return s.createTable(ctx, st)

@@ -39,6 +39,7 @@ func (s *Statement) delete(ctx context.Context, st *ast.Delete) (Outcome, error)
 	if err != nil {
 		return Outcome{}, err
 	}
+	s.onlyRows = len(parts) == 0
 	s.read = append(s.read, t.Location) // it would also remove a partition that another statement adds meanwhile
 	tx.change(catalog.Into{Table: t})
 	tx.outdate(t)

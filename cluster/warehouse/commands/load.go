@@ -10,6 +10,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/tableformat"
+	"github.com/winnowdb/winnow/cluster/doctor"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/format/serde"
@@ -89,7 +90,17 @@ func (s *Statement) load(ctx context.Context, st *ast.Load) error {
 	if err := s.checkWrittenTimes(ctx, target{table: defined, seen: t, static: to.Values}, copies); err != nil {
 		return err
 	}
+	tx.warnLoadedAgain(ctx, t, st, files)
+	s.onlyRows = s.Scheduled != nil && !s.mayHaveRows(ctx, defined, files)
 	return tx.commit(ctx)
+}
+
+// mayHaveRows reports whether one of files has a row for t. A file that t cannot read is not known to be empty.
+func (s *Statement) mayHaveRows(ctx context.Context, t *catalog.Table, files []connectors.Object) bool {
+	return slices.ContainsFunc(files, func(o connectors.Object) bool {
+		has, err := doctor.Table{Table: t, Set: s.Set}.HasRows(ctx, o)
+		return has || err != nil
+	})
 }
 
 // loadable returns the files that the INPATH clause selects. The path may be a file, a folder or a glob pattern.
@@ -246,9 +257,12 @@ func (s *Statement) insertFiles(
 	}
 	tx := s.begin()
 	defer tx.end()
+	tx.sources = s.fingerprints(ctx, files)
 	if err := s.insert(ctx, tx, target, appendToExisting); err != nil {
 		return err
 	}
+	tx.warnLoadedAgain(ctx, target.Table, st, files)
+	s.onlyRows = true
 	return tx.commit(ctx)
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -32,6 +33,21 @@ type Scheduled struct {
 	Commit catalog.Change
 
 	repeated bool // a table has the rows already, so they have passed Check
+}
+
+// Empty reports whether a scheduled run has found no rows. Rows alone does not tell, because it is also 0 after work on
+// whole files, partitions or definitions.
+func (s *Statement) Empty() bool { return s.onlyRows && s.Rows == 0 }
+
+// writesQuery reports whether st stores the rows of a query.
+func writesQuery(st ast.Statement) bool {
+	switch st := st.(type) {
+	case *ast.Insert, *ast.MultiInsert, *ast.Unload:
+		return true
+	case *ast.CreateTable:
+		return st.As != nil && !st.NoData
+	}
+	return false
 }
 
 // Sheet is a spreadsheet to which a run has added rows.
@@ -60,7 +76,7 @@ type saved struct {
 // SaveRows saves the rows of a scheduled SELECT to a file, and returns a plan that reads them back. Timestamps with a time zone are saved as text,
 // because storage handlers only receive and write timestamps without a time zone.
 func (s *Statement) SaveRows(ctx context.Context, plan logical.Node) (logical.Node, error) {
-	s.saved = nil
+	s.saved, s.onlyRows = nil, true
 	fields := plan.Fields()
 	asText, err := castColumns(plan, func(i int) arrow.DataType {
 		switch fields[i].T.(type) {

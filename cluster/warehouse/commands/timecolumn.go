@@ -33,10 +33,7 @@ func (s *Statement) checkTimeColumn(ctx context.Context, old, t *catalog.Table, 
 	if !s.mayRead(old, t) {
 		why = "you may not read all of its files"
 	} else if old != nil || (t.PathPartitioned() || column.Layout != nil) && t.Kind == catalog.External {
-		cut := splits.DefaultConfig
-		cut.Visible = &visibility.Filter{Snapshot: s.env.Bind.Snapshot}
-		source := discover.Source{Warehouse: committed{s.Source, old}, Set: s.Set, Now: func() time.Time { return s.Session.Now }}
-		if found, err := (doctor.Table{Table: t, Set: s.Set, Source: source, Splits: cut, Disk: s.Inferred.Disk}).SampleEnds(ctx, column); err != nil {
+		if found, err := s.sampled(old, t).SampleEnds(ctx, column); err != nil {
 			why = err.Error()
 			s.Warn(warning.TimeColumn.New("the files were not compared with their folders: " + why))
 		} else {
@@ -114,4 +111,12 @@ func (s *Statement) warnStrays(sample *doctor.TimeSample) {
 	for _, stray := range sample.Strays {
 		s.Warn(warning.TimeColumn.New(stray.What + ": " + stray.Mend))
 	}
+}
+
+// sampled returns t with the means to find its files. old is its definition in the catalog, or nil.
+func (s *Statement) sampled(old, t *catalog.Table) doctor.Table {
+	cut := splits.DefaultConfig
+	cut.Visible = &visibility.Filter{Snapshot: s.env.Bind.Snapshot}
+	source := discover.Source{Warehouse: committed{s.Source, old}, Set: s.Set, Now: func() time.Time { return s.Session.Now }}
+	return doctor.Table{Table: t, Set: s.Set, Source: source, Splits: cut, Disk: s.Inferred.Disk}
 }

@@ -27,6 +27,7 @@ type transaction struct {
 	write   *catalog.Write // nil before the first file, and after the end
 	folders []string       // with new files, temporary files or markers
 	targets int            // number of calls of stage
+	sources string         // follows that number in the names of new files; see fingerprints
 	moves   []connectors.Rename
 	fresh   []freshFolder
 	placed  []string // new files that are already in the folders of tables
@@ -144,7 +145,7 @@ func (t *transaction) stage(o output, folder, beside string) (staging, name stri
 	}
 	at := strconv.Itoa(t.targets)
 	t.targets++
-	name = catalog.FilePrefix + t.write.Name + "-" + at + o.stamp()
+	name = catalog.FilePrefix + t.write.Name + "-" + at + t.sources + o.stamp()
 	switch {
 	case !moves(store):
 		return "", name, t.enter(folder)
@@ -213,8 +214,7 @@ func (t *transaction) copyIn(
 		return nil, err
 	}
 	for i, o := range files {
-		original := strings.TrimSuffix(catalog.Bare(o.Path), trash.Suffix) // the extension can name the compression
-		f := written{final: fmt.Sprintf("%s/%s-%d-%s", folder, name, i, original)}
+		f := written{final: fmt.Sprintf("%s/%s-%d-%s", folder, name, i, originalName(o))}
 		f.path = f.final
 		if staging != "" {
 			f.path = staging + "/" + path.Base(f.final)
