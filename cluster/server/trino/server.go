@@ -246,8 +246,16 @@ func (s *Server) post(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	s.running[q.id] = q
 	s.mu.Unlock()
-	go q.run(s.coord, string(text))
-	first.send(w)
+	early := make(chan []queryWarning, 1)
+	go q.run(s.coord, string(text), early)
+	warned := *first
+	select {
+	case warnings := <-early:
+		warned.Warnings = append(warned.Warnings, warnings...)
+	case <-time.After(s.pollWait):
+	case <-r.Context().Done():
+	}
+	warned.send(w)
 	if r.Context().Err() != nil { // without the first response a client can neither fetch rows nor cancel
 		q.end(diag.Errorf(diag.Cancelled, "the client disconnected before the first response"))
 	}
@@ -352,9 +360,12 @@ func (q *query) end(cause error) {
 	q.request.End()
 }
 
-// run runs the statement and passes its rows on in pages.
-func (q *query) run(c *coord.Coordinator, sql string) {
+// run runs the statement and passes its rows on in pages. The first response waits for early, which gets the warnings
+// of a statement that warnsEarly, and is closed as soon as any other is parsed.
+func (q *query) run(c *coord.Coordinator, sql string, early chan<- []queryWarning) {
 	defer close(q.pages)
+	release := sync.OnceFunc(func() { close(early) })
+	defer release()
 	conn, base := q.session.connect(q.ctx, c)
 	defer conn.Close(context.Background())
 	q.conn.Store(conn)
@@ -368,7 +379,7 @@ func (q *query) run(c *coord.Coordinator, sql string) {
 		}
 	}
 	before := conn.Session.State()
-	a, res, err := start(q.ctx, conn, q.id, sql)
+	a, res, err := start(q.ctx, conn, q.id, sql, release)
 	if err != nil {
 		send(page{done: true, err: err, text: a.text})
 		return
@@ -390,6 +401,9 @@ func (q *query) run(c *coord.Coordinator, sql string) {
 			p.columns, p.rows = []column{style.column("result", datatype.Bool)}, []byte("[true],")
 		}
 		q.committed.Store(&p)
+		if a.warnsEarly() {
+			early <- p.warnings()
+		}
 		send(p)
 		return
 	}
@@ -449,12 +463,17 @@ func (q *query) response(r *http.Request, p page, number int) *response {
 		a.Stats.State, a.Error, a.rows, a.Columns = "FAILED", queryErrorOf(p.text, p.err), nil, nil
 	case p.done:
 		a.Stats.State, a.Stats.ProgressPercentage = "FINISHED", 100
-		for i, w := range p.summary.Stats.WarningList().Grouped() { // JDBC keeps one warning for each code
-			a.Warnings = append(a.Warnings, queryWarning{warningCode{i + 1, string(w.Code)}, w.Text})
-		}
+		a.Warnings = append(a.Warnings, p.warnings()...)
 		a.UpdateCount = p.changed
 	default:
 		a.NextURI = base + statement + "/" + q.id + "/" + strconv.Itoa(number+1)
 	}
 	return a
+}
+
+func (p page) warnings() (list []queryWarning) {
+	for i, w := range p.summary.Stats.WarningList().Grouped() { // JDBC keeps one warning for each code
+		list = append(list, queryWarning{warningCode{i + 1, string(w.Code)}, w.Text})
+	}
+	return list
 }

@@ -31,10 +31,10 @@ func (c *client) run(t *testing.T, sql string) string {
 		}
 		c.follow(h)
 		got += string(a.Data)
-		for _, w := range a.Warnings {
-			got += " warning: " + w.Message
-		}
 		if a.NextURI == "" {
+			for _, w := range a.Warnings {
+				got += " warning: " + w.Message
+			}
 			return got
 		}
 	}

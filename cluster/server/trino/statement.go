@@ -19,8 +19,11 @@ type submitted struct {
 	statement ast.Statement // for EXECUTE, the statement that it runs; nil if there is none
 }
 
-// start runs sql under the ID id. It returns the statement even if there is an error.
-func start(ctx context.Context, conn *coord.Conn, id, sql string) (a submitted, res *coord.Result, err error) {
+// start runs sql under the ID id. It returns the statement even if there is an error. Unless the statement
+// warnsEarly, it calls release before it runs.
+func start(
+	ctx context.Context, conn *coord.Conn, id, sql string, release func(),
+) (a submitted, res *coord.Result, err error) {
 	conn.SetNextID(id)
 	text, st, err := conn.Parse(ctx, sql)
 	if a = (submitted{text, st}); err != nil {
@@ -42,8 +45,23 @@ func start(ctx context.Context, conn *coord.Conn, id, sql string) (a submitted, 
 		st = &ast.Reset{Key: settings.TimeZone.Key}
 		a.statement = st
 	}
+	if !a.warnsEarly() {
+		release()
+	}
 	res, err = conn.Run(ctx, text, st)
 	return a, res, err
+}
+
+// warnsEarly reports whether the first response waits a moment for the warnings of the statement, because Trino's
+// Python client reads no later ones. Queries do not wait: a client needs that response to cancel them.
+func (a submitted) warnsEarly() bool {
+	switch st := a.statement.(type) {
+	case *ast.CreateTable:
+		return st.As == nil
+	case *ast.AlterTable, *ast.DropTable, *ast.CreateDatabase, *ast.AlterDatabase, *ast.DropDatabase, *ast.Load:
+		return true
+	}
+	return false
 }
 
 // checkParamCount returns an error in Trino's words unless the statement that was sent has a value for each parameter of

@@ -242,6 +242,16 @@ func TestWarningsOfWrites(t *testing.T) {
 	}
 }
 
+func TestFirstResponseHasWarningsOfDefinitions(t *testing.T) {
+	c, _ := coordtest.New(t)
+	url := serveWaiting(t, c, time.Hour)
+	first, _, _ := call(t, "POST", url+statement, "create database d managedlocation 'm'", nil)
+	last, _, _ := call(t, "GET", first.NextURI, "", nil)
+	if len(first.Warnings) != 1 || len(last.Warnings) != 1 {
+		t.Errorf("the responses are %+v and %+v", first, last)
+	}
+}
+
 // TestAbandoned: a statement whose client requests nothing ends, and the client learns why.
 func TestAbandoned(t *testing.T) {
 	c, _ := coordtest.New(t)
