@@ -371,7 +371,7 @@ func (c *change) forget(t *catalog.Table, changes []catalog.Change) error {
 	}) {
 		return nil
 	}
-	if t.Kind != catalog.Managed || t.Damaged != nil {
+	if t.Kind != catalog.Managed || t.Damaged != nil || emptied(t, changes) {
 		return errors.Join(c.unindexTable(t), c.dropPartitions(t.ID))
 	}
 	n, err := c.next()

@@ -273,7 +273,7 @@ func (w *writes) numbered(write string, name catalog.WriteName) catalog.Commit {
 // replace adds the files in r to the set of files that the transaction replaces.
 func (c *change) replace(w *catalog.Write, r catalog.Replace) error {
 	if r.Dropped != nil {
-		return c.discardAttached(w, r)
+		return c.discardDropped(w, r)
 	}
 	if len(r.Files) == 0 && !r.Gone {
 		return nil

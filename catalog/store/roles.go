@@ -33,14 +33,12 @@ func (c *change) sweepTrash(now *catalog.Snapshot, sweep catalog.Sweep) error {
 			return err
 		}
 		for _, d := range all {
-			if d.Table == nil {
-				continue
+			changed, err := sweepDropped(now, sweep, d)
+			if changed && err == nil {
+				err = c.discard(bucket, d)
 			}
-			if t := sweep.Table(now, d.Table); t != nil {
-				d.Table = t
-				if err := c.discard(bucket, d); err != nil {
-					return err
-				}
+			if err != nil {
+				return err
 			}
 		}
 	}

@@ -201,8 +201,16 @@ func (s *Store) discardAll(ctx context.Context, k catalog.Keeper, all ...*catalo
 // recordDiscarded stores what a Keeper has done with d.
 func (c *change) recordDiscarded(d *catalog.Discarded) error {
 	b := c.tx.Bucket(replacedBucket)
-	if b.Get(numberKey(d.Number)) == nil {
+	stored := b.Get(numberKey(d.Number))
+	if stored == nil {
 		return nil // it was restored
+	}
+	if d.Dropped != nil { // UNDROP or REVOKE may have come while the files moved
+		now, err := c.s.decodeDiscarded(numberKey(d.Number), stored)
+		if err != nil {
+			return err
+		}
+		d.Dropped = now.Dropped
 	}
 	if err := b.Delete(numberKey(d.Number)); err != nil {
 		return err

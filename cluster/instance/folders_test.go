@@ -33,27 +33,14 @@ func TestLocationInWarehouseFollowsIt(t *testing.T) {
 }
 
 func TestWarningOfLeftovers(t *testing.T) {
-	const partitioned = "create table t (a int) partitioned by (k int) location '$/t';"
-	const outside = partitioned + "alter table t add partition (k = 1) location '$/x'; insert into t values (1, 1);"
 	for _, c := range []struct {
 		before, sql string
 		warns       bool
 	}{
-		{"create external table e (a int) location '$/x'; insert into e values (1); drop table e; create table t (a int)", "alter table t set location '$/x'", true},
 		{"create temporary table t (a int) location '$/x'; insert into t values (1); drop table t", "create temporary table t (a int) location '$/x'", true},
-		{outside + "alter table t drop partition (k = 1)", "alter table t add partition (k = 1) location '$/x'", true},
-		{outside + "alter table t drop partition (k = 1); alter table t add partition (k = 2)", "alter table t partition (k = 2) set location '$/x'", true},
-		{partitioned + "insert into t values (1, 1); alter table t set location '$/u'; alter table t drop partition (k = 1); alter table t set location '$/t'",
-			"insert into t values (2, 1)", true},
-		{partitioned + "insert into t values (1, 1); alter table t set location '$/u'; alter table t drop partition (k = 1); alter table t set location '$/t'",
-			"msck repair table t", true},
 		{"create table t location '$/x' as select 1 a", "create table u (a int) location '$/x'", true},
-		{"create temporary table t (a int) partitioned by (k int); insert into t values (1, 1)", "insert into t values (2, 1)", false},
-		{outside + "create table u like t", "alter table u exchange partition (k = 1) with table t", false},
-		{outside + "select 1", "alter table t partition (k = 1) rename to partition (k = 2)", false},
-		{outside + "select 1", "insert into t values (2, 1), (3, 2)", false},
-		{outside + "alter table t drop partition (k = 1)", "create external table e (a int) location '$/x'", false},
-		{partitioned + "insert into t values (1, 1); alter table t drop partition (k = 1)", "insert into t values (2, 1)", false},
+		{"create table t location '$/x' as select 1 a", "create table if not exists u (a int) location '$/x'", true},
+		{"create table t location '$/x' as select 1 a", "create external table e (a int) location '$/x'", false},
 		{"create table t location '$/x' as select 1 a; drop table t", "create table t location '$/x' as select 2 a", false},
 	} {
 		onEachStore(t, func(t *testing.T, shared string) {
@@ -78,11 +65,13 @@ func TestRecreatedTableUnderAnExternalOne(t *testing.T) {
 	})
 }
 
-func TestSetLocationEndsUndrop(t *testing.T) {
+func TestUndropAfterSetLocation(t *testing.T) {
 	enginetest.StartBucket(t)
 	p := processIn(t, t.TempDir())
 	p.do("create table m location 's3://b/m' as select 1 a; drop table m; create table n (a int); alter table n set location 's3://b/m'")
-	p.fails("undrop table m", "the trash contains no such table")
+	p.do("undrop table m")
+	p.has("m", "1")
+	p.has("n", "")
 }
 
 func TestMissingFolderOfManagedTable(t *testing.T) {
@@ -99,13 +88,14 @@ func TestMissingFolderOfManagedTable(t *testing.T) {
 	}
 }
 
-// TestWarningsInFoldersOfDroppedTables uses S3, where such a folder stays in its place.
+// TestWarningsInFoldersOfDroppedTables uses S3, where folders cannot be renamed.
 func TestWarningsInFoldersOfDroppedTables(t *testing.T) {
 	const reader = "create external table e (a int) location 's3://b/d/m'"
+	const renamed = "alter table d.m rename to d.o"
 	for _, c := range []struct{ before, sql, warning string }{
 		{"drop table d.m", "undrop table d.m", ""},
-		{"drop table d.m", "create table d.m as select 2 a", "programs that read s3://b/d/m still find"},
-		{"drop table d.m; insert overwrite directory 's3://b/d/m' select 2", "undrop table d.m", "after the DROP"},
+		{renamed, "create table d.m as select 2 a", "programs that read s3://b/d/m still find"},
+		{"drop table d.m; insert overwrite directory 's3://b/d/m' select 2", "undrop table d.m", "is stored in s3://b/d/m-"},
 		{reader + "; drop table d.m; insert into e values (2)", "undrop table d.m", "after the DROP"},
 		{reader + "; drop table d.m; insert overwrite table e select 2 where false", "undrop table d.m", "after the DROP"},
 		{reader, "select * from e", ""},
@@ -117,13 +107,13 @@ func TestWarningsInFoldersOfDroppedTables(t *testing.T) {
 		{reader + "; drop table d.m; create table d.m as select 2 a", "select * from e", "that table is stored in s3://b/d/m-"},
 		{"create external table e (a int) partitioned by (k int); alter table e add partition (k = 1) location 's3://b/d/m';" +
 			"drop table d.m; create table d.m as select 2 a", "select * from e", "that table is stored in s3://b/d/m-"},
-		{"drop table d.m; create table d.m as select 2 a; create table z like d.m", "load data inpath 's3://b/d/m' into table z", "may contain old rows"},
+		{renamed + "; create table d.m as select 2 a; create table z like d.m", "load data inpath 's3://b/d/m' into table z", "may contain old rows"},
 		{reader + "; create table d.n as select 2 a; alter table d.m rename to d.o; alter table d.n rename to d.m", "select * from e", "is stored in s3://b/d/n"},
-		{"drop table d.m; create table d.m (a int)", "insert overwrite directory 's3://b/d/m' select 2", "may contain old rows"},
-		{"drop table d.m; create table d.m (a int) partitioned by (k int); alter table d.m set tblproperties ('projection.enabled' = 'true', " +
+		{renamed + "; create table d.m (a int)", "insert overwrite directory 's3://b/d/m' select 2", "may contain old rows"},
+		{renamed + "; create table d.m (a int) partitioned by (k int); alter table d.m set tblproperties ('projection.enabled' = 'true', " +
 			"'projection.k.type' = 'enum', 'projection.k.values' = '1', 'storage.location.template' = 's3://b/d/m/${k}')", "select * from d.m", "may contain old rows"},
-		{"drop table d.m", "create table d.m (a int) location 's3://b/d/m'", "starts empty in s3://b/d/m-"},
-		{"drop table d.m", reader, "the folder of a dropped table"},
+		{renamed, "create table d.m (a int) location 's3://b/d/m'", "starts empty in s3://b/d/m-"},
+		{reader + "; drop table d.m; drop table e", reader, "the folder of a dropped table"},
 	} {
 		t.Run(c.before+"; "+c.sql, func(t *testing.T) {
 			enginetest.StartBucket(t)

@@ -132,7 +132,7 @@ func TestTakeOverKeepsAReusedFolder(t *testing.T) {
 	for _, reuse := range []string{"undrop table d.m", "create external table d.m (a int) location 's3://b/d/m'"} {
 		enginetest.StartBucket(t)
 		lost := sharingWarehouse(t, "s3://b/d")
-		lost.do("drop table d.m")
+		lost.do("create external table keeps (a int) location 's3://b/d/m'; drop table d.m; drop table keeps")
 		heir := lost.copied()
 		lost.do(reuse)
 		if _, err := heir.tryTakeOver(takeover.Options{Accept: true}); err != nil {

@@ -44,7 +44,7 @@ func (s *Statement) createAttached(
 		return err
 	}
 	if old != nil && old.OwnsFolder() {
-		if err := name.discardAttached(ctx, old, ""); err != nil {
+		if err := name.discardTable(ctx, s.original(old), ""); err != nil {
 			return err
 		}
 	}

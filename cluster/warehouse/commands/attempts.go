@@ -31,7 +31,7 @@ func (s *Statement) removeLostAttempts(ctx context.Context, node *logical.Write,
 	}
 	slices.Sort(tombstones)
 	var puts errgroup.Group
-	puts.SetLimit(probesAtOnce)
+	puts.SetLimit(requestsAtOnce)
 	for _, p := range slices.Compact(tombstones) {
 		puts.Go(func() error { return visibility.PutEntry(ctx, s.Set, p) })
 	}

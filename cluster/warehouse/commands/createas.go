@@ -196,7 +196,14 @@ func (s *Statement) createOwn(
 	if err == nil {
 		err = tx.commit(ctx)
 	}
-	return err
+	if err != nil || create.Table.Temporary {
+		return err
+	}
+	if !tx.adopts {
+		s.label(ctx, create.Table)
+	}
+	s.warnCleanUp(s.Trash.ForgetAbsent(s.Session.User, create.Table.FullName()))
+	return nil
 }
 
 // zonesAtLevel returns e with wall-clock times in place of zoned ones, if the compatibility level stores those in c.

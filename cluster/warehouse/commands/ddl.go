@@ -1,14 +1,10 @@
 package commands
 
 import (
-	"cmp"
 	"context"
-	"errors"
-	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -107,48 +103,6 @@ func sameColumns(a, b *catalog.Table) bool {
 	return len(x) == len(y)
 }
 
-// dropTable removes a table or view from the catalog. The files of a managed table go to the trash.
-func (s *Statement) dropTable(ctx context.Context, name ast.QName, ifExists, implied, view bool) error {
-	t, err := s.env.Table(name)
-	if err != nil && t == nil { // a table with an error in its definition can still be dropped
-		if ifExists && diag.KindOf(err) == diag.Unknown {
-			return nil
-		}
-		return err
-	}
-	if damagedView := t.Kind == catalog.View && t.Damaged != nil; (t.Kind == catalog.View) != view && !damagedView {
-		if ifExists && !implied {
-			return nil
-		}
-		hint, what := "use DROP VIEW", "a view"
-		if view {
-			hint, what = "use DROP TABLE", "a table"
-		}
-		return diag.At(name.Span(), diag.Type, "cannot drop %s with this statement: it is %s", t.FullName(), what).WithHint("%s", hint)
-	}
-	s.warnReader(ctx, t, "")
-	s.warnKeptFolder(ctx, t)
-	if err := s.drop(ctx, catalog.DropTable{At: s.Session.Now, Database: t.Database, Name: t.Name}, "", t); err != nil {
-		return err
-	}
-	return s.Trash.RemoveTemporary(ctx, t)
-}
-
-func (s *Statement) dropDatabase(ctx context.Context, st *ast.DropDatabase) error {
-	tables, err := s.env.Bind.Snapshot.Tables(func(db *catalog.Database) bool {
-		return st.Cascade && strings.EqualFold(db.Name, st.Name.Name)
-	})
-	if err != nil {
-		return err
-	}
-	for _, t := range tables {
-		s.warnReader(ctx, t, t.Database)
-		s.warnKeptFolder(ctx, t)
-	}
-	change := catalog.DropDatabase{At: s.Session.Now, Name: st.Name.Name, IfExists: st.IfExists, Cascade: st.Cascade}
-	return s.drop(ctx, change, strings.ToLower(st.Name.Name), tables...)
-}
-
 // alterTable runs ALTER TABLE.
 func (s *Statement) alterTable(ctx context.Context, st *ast.AlterTable) error {
 	change, ok, err := s.env.Alter(st)
@@ -162,12 +116,8 @@ func (s *Statement) alterTable(ctx context.Context, st *ast.AlterTable) error {
 		return nil
 	}
 	replace := change.(catalog.ReplaceTable)
-	if old := replace.Old.Location; replace.New.Location != old && replace.Old.FullName() != replace.New.FullName() {
-		to := catalog.Canonical(replace.New.Location)
-		if !s.warnReader(ctx, replace.Old, "") && connectors.Scheme(old) == "" && connectors.Scheme(to) == "" {
-			replace.New.Wanted = to // it is moved when no statement reads it any more
-		}
-		replace.New.Location = old
+	if replace.Old.FullName() != replace.New.FullName() {
+		return s.rename(ctx, replace)
 	}
 	if _, moves := st.Action.(*ast.SetLocation); moves {
 		replace.New = s.adoptLocation(ctx, replace.New)
@@ -208,84 +158,4 @@ func (s *Statement) alterTable(ctx context.Context, st *ast.AlterTable) error {
 		replace.Old = registered(table)
 	}
 	return s.applyTo(ctx, table, folders, append([]catalog.Change{replace}, partitions...)...)
-}
-
-// undrop runs UNDROP TABLE, which restores the most recently dropped table with the given name.
-func (s *Statement) undrop(ctx context.Context, st *ast.UndropTable) error {
-	db := st.Name.Database()
-	if db == "" {
-		db = s.Session.Database
-	}
-	full := strings.ToLower(db) + "." + strings.ToLower(st.Name.Name())
-	last, err := s.lastDropped(ctx, st, full)
-	if err != nil {
-		return err
-	}
-	if s.env.Bind.Snapshot.Table(last.Table.Database, last.Table.Name) != nil {
-		return diag.At(st.Name.Span(), diag.Exists, "table %s already exists", full).WithHint("rename it first")
-	}
-	if r := s.env.Bind.Rights; r != nil && !r.Owns(last.Table) {
-		return diag.At(st.Name.Span(), diag.Unknown, "cannot undrop %s: the trash contains no such table", full)
-	}
-	if last.Dropped != nil {
-		return s.undropAttached(ctx, last)
-	}
-	if len(last.Trash) == 0 && !last.Stays { // a killed process may have moved its folder, and a running one may be about to
-		if err := errors.Join(s.Source.Tidy(ctx, s.Trash), s.Source.Claim(ctx, last.Table.Location)); err != nil {
-			return err
-		}
-		return catalog.ErrStale // the record now says where the folder is
-	}
-	t := last.Table.Clone()
-	if len(last.Trash) > 0 { // it is read from the trash until its folder has been moved back
-		t.Moved(last.Trash[0], catalog.Canonical(cmp.Or(t.Wanted, t.Location)))
-	} else if changed, err := s.changedSince(ctx, last); err != nil {
-		return err
-	} else if changed {
-		s.Warn(warning.SharedFolder.New("files in " + t.Location + " were written or replaced after the DROP: " +
-			t.FullName() + " now returns the rows of those files"))
-	}
-	return s.Apply(ctx, catalog.Undrop{Of: last, Table: t})
-}
-
-// changedSince reports whether files were added or replaced in the folder of the dropped table d after it was dropped. It is for a table whose folder
-// was not moved to the trash.
-func (s *Statement) changedSince(ctx context.Context, d *catalog.Discarded) (bool, error) {
-	folder := catalog.Canonical(d.Table.Location)
-	all, err := s.Source.Discarded(ctx)
-	if err != nil {
-		return false, err
-	}
-	for _, later := range all {
-		if later.Number > d.Number && slices.ContainsFunc(later.Folders, func(f catalog.Folder) bool {
-			return len(f.Files) > 0 && connectors.Below(catalog.Canonical(f.Path), folder)
-		}) {
-			return true, nil
-		}
-	}
-	objects, err := s.objectsIn(ctx, nil, folder, true)
-	for _, o := range objects {
-		if had, err := d.Had(s.env.Bind.Snapshot.Files, o); !had || err != nil {
-			return !had, err
-		}
-	}
-	return false, err
-}
-
-// lastDropped returns the most recently dropped table with the given db.table name. It skips tables that vacuum has begun to delete.
-func (s *Statement) lastDropped(ctx context.Context, st *ast.UndropTable, full string) (*catalog.Discarded, error) {
-	all, err := s.Source.Discarded(ctx)
-	if err != nil {
-		return nil, err
-	}
-	for _, d := range slices.Backward(all) {
-		if d.Dropped != nil && strings.EqualFold(d.Name, full) {
-			d.Table, err = catalog.DecodeTable(d.Dropped.Definition)
-			return d, err
-		}
-		if d.Table != nil && !d.Deleting && strings.EqualFold(d.Name, full) {
-			return d, nil
-		}
-	}
-	return nil, diag.At(st.Name.Span(), diag.Unknown, "cannot undrop %s: the trash contains no such table", full)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -35,7 +36,11 @@ func (s *Statement) delete(ctx context.Context, st *ast.Delete) (Outcome, error)
 	if err := tx.join(ctx, t, tableFolder(t)); err != nil {
 		return Outcome{}, err
 	}
-	parts, err := s.deleted(ctx, t, st)
+	env, err := tx.withEarlierPartitions(ctx, t)
+	if err != nil {
+		return Outcome{}, err
+	}
+	parts, err := s.deleted(ctx, env, t, st)
 	if err != nil {
 		return Outcome{}, err
 	}
@@ -60,8 +65,10 @@ func (s *Statement) delete(ctx context.Context, st *ast.Delete) (Outcome, error)
 }
 
 // deleted returns the partitions of t for which the condition of st holds. A table without partitions is treated as a single partition.
-func (s *Statement) deleted(ctx context.Context, t *catalog.Table, st *ast.Delete) ([]catalog.PartitionSpec, error) {
-	all, plan, err := s.env.Deleted(ctx, t, st)
+func (s *Statement) deleted(
+	ctx context.Context, env *ddl.Env, t *catalog.Table, st *ast.Delete,
+) ([]catalog.PartitionSpec, error) {
+	all, plan, err := env.Deleted(ctx, t, st)
 	if err != nil || plan == nil {
 		return all, err
 	}

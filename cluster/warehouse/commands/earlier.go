@@ -54,7 +54,7 @@ func (o output) stamp() string {
 // has reports whether a file was written for o.
 func (o output) has(file string) bool {
 	target, _, _ := strings.Cut(catalog.Bare(file), "-")
-	return catalog.WriteOf(file) != "" && slices.Contains(o.stamps, strings.TrimLeft(target, "0123456789"))
+	return byWinnow(file) && slices.Contains(o.stamps, strings.TrimLeft(target, "0123456789"))
 }
 
 // ofEarlierRun reports whether an unrelated warehouse wrote the file at p for o.
@@ -197,16 +197,12 @@ func (t *transaction) sweep(ctx context.Context, c contents) ([]catalog.File, er
 
 // startAfresh replaces the contents of the folder of a new table.
 func (t *transaction) startAfresh(ctx context.Context, table *catalog.Table, c contents) error {
-	files, err := t.s.records(ctx, c.folder, c.visible)
-	if err != nil {
-		return err
-	}
-	debris, err := t.sweep(ctx, c)
-	if err != nil || len(files)+len(debris) == 0 {
+	files, err := t.leaving(ctx, c)
+	if err != nil || len(files) == 0 {
 		return err
 	}
 	t.overwritten[c.folder] = true
-	return t.replace(ctx, table, catalog.Folder{Path: c.folder, Files: append(files, debris...), Copy: true})
+	return t.replace(ctx, table, catalog.Folder{Path: c.folder, Files: files, Copy: true})
 }
 
 // isEarlierOutput reports whether all visible files of c were written for an earlier table with the name of t, by a job

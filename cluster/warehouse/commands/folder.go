@@ -16,28 +16,24 @@ import (
 
 // settle chooses and prepares the folder of the table that st creates.
 func (t *transaction) settle(ctx context.Context, table *catalog.Table, st *ast.CreateTable) (err error) {
-	s, filled := t.s, st.As != nil
-	switch {
+	switch s := t.s; {
 	case table.Temporary && st.Location == "": // it has a folder of its own
 	case table.Handler != "" && (st.Location != "" || table.Kind == catalog.Managed || !s.limited()): // the handler decides what its location means
 	case !s.limited() && table.Kind == catalog.Managed && templateInFolder(table): // in a folder with a number it would not find its files
-		err = t.useFolder(ctx, table, filled)
+		err = t.useFolder(ctx, table, st)
 	case st.Location == "", s.namesDefaultFolder(table):
-		named := table.Location
-		if err = t.chooseFolder(ctx, table, filled); st.Location != "" && table.Location != named {
-			s.Warn(warning.SharedFolder.New(named + " is already in use, so " + table.FullName() + " starts empty in " +
-				table.Location + ": an external table can read the existing files"))
-		} else if table.Location != named && managed(table) && connectors.Scheme(catalog.Canonical(named)) != "" {
-			s.Warn(warning.OldFiles.Newf("%s is stored in %s: programs that read %s still find the files that were there",
-				table.FullName(), table.Location, named).InFile(named))
-		}
+		err = t.useDefaultFolder(ctx, table, st)
 	default:
-		err = t.useFolder(ctx, table, filled)
+		err = t.useFolder(ctx, table, st)
 	}
 	if err != nil || table.Kind != catalog.Managed || table.Handler != "" {
 		return err
 	}
-	store, err := s.Set.Store(table.Location)
+	return t.makeFolder(ctx, table)
+}
+
+func (t *transaction) makeFolder(ctx context.Context, table *catalog.Table) error {
+	store, err := t.s.Set.Store(table.Location)
 	if err != nil {
 		return err
 	}
@@ -48,12 +44,42 @@ func (t *transaction) settle(ctx context.Context, table *catalog.Table, st *ast.
 	if !ok {
 		return nil
 	}
-	folder := strings.TrimSuffix(table.Location, "/")
+	folder := tableFolder(table)
 	if err := t.enter(folder); err != nil {
 		return err
 	}
 	t.made = append(t.made, folder)
 	return m.MakeDir(ctx, table.Location)
+}
+
+// useDefaultFolder is useFolder for a table that can also take another folder.
+func (t *transaction) useDefaultFolder(ctx context.Context, table *catalog.Table, st *ast.CreateTable) error {
+	s, named := t.s, table.Location
+	switch keeps, err := s.keepsFolder(ctx, table); {
+	case err != nil:
+		return err
+	case keeps:
+		if err := t.reserve(ctx, table); err != nil {
+			return err
+		}
+		return t.useFolder(ctx, table, st)
+	}
+	err := t.chooseFolder(ctx, table, st.As != nil)
+	if st.Location != "" && table.Location != named {
+		s.Warn(warning.SharedFolder.New(named + " is already in use, so " + table.FullName() + " starts empty in " +
+			table.Location + ": an external table can read the existing files"))
+	} else {
+		s.warnNumbered(table, named)
+	}
+	return err
+}
+
+// warnNumbered warns if t did not get the folder named, where other programs expect it.
+func (s *Statement) warnNumbered(t *catalog.Table, named string) {
+	if t.Location != named && s.managedOutside(t) {
+		s.Warn(warning.OldFiles.Newf("%s is stored in %s: programs that read %s still find the files that were there",
+			t.FullName(), t.Location, named).InFile(named))
+	}
 }
 
 func templateInFolder(t *catalog.Table) bool {
@@ -84,7 +110,7 @@ func (t *transaction) chooseFolder(ctx context.Context, table *catalog.Table, fi
 			return err
 		}
 		if _, taken := managedAt(owners, named); !taken {
-			return t.useFolder(ctx, table, false)
+			return t.useFolder(ctx, table, &ast.CreateTable{})
 		}
 	}
 	for ; ; n++ {
@@ -135,36 +161,49 @@ func (t *transaction) free(ctx context.Context, table *catalog.Table) (bool, err
 	if err != nil {
 		return false, err
 	}
-	for _, err := range store.List(ctx, location+"/") {
-		return false, err
+	for o, err := range store.List(ctx, location+"/") {
+		if marker := strings.HasPrefix(o.Path, location+"/"+connectors.WritingFolder+"/"); !marker {
+			return false, err
+		}
 	}
 	return true, nil
 }
 
 // useFolder prepares the folder of a table whose location is fixed.
-func (t *transaction) useFolder(ctx context.Context, table *catalog.Table, filled bool) error {
+func (t *transaction) useFolder(ctx context.Context, table *catalog.Table, st *ast.CreateTable) error {
 	s := t.s
 	owners, err := s.Source.Owners(ctx, catalog.At(table.Location))
 	if err != nil {
 		return err
 	}
-	inherited, err := t.inherit(ctx, table, owners)
-	if err != nil || !filled {
+	filled := st.As != nil
+	if o, taken := managedAt(owners, table.Location); taken && filled {
+		return diag.Errorf(diag.Exists, "cannot create the table: %s is the folder of %s", table.Location, s.ownerName(o)).
+			WithHint("choose another location, or omit LOCATION")
+	}
+	if err := t.clearEarlier(ctx, table, owners, filled || st.OrReplace); err != nil {
 		return err
 	}
-	if o, taken := managedAt(owners, table.Location); taken {
-		return diag.Errorf(diag.Exists, "cannot create the table: %s is the folder of %s", table.Location, s.ownerName(o)).WithHint("choose another location, or omit LOCATION")
+	if !filled {
+		return t.noteAdopted(ctx, table, st.IfNotExists)
 	}
-	if err := t.requireEmpty(ctx, table, inherited); err != nil {
+	if err := t.requireEmpty(ctx, table); err != nil {
 		return err
 	}
-	if err := t.move(ctx, table, table.Location); err != nil { // it must still be empty at the commit
+	return t.reserve(ctx, table)
+}
+
+// reserve makes the commit fail if another table starts to use the folder of the table meanwhile.
+func (t *transaction) reserve(ctx context.Context, table *catalog.Table) error {
+	owners, err := t.s.Source.Owners(ctx, catalog.At(table.Location))
+	if err != nil {
 		return err
 	}
 	folder := new(catalog.Resolver).Folder(table.Location)
 	return t.require(ctx, table, []string{table.Location}, func(now []catalog.Owner) error {
 		for _, o := range now {
-			if o.Table != nil && connectors.Below(o.Folder, folder) && !slices.ContainsFunc(owners, func(before catalog.Owner) bool { return before.Is(o.Table) }) {
+			known := slices.ContainsFunc(owners, func(before catalog.Owner) bool { return before.Is(o.Table) })
+			if o.Table != nil && connectors.Below(o.Folder, folder) && !known {
 				return takenMeanwhile(table)
 			}
 		}
@@ -172,19 +211,19 @@ func (t *transaction) useFolder(ctx context.Context, table *catalog.Table, fille
 	})
 }
 
-// requireEmpty returns an error if a table that is created from a query would have other rows too. inherited are the
-// names of files that the transaction removes anyway.
-func (t *transaction) requireEmpty(ctx context.Context, table *catalog.Table, inherited map[string]bool) error {
+// requireEmpty returns an error if a table that is created from a query would have other rows too.
+func (t *transaction) requireEmpty(ctx context.Context, table *catalog.Table) error {
 	s, folder := t.s, tableFolder(table)
 	deep := table.IsPartitioned() || bind.Recursive(s.env.Bind, table)
-	c, err := s.contentsOf(ctx, outputOf(table), folder, true)
+	replaced := t.replacedPaths()
+	c, err := t.seize(ctx, table)
 	if err != nil {
 		return err
 	}
 	c.visible = slices.DeleteFunc(c.visible, func(f connectors.Object) bool {
 		name := strings.TrimPrefix(f.Path, folder+"/")
 		unread := !deep && strings.Contains(name, "/")
-		return inherited[name] || unread && (table.Catalog == "" || !c.of.has(name))
+		return replaced[f.Path] || unread && (table.Catalog == "" || !c.of.has(name))
 	})
 	if len(c.visible) > 0 {
 		if earlier, err := s.isEarlierOutput(table, c); err != nil {
@@ -195,72 +234,4 @@ func (t *transaction) requireEmpty(ctx context.Context, table *catalog.Table, in
 		}
 	}
 	return t.startAfresh(ctx, table, c)
-}
-
-// inherit handles a new table whose location is in the folder of a dropped table. It prevents that folder from being moved to the trash.
-//
-// A new managed table must not contain the rows of a dropped table at the same location. This holds even if restoring a backup had relocated the dropped
-// table. inherit therefore schedules the files with those rows for removal and returns their names. It keeps files written by other programs, and keeps
-// all files if another managed table reads them. External tables over the same folder see the removal as an overwrite.
-func (t *transaction) inherit(ctx context.Context, table *catalog.Table, owners []catalog.Owner) (map[string]bool, error) {
-	if table.Temporary {
-		return nil, nil
-	}
-	s, folder := t.s, new(catalog.Resolver).Folder(table.Location)
-	above := slices.DeleteFunc(slices.Clone(owners), func(o catalog.Owner) bool { return o.Kind != catalog.OfDropped || !connectors.Below(folder, o.Folder) })
-	for _, dropped := range above { // a catalog that misses the new table would delete its files
-		if t.s.Trash.Outside(dropped.Table) {
-			t.root(dropped.Location).defined = true
-		}
-	}
-	if len(above) > 0 {
-		if err := s.Source.Claim(ctx, table.Location); err != nil {
-			return nil, err
-		}
-	}
-	if table.Kind != catalog.Managed {
-		if !catalog.Vacant(above, folder) {
-			s.Warn(warning.SharedFolder.New(table.Location + " is the folder of a dropped table: " + table.FullName() +
-				" now contains its rows, and UNDROP can no longer restore the dropped table"))
-		}
-		return nil, nil
-	}
-	original, err := s.madeAgain(ctx, table, folder)
-	if err != nil {
-		return nil, err
-	}
-	if !original && catalog.Vacant(above, folder) {
-		return nil, nil
-	}
-	old := catalog.Folder{Path: strings.TrimSuffix(table.Location, "/")}
-	files, err := s.filesIn(ctx, nil, old.Path, true)
-	if err != nil {
-		return nil, err
-	}
-	if original { // it may have written more since
-		old.Files = slices.DeleteFunc(files, func(f catalog.File) bool { return catalog.WriteOf(f.Name) == "" })
-	} else if old.Files, err = s.ownFiles(old.Path, files); err != nil {
-		return nil, err
-	}
-	readers, err := s.readers(ctx, catalog.Question{Depth: catalog.Linked}, old)
-	if err != nil || slices.ContainsFunc(readers(old), func(o catalog.Owner) bool { return o.Table.Kind == catalog.Managed }) {
-		return nil, err
-	}
-	t.overwritten[old.Path] = true
-	names := map[string]bool{}
-	for _, f := range old.Files {
-		names[f.Name] = true
-	}
-	return names, t.replace(ctx, table, old)
-}
-
-// madeAgain reports whether t recreates a dropped table of the same name in the folder from which a restore has
-// relocated it, as a job does that drops and creates its table. folder is the resolved folder of t.
-func (s *Statement) madeAgain(ctx context.Context, t *catalog.Table, folder string) (bool, error) {
-	me, err := s.Source.Identity(ctx)
-	if err != nil || !slices.Contains(slices.Concat(me.Inherited, me.Vacated), folder) {
-		return false, err
-	}
-	discarded, err := s.Source.Discarded(ctx)
-	return slices.ContainsFunc(discarded, func(d *catalog.Discarded) bool { return d.Table != nil && d.Name == t.FullName() }), err
 }

@@ -60,6 +60,18 @@ func (t *transaction) succeed(ctx context.Context, old, table *catalog.Table, st
 	if old.Kind == catalog.External && old.Handler == "" && same && st.Location != "" && st.As != nil {
 		return t.refill(ctx, old, table)
 	}
+	empties, err := s.mayEmpty(ctx, old, "")
+	if empties {
+		bare := s.original(old).Clone()
+		bare.Grants = nil // REVOKE reaches only its successor, so UNDROP must not bring grants back
+		err = t.discardTable(ctx, bare, "")
+	}
+	if err != nil {
+		return err
+	}
+	if empties && same && s.managedOutside(table) {
+		return t.makeFolder(ctx, table)
+	}
 	unplaced := *st
 	if s.namesDefaultFolder(table) {
 		unplaced.Location = ""
@@ -72,7 +84,7 @@ func (t *transaction) succeed(ctx context.Context, old, table *catalog.Table, st
 	if err := t.settle(ctx, table, &unplaced); err != nil {
 		return err
 	}
-	if table.Kind == catalog.Managed && table.Location != named && !stays && connectors.Scheme(named) == "" {
+	if table.Kind == catalog.Managed && table.Location != named && !stays && !empties && connectors.Scheme(named) == "" {
 		table.Wanted = catalog.Canonical(named) // it is moved there when the old folder has gone to the trash
 	}
 	return nil

@@ -4,9 +4,9 @@ import (
 	"context"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -53,9 +53,10 @@ func (t *transaction) require(ctx context.Context, table *catalog.Table, locatio
 }
 
 // leaves returns a predicate that reports whether an owner gives up its folder in this transaction. That is true for a partition that is dropped or
-// moved, and for a table that is replaced.
+// moved, and for a table that is dropped or replaced.
 func (t *transaction) leaves() func(o catalog.Owner) bool {
 	gone := map[[3]string]bool{}
+	dropped, database := map[uint64]bool{}, ""
 	add := func(database, name string, values []catalog.Value) {
 		gone[[3]string{database, name, valuesKey(values)}] = true
 	}
@@ -67,9 +68,18 @@ func (t *transaction) leaves() func(o catalog.Owner) bool {
 			}
 		case catalog.ReplacePartition:
 			add(c.Database, c.Name, c.Old)
+		case catalog.DropDatabase:
+			database = c.Name
+		case catalog.Replace:
+			if c.Dropped != nil {
+				dropped[c.Of.ID] = true
+			}
 		}
 	}
 	return func(o catalog.Owner) bool {
+		if managed(o.Table) && dropped[o.Table.ID] || o.Live() && strings.EqualFold(o.Table.Database, database) {
+			return true
+		}
 		return t.succeeded != nil && o.Is(t.succeeded) || o.Values != nil && gone[[3]string{o.Table.Database, o.Table.Name, valuesKey(o.Values)}]
 	}
 }
@@ -133,11 +143,7 @@ func (s *Statement) warnReader(ctx context.Context, t *catalog.Table, dropped st
 	if t.Kind != catalog.Managed || t.Temporary || t.Catalog != "" || !t.InFiles() {
 		return false
 	}
-	q := catalog.At(t.Location)
-	if connectors.Scheme(t.Location) == "" { // only such a folder would move, which makes it worth asking other catalogs
-		q.Depth = catalog.Attached
-	}
-	owners, err := s.Source.Owners(ctx, q)
+	owners, err := s.Source.Owners(ctx, catalog.Question{Locations: []string{t.Location}, Depth: catalog.Attached})
 	if err != nil {
 		s.Warn(warning.SharedFolder.New("the folder of " + t.FullName() + " was not moved: " + err.Error()))
 		return true
@@ -280,7 +286,9 @@ func (t *transaction) renews(c catalog.Replace, o catalog.Owner) (bool, error) {
 		return true, nil
 	}
 	to := exportTo(c.Path)
-	if c.Of != nil {
+	if managed(c.Of) && owns(c.Of, c.Path) {
+		to = unstamped()
+	} else if c.Of != nil {
 		to = outputOf(c.Of)
 	}
 	files, err := t.s.withoutEarlierRuns(to, c.Path, c.Files)

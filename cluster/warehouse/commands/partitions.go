@@ -182,12 +182,16 @@ func (s *Statement) addPartitions(ctx context.Context, t *catalog.Table, a *ast.
 }
 
 func (s *Statement) dropPartitions(ctx context.Context, t *catalog.Table, a *ast.DropPartitions) error {
-	parts, err := s.env.DropPartitions(ctx, t, a)
+	tx := s.begin()
+	defer tx.end()
+	env, err := tx.withEarlierPartitions(ctx, t)
 	if err != nil {
 		return err
 	}
-	tx := s.begin()
-	defer tx.end()
+	parts, err := env.DropPartitions(ctx, t, a)
+	if err != nil {
+		return err
+	}
 	if err := tx.registerFound(ctx, t); err != nil {
 		return err
 	}
@@ -213,11 +217,11 @@ func (s *Statement) discard(ctx context.Context, tx *transaction, t *catalog.Tab
 		return err
 	}
 	if t.Catalog != "" {
-		files, debris, err := tx.stampedFiles(ctx, t, folder, bind.Recursive(s.env.Bind, t))
+		files, err := tx.stampedFiles(ctx, t, folder, bind.Recursive(s.env.Bind, t))
 		if err != nil {
 			return err
 		}
-		return tx.replace(ctx, t, catalog.Folder{Path: folder, Files: append(files, debris...), Gone: true, Copy: true})
+		return tx.replace(ctx, t, catalog.Folder{Path: folder, Files: files, Gone: true, Copy: true})
 	}
 	if err := tx.join(ctx, t, folder); err != nil {
 		return err

@@ -194,13 +194,19 @@ func (s *Statement) truncate(ctx context.Context, st *ast.Truncate) error {
 		return diag.At(st.Partition.Span(), diag.Type, "table %s is not partitioned", t.FullName()).
 			WithHint("to remove all of its rows, omit the PARTITION clause")
 	}
+	tx := s.begin()
+	defer tx.end()
+	env, err := tx.withEarlierPartitions(ctx, t)
+	if err != nil {
+		return err
+	}
 	parts := []catalog.PartitionSpec{{Location: t.Location}}
 	if t.IsPartitioned() {
 		var specs []ast.PartSpec
 		if st.Partition != nil {
 			specs = append(specs, *st.Partition)
 		}
-		parts, err = s.env.Partitions(ctx, t, specs...)
+		parts, err = env.Partitions(ctx, t, specs...)
 		if err != nil {
 			return err
 		}
@@ -211,8 +217,6 @@ func (s *Statement) truncate(ctx context.Context, st *ast.Truncate) error {
 			s.read = append(s.read, t.Location)
 		}
 	}
-	tx := s.begin()
-	defer tx.end()
 	if t.Catalog != "" {
 		if err := writable(t); err != nil {
 			return err

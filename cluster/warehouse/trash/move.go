@@ -172,7 +172,7 @@ func (m *move) clear(ctx context.Context, parts []*part) error {
 	m.mu.Unlock()
 	err = m.Set.RemoveFiles(ctx, slices.DeleteFunc(tombstones, visibility.FoldersOf(staying...).Contains)...)
 	if dirs, ok := store.(connectors.DirMaker); ok && parts[0].Gone && len(staying) == 0 && err == nil {
-		return dirs.RemoveDir(ctx, parts[0].Path)
+		return removeEmptied(ctx, dirs, parts[0].Folder)
 	}
 	return err
 }

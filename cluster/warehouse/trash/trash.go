@@ -124,9 +124,18 @@ func (t *Trash) discardTable(ctx context.Context, d *catalog.Discarded) error {
 	return nil
 }
 
-// Movable implements catalog.Keeper. Besides the owner, it looks for files that a copy of the warehouse has added.
+// Movable implements catalog.Keeper.
 func (t *Trash) Movable(ctx context.Context, table *catalog.Table) (bool, error) {
-	if local := connectors.Scheme(catalog.Canonical(table.Location)) == ""; !local || t.pinned(ctx, table.Location) {
+	if local := connectors.Scheme(catalog.Canonical(table.Location)) == ""; !local {
+		return false, nil
+	}
+	return t.Removable(ctx, table)
+}
+
+// Removable reports whether the files in the folder of a table can leave without harm to a table format or to another
+// warehouse. Besides the owner, it looks for files that a copy of the warehouse has added.
+func (t *Trash) Removable(ctx context.Context, table *catalog.Table) (bool, error) {
+	if t.pinned(ctx, table.Location) {
 		return false, nil
 	}
 	if t.InWarehouse(table.Location) {

@@ -309,7 +309,7 @@ func (t *Trash) Vacuum(ctx context.Context, e Entry) error {
 	if used, err := t.used(ctx, e.folders()); used {
 		return cmp.Or[error](err, diag.Errorf(diag.Conflict, "cannot delete %s: a table has started to use its files since they were listed", e.Name).WithHint("run winnow vacuum again"))
 	}
-	if e.known != nil && e.known.Table != nil { // this fails if UNDROP has come first
+	if e.known != nil && (e.known.Table != nil || e.known.Dropped != nil) { // this fails if UNDROP has come first
 		if err := t.Source.Apply(ctx, nil, catalog.BeginDelete{Of: e.known}); err != nil {
 			return err
 		}
@@ -337,6 +337,9 @@ func (t *Trash) Vacuum(ctx context.Context, e Entry) error {
 	}
 	if e.known == nil {
 		return nil
+	}
+	if err := t.removeRecord(ctx, e.known); err != nil {
+		return err
 	}
 	return t.Source.Forget(ctx, e.known)
 }

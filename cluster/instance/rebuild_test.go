@@ -1,0 +1,206 @@
+package instance_test
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/winnowdb/winnow/cluster/instance/enginetest"
+)
+
+// holds checks the lines of all files below a folder, which is what other engines read.
+func (p process) holds(folder, want string) {
+	p.t.Helper()
+	files, err := p.Coord.Trash().FilesBelow(p.t.Context(), folder)
+	p.check(err)
+	var all []string
+	for _, o := range files {
+		lines, err := p.Set.Lines(p.t.Context(), o)
+		p.check(err)
+		all = append(all, lines...)
+	}
+	slices.Sort(all)
+	if got := strings.Join(all, " "); got != want {
+		p.t.Errorf("%s holds %q, want %q", folder, got, want)
+	}
+}
+
+// jobAt returns a process with a new warehouse, whose current database is in a folder.
+func jobAt(t *testing.T, folder string) process {
+	p := processIn(t, t.TempDir())
+	p.do("create database d location '" + folder + "'; use d")
+	return p
+}
+
+func TestWaysToRebuildATable(t *testing.T) {
+	const (
+		plain    = "create table if not exists t (a int) AT;"
+		parts    = "create table if not exists t (a int) partitioned by (k int) AT;"
+		external = "create external table if not exists t (a int) AT;"
+		drop     = "drop table if exists t;"
+	)
+	for name, script := range map[string]string{
+		"declare and drop":    plain + "drop table t; create table t (a int) AT; insert into t values (N)",
+		"drop partitioned":    parts + "drop table t;" + parts + "insert into t values (N, N)",
+		"drop if exists":      drop + "create table t (a int) AT; insert into t values (N)",
+		"drop and declare":    drop + parts + "insert into t values (N, N)",
+		"drop and ctas":       drop + "create table t AT as select N a",
+		"partitioned ctas":    drop + "create table t partitioned by (k) AT as select N a, N k",
+		"drop database":       "drop database if exists e cascade; create database e location '$'; use e;" + plain + "insert into t values (N)",
+		"bare ctas":           "create table t AT as select N a",
+		"or replace":          "create or replace table t partitioned by (k) AT as select N a, N k",
+		"replace and insert":  "create or replace table t (a int) AT; insert into t values (N)",
+		"truncate":            plain + "truncate table t; insert into t values (N)",
+		"truncate partitions": parts + "truncate table t; insert into t values (N, N)",
+		"delete":              plain + "delete from t; insert into t values (N)",
+		"delete partitions":   parts + "delete from t where k <= N; insert into t values (N, N)",
+		"drop partition":      parts + "alter table t drop if exists partition (k = 1); insert into t values (N, 1)",
+		"overwrite":           plain + "insert overwrite table t values (N)",
+		"overwrite partition": parts + "insert overwrite table t values (N, 1)",
+		"load":                plain + "load data inpath '$/in/N' overwrite into table t",
+		"rename":              "create table n partitioned by (k) as select N a, N k;" + drop + "alter table n rename to t",
+		"external overwrite":  external + "insert overwrite table t values (N)",
+		"external delete":     external + "delete from t; insert into t values (N)",
+		"external replace":    "create or replace external table t location '$/t' as select N a",
+	} {
+		t.Run(name, func(t *testing.T) {
+			onEachStore(t, func(t *testing.T, shared string) {
+				rebuildNightly(t, shared+"/default", "t", strings.ReplaceAll(script, "AT", ""))
+				if strings.Contains(script, "AT") {
+					rebuildNightly(t, shared+"/fixed", "x", strings.ReplaceAll(script, "AT", "location '$/x'"))
+				}
+			})
+		})
+	}
+}
+
+// rebuildNightly runs a script in three new warehouses, and then twice more in the last one.
+func rebuildNightly(t *testing.T, database, folder, script string) {
+	var p process
+	folder = database + "/" + folder
+	for night := 1; night <= 5; night++ {
+		if night <= 3 {
+			p = jobAt(t, database)
+		} else if needsNewWarehouse := strings.HasPrefix(script, "create table t"); needsNewWarehouse {
+			return
+		}
+		if night == 2 { // as 0.1.0 left it
+			p.check(p.Set.Remove(t.Context(), folder+"/.winnow-owner"))
+		}
+		n := fmt.Sprint(night)
+		p.deliver(database+"/in/"+n, n+"\n")
+		for sql := range strings.SplitSeq(strings.NewReplacer("$", database, "N", n).Replace(script), ";") {
+			p.tells(sql, "")
+		}
+		p.has("t", n)
+		p.holds(folder, n)
+	}
+}
+
+func TestJobAppendsInItsFolder(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		for night := range 3 {
+			p := jobAt(t, shared)
+			p.tells("create table if not exists t (a int)", "")
+			p.tells(fmt.Sprint("insert into t select ", night), "")
+		}
+		jobAt(t, shared).holds(shared+"/t", "0 1 2")
+	})
+}
+
+func TestCreateSparesWhatIsNotItsOwn(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		first := jobAt(t, shared)
+		first.do("create table x location '" + shared + "/renamed' as select 1 a; alter table x rename to renamed")
+		first.do("create table inner_table location '" + shared + "/nest/in' as select 1 a")
+		first.do("insert overwrite directory '" + shared + "/export' select 1")
+		first.deliver(shared+"/spark/part-00000-12345678-1234-c000", "1\n")
+		for _, folder := range []string{"renamed", "nest", "export", "spark"} {
+			p := jobAt(t, shared)
+			p.do("drop table if exists x; create table x (a int) location '" + shared + "/" + folder + "'")
+			p.holds(shared+"/"+folder, "1")
+		}
+		first.do("create table t as select 1 a; alter table t rename to u")
+		for _, p := range []process{jobAt(t, shared), first} {
+			p.do("drop table if exists t; create table t as select 2 a")
+			p.has("t", "2")
+			first.has("u", "1")
+		}
+	})
+}
+
+func TestUndropAfterASuccessor(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		p := jobAt(t, shared)
+		p.do("create table t partitioned by (k) as select 1 a, 1 k; create or replace table t as select a + 1 a from t")
+		p.do("drop table t; create table t as select 3 a; alter table t rename to third")
+		p.do("undrop table t; alter table t rename to second_one; undrop table t")
+		p.vacuum()
+		p.has("t where k = 1", "1")
+		p.has("second_one", "2")
+		p.has("third", "3")
+
+		release := p.hold()
+		p.do("drop table t; undrop table t")
+		release()
+		p.vacuum()
+		p.has("t", "1")
+	})
+}
+
+func TestDropOfAnArchiveWithoutExternal(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		p, create := jobAt(t, shared), "create table t (a int) location '"+shared+"/logs'"
+		p.deliver(shared+"/logs/a.log", "1\n")
+		p.deliver(shared+"/logs/old/b.log", "2\n")
+		before := p.paths(shared + "/logs")
+		p.do(create)
+		p.tells("drop table t", "logs/a.log")
+		p.holds(shared+"/.winnow-trash", "1 2")
+		p.do(create)
+		p.has("t", "")
+		p.do("alter table t rename to u; drop table u; undrop table t")
+		p.vacuum()
+		if after := p.paths(shared + "/logs"); !slices.Equal(before, after) {
+			t.Errorf("UNDROP restores %v as %v", before, after)
+		}
+		p.do("drop table t")
+		p.deliver(shared+"/logs/a.log", "3\n")
+		p.do("undrop table t")
+		p.has("t", "1 3")
+	})
+}
+
+func TestUndropOfArchivedObjects(t *testing.T) {
+	bucket, p := enginetest.StartBucket(t), jobAt(t, "s3://b/d")
+	p.deliver("s3://b/t/cold", "1\n")
+	p.do("create table t (a int) location 's3://b/t'; insert into t values (2)")
+	bucket.Archive("t/cold", "GLACIER", false)
+	p.do("drop table t; undrop table t")
+	p.vacuum()
+	bucket.Archive("t/cold", "GLACIER", true)
+	p.holds("s3://b/t", "1 2")
+	p.leaves("s3://b/t", 2)
+}
+
+// TestTableDroppedInPlace also stands for the tables that earlier versions have dropped.
+func TestTableDroppedInPlace(t *testing.T) {
+	bucket, p := enginetest.StartBucket(t), jobAt(t, "s3://b/d")
+	p.do("create table t partitioned by (k) as select 1 a, 1 k")
+	bucket.Before(func(w http.ResponseWriter, r *http.Request) bool {
+		writes := r.Method != http.MethodGet && r.Method != http.MethodHead
+		if writes {
+			http.Error(w, "<Error><Code>AccessDenied</Code></Error>", http.StatusForbidden)
+		}
+		return writes
+	})
+	p.tells("drop table t", "the files stay in place")
+	bucket.Before(nil)
+	p.tells("create table t as select 2 a", "")
+	p.holds("s3://b/d/t", "2")
+	p.do("alter table t rename to u; drop table u; undrop table t")
+	p.has("t", "1")
+	p.holds("s3://b/d/t", "1")
+}

@@ -1,0 +1,97 @@
+package commands
+
+import (
+	"context"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors"
+)
+
+// rename runs ALTER TABLE … RENAME TO. If the table is in its default folder, c.New has that of its new name.
+func (s *Statement) rename(ctx context.Context, c catalog.ReplaceTable) error {
+	tx := s.begin()
+	defer tx.end()
+	if c.New.Location != c.Old.Location {
+		if err := tx.follow(ctx, c.Old, c.New); err != nil {
+			return err
+		}
+	}
+	tx.change(c)
+	if err := tx.commit(ctx); err != nil || !managed(c.New) {
+		return err
+	}
+	s.warnCleanUp(s.Trash.ForgetAbsent(s.Session.User, c.New.FullName()))
+	snap, err := s.Snapshot(ctx) // the folder may have moved, and does not move while this is held
+	if err == nil {
+		s.label(ctx, snap.Table(c.New.Database, c.New.Name))
+	}
+	s.warnCleanUp(err)
+	return nil
+}
+
+// follow lets the files of a renamed table follow it to the location of next, or else resets that location.
+func (t *transaction) follow(ctx context.Context, old, next *catalog.Table) error {
+	stays := t.s.warnReader(ctx, old, "")
+	switch succeeds, err := t.s.succeedsByRename(ctx, old, next); {
+	case err != nil:
+		return err
+	case succeeds:
+		return t.moveFiles(ctx, old, next)
+	}
+	to := catalog.Canonical(next.Location)
+	if !stays && connectors.Scheme(old.Location) == "" && connectors.Scheme(to) == "" {
+		next.Wanted = to // it is moved when no statement reads it any more
+	}
+	next.Location = old.Location
+	return nil
+}
+
+// succeedsByRename reports whether old takes the name of a dropped table and can have its folder, which other engines
+// read. No other rename is worth a copy of each file.
+func (s *Statement) succeedsByRename(ctx context.Context, old, next *catalog.Table) (bool, error) {
+	if !s.managedOutside(old) || !s.managedOutside(next) {
+		return false, nil
+	}
+	if dropped, err := s.inTrash(ctx, next); err != nil || !dropped && !s.notedAbsent(next) {
+		return false, err
+	}
+	if keeps, err := s.keepsFolder(ctx, next); !keeps || err != nil {
+		return false, err
+	}
+	return s.mayEmpty(ctx, old, "")
+}
+
+// moveFiles makes the files of old the only ones in the folder of next.
+func (t *transaction) moveFiles(ctx context.Context, old, next *catalog.Table) error {
+	owners, err := t.s.Source.Owners(ctx, catalog.At(next.Location))
+	if err != nil {
+		return err
+	}
+	if err := t.clearEarlier(ctx, next, owners, true); err != nil {
+		return err
+	}
+	if err := t.reserve(ctx, next); err != nil {
+		return err
+	}
+	c, err := t.seize(ctx, old)
+	if err != nil {
+		return err
+	}
+	objects := append(c.visible, c.visibleIndexes()...)
+	files, err := t.s.records(ctx, c.folder, objects)
+	if err != nil {
+		return err
+	}
+	byName := map[string]connectors.Object{}
+	for i, f := range files {
+		byName[f.Name] = objects[i]
+	}
+	if err := t.carry(ctx, next, byName); err != nil {
+		return err
+	}
+	to := next.Location
+	next.Location = old.Location // Moved adjusts a template from there
+	next.Moved(to, "")
+	t.succeeded = old
+	return t.replace(ctx, old, catalog.Folder{Path: c.folder, Files: files, Gone: true})
+}
