@@ -109,7 +109,7 @@ func TestWarningsInFoldersOfDroppedTables(t *testing.T) {
 			"drop table d.m; create table d.m as select 2 a", "select * from e", "that table is stored in s3://b/d/m-"},
 		{renamed + "; create table d.m as select 2 a; create table z like d.m", "load data inpath 's3://b/d/m' into table z", "may contain old rows"},
 		{reader + "; create table d.n as select 2 a; alter table d.m rename to d.o; alter table d.n rename to d.m", "select * from e", "is stored in s3://b/d/n"},
-		{renamed + "; create table d.m (a int)", "insert overwrite directory 's3://b/d/m' select 2", "may contain old rows"},
+		{renamed + "; create table d.m (a int); drop table d.o", "insert overwrite directory 's3://b/d/m' select 2", "may contain old rows"},
 		{renamed + "; create table d.m (a int) partitioned by (k int); alter table d.m set tblproperties ('projection.enabled' = 'true', " +
 			"'projection.k.type' = 'enum', 'projection.k.values' = '1', 'storage.location.template' = 's3://b/d/m/${k}')", "select * from d.m", "may contain old rows"},
 		{renamed, "create table d.m (a int) location 's3://b/d/m'", "starts empty in s3://b/d/m-"},

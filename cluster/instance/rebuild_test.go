@@ -3,11 +3,14 @@ package instance_test
 import (
 	"fmt"
 	"net/http"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
+	"github.com/winnowdb/winnow/planner/privileges"
 )
 
 // holds checks the lines of all files below a folder, which is what other engines read.
@@ -203,4 +206,28 @@ func TestTableDroppedInPlace(t *testing.T) {
 	p.do("alter table t rename to u; drop table u; undrop table t")
 	p.has("t", "1")
 	p.holds("s3://b/d/t", "1")
+}
+
+func TestUndropOutsideRestoresGrants(t *testing.T) {
+	enginetest.StartBucket(t)
+	policy := &privileges.Policy{Admins: []string{"root"}}
+	e := enginetest.Open(t, enginetest.Config(t.TempDir()), instance.Cluster{Rights: func() *privileges.Policy { return policy }})
+	defer e.Coord.Disconnect(t.Context())
+	root, bob, eve := process{e, t, e.Coord.Connect("root")}, process{e, t, e.Coord.Connect("bob")}, process{e, t, e.Coord.Connect("eve")}
+	root.do("create table t location 's3://b/t' as select 1 a; grant select on table t to user bob")
+	root.do("create role r; grant select on table t to role r; drop table t; drop role r; create role r; grant r to user eve")
+	bob.fails("undrop table t", "no such table")
+	root.do("undrop table t")
+	bob.has("t", "1")
+	eve.fails("select * from t", "no table")
+}
+
+func TestSwapByRenamingOnADisk(t *testing.T) {
+	shared := filepath.ToSlash(t.TempDir())
+	p := jobAt(t, shared)
+	p.do("create table t as select 0 a")
+	for _, n := range []string{"1", "2", "3"} {
+		p.do("create table n as select " + n + " a; alter table t rename to o; alter table n rename to t; drop table o")
+		p.holds(shared+"/t", n)
+	}
 }

@@ -2,6 +2,7 @@ package commands
 
 import (
 	"context"
+	"os"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
@@ -52,13 +53,27 @@ func (s *Statement) succeedsByRename(ctx context.Context, old, next *catalog.Tab
 	if !s.managedOutside(old) || !s.managedOutside(next) {
 		return false, nil
 	}
-	if dropped, err := s.inTrash(ctx, next); err != nil || !dropped && !s.notedAbsent(next) {
+	dropped, err := s.inTrash(ctx, next)
+	if err != nil {
 		return false, err
+	}
+	if vacated := dropped || s.notedAbsent(next) || s.hasEmptiedFolder(ctx, next); !vacated {
+		return false, nil
 	}
 	if keeps, err := s.keepsFolder(ctx, next); !keeps || err != nil {
 		return false, err
 	}
 	return s.mayEmpty(ctx, old, "")
+}
+
+// hasEmptiedFolder reports whether an earlier table has left a local folder without rows at the location of t. Its
+// markers keep another folder from being renamed to it.
+func (s *Statement) hasEmptiedFolder(ctx context.Context, t *catalog.Table) bool {
+	if _, err := os.Stat(catalog.Canonical(t.Location)); err != nil {
+		return false
+	}
+	files, err := s.filesQuietly(ctx, t)
+	return len(files) == 0 && err == nil
 }
 
 // moveFiles makes the files of old the only ones in the folder of next.
