@@ -31,6 +31,10 @@ type Write struct {
 // FilePrefix is the first part of the names of files that winnow writes.
 const FilePrefix = "part-"
 
+// MergedMark takes the place of FilePrefix in a merged file. It follows the start of the sources' names, which patterns
+// and layouts depend on.
+const MergedMark = "merged-"
+
 // A write ID consists of idMark, the catalog version of the write's snapshot, and random bits. The version and the random bits are written in base 32.
 // The version makes files sort in the order in which they were written. The random bits distinguish the writes of a catalog from the writes of its
 // copies.
@@ -70,12 +74,26 @@ func ParseWrite(name string) (w WriteName, ok bool) {
 
 // WriteOf returns the name of the write that created the file at p, or "" if the file is not named like the file of a write.
 func WriteOf(p string) string {
-	rest, ok := strings.CutPrefix(p[strings.LastIndexByte(p, '/')+1:], FilePrefix)
-	if !ok {
-		return ""
+	_, write, _ := SplitName(p)
+	return write
+}
+
+// SplitName returns the write in the name of the file at p, and the text before and after it, without FilePrefix or
+// MergedMark. A name without a write is all rest.
+func SplitName(p string) (start, write, rest string) {
+	name := p[strings.LastIndexByte(p, '/')+1:]
+	if at := strings.LastIndex(name, MergedMark); at >= 0 {
+		write, rest = CutWrite(name[at+len(MergedMark):])
+		if w, _ := ParseWrite(write); w.ID != "" {
+			return name[:at], write, rest
+		}
 	}
-	name, _ := CutWrite(rest)
-	return name
+	if after, ok := strings.CutPrefix(name, FilePrefix); ok {
+		if write, rest = CutWrite(after); write != "" {
+			return "", write, rest
+		}
+	}
+	return "", "", name
 }
 
 // CutWrite splits s into a leading write name and the text after the hyphen that follows the name. If s does not begin with a write name, it returns ""
@@ -93,13 +111,10 @@ func CutWrite(s string) (name, rest string) {
 	return name, rest
 }
 
-// Bare returns the base name of the file at p, with FilePrefix and the write's name removed.
+// Bare returns what follows the write in the name of the file at p, or the whole name if it has none.
 func Bare(p string) string {
-	base := path.Base(p)
-	if name := WriteOf(p); name != "" {
-		return base[len(FilePrefix+name+"-"):]
-	}
-	return base
+	_, _, rest := SplitName(path.Base(p))
+	return rest
 }
 
 // Access lists the folders that a write uses. The commit fails if the write is not serializable with a concurrent write that has already committed.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/op/aggregate"
+	"github.com/winnowdb/winnow/exec/op/concat"
 	"github.com/winnowdb/winnow/exec/op/join"
 	"github.com/winnowdb/winnow/exec/op/row"
 	"github.com/winnowdb/winnow/exec/op/scan"
@@ -147,6 +148,9 @@ func newOperator(env *op.Env, n *winnowpb.Node, in []op.Operator) (op.Operator, 
 	case *winnowpb.Node_Transform:
 		return row.NewTransform(env, n, in[0])
 	case *winnowpb.Node_Write:
+		if n.GetWrite().Concatenate {
+			return concat.New(env, n, in[0])
+		}
 		return write.New(env, n, in[0])
 	case *winnowpb.Node_EnforceSingleRow:
 		return row.NewEnforceSingleRow(env, in[0]), nil

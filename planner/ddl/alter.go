@@ -76,7 +76,7 @@ func (e *Env) Alter(st *ast.AlterTable) (change catalog.Change, ok bool, err err
 		return nil, true, nil
 	case *ast.Compact:
 		return nil, false, diag.At(a.Span(), diag.Unsupported, "compacting the files of a table is not supported").
-			WithHint("insert overwrite table %s select * from %s", t.Name, t.Name)
+			WithHint("to merge small files, run ALTER TABLE %s CONCATENATE", t.Name)
 	default:
 		if !defines {
 			return nil, false, nil

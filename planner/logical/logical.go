@@ -462,4 +462,5 @@ type Write struct {
 	Run           *winnowpb.Run // of a table with a handler
 	Replace       bool          // replace the rows of that table
 	File          bool          // Location is the one file to write
+	Concatenate   bool          // Input is a Scan, whose files are merged as they are
 }

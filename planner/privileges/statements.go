@@ -238,7 +238,9 @@ func (c check) alter(st *ast.AlterTable) error {
 		return c.writes(st.Name, false)
 	case *ast.DropPartitions:
 		return c.removes(st.Name)
-	case *ast.Touch, *ast.Compact:
+	case *ast.Compact:
+		return c.writes(st.Name, true)
+	case *ast.Touch:
 		return c.writes(st.Name, false)
 	case *ast.SetOwner:
 		if a.Kind == "role" || a.Kind == "group" {

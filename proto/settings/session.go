@@ -8,7 +8,7 @@ var All = ListOf(
 	Recursive, OutputCodec, MaxExecutionTime, MaxRunTime, RecordDelimiter,
 	Cache, Dialect, Quoting, Engine, AutoBilled, AutoBytes, ForceOverwrite, GeoDatabase, ExistingPartitions,
 	MaxPartitions, MaxPlanNodes, MaxRecursion, RunTime, MaxScanBytes, OnBadFile, PartitionFilter, RulesOff, RunID, SplitBytes, Strict, Attempts,
-	InferTime, PruneNullTimes, FileBytes,
+	InferTime, PruneNullTimes, FileBytes, MergeAge, MergeSmall, MergeTarget,
 	DecimalLiterals, TimestampDigits, DropMissing, QualifiedNames, CatalogName, Compatibility,
 )
 
@@ -148,6 +148,11 @@ var (
 	SplitBytes = Int("winnow.split.bytes", 32<<20, 1, Unbounded, "the split size: the number of bytes of input files that one task reads")
 	FileBytes  = Int("winnow.write.file.bytes", 512<<20, 1, Unbounded,
 		"the target size of the files written to a table or folder: a file that has reached it is closed")
+	MergeAge   = Duration("winnow.merge.min.age", "5m", "CONCATENATE leaves the files that were modified within this time")
+	MergeSmall = Int("hive.merge.smallfiles.avgsize", 16_000_000, 0, Unbounded,
+		"CONCATENATE merges the files that have fewer bytes than this")
+	MergeTarget = Int("hive.merge.size.per.task", 256_000_000, 0, Unbounded,
+		"the target size of the files that CONCATENATE writes")
 	PruneNullTimes = Bool("winnow.time.prune.nulls", "false",
 		"a time range OR time IS NULL prunes like the range alone, and so finds NULL only in the files of that range")
 	InferTime = Bool("winnow.time.infer", "",

@@ -89,6 +89,7 @@ var (
 	NoEffect         = advice("NO_EFFECT", "a clause, property or setting has no effect")
 	NoSummary        = advice("NO_SUMMARY", "the client could not fetch the warnings of the statement")
 	NotUpgraded      = advice("NOT_UPGRADED", "the workers have an earlier version")
+	NotMerged        = advice("NOT_MERGED", "CONCATENATE has left small files that it cannot merge without loss")
 	OldFiles         = advice("OLD_FILES", "files or rows of an earlier write remain")
 	Padding          = advice("PADDING", "NUL bytes follow the end of a compressed stream")
 	Partitions       = advice("PARTITIONS", "the statement affects which partitions a table has")

@@ -9,11 +9,12 @@
 package winnowpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -235,7 +236,7 @@ func (x ScanColumn_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ScanColumn_Source.Descriptor instead.
 func (ScanColumn_Source) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{32, 0}
+	return file_plan_proto_rawDescGZIP(), []int{33, 0}
 }
 
 type Aggregate_Phase int32
@@ -287,7 +288,7 @@ func (x Aggregate_Phase) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Aggregate_Phase.Descriptor instead.
 func (Aggregate_Phase) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{38, 0}
+	return file_plan_proto_rawDescGZIP(), []int{39, 0}
 }
 
 type Join_Kind int32
@@ -363,7 +364,7 @@ func (x Join_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Join_Kind.Descriptor instead.
 func (Join_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{41, 0}
+	return file_plan_proto_rawDescGZIP(), []int{42, 0}
 }
 
 type Window_Ranking int32
@@ -412,7 +413,7 @@ func (x Window_Ranking) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Window_Ranking.Descriptor instead.
 func (Window_Ranking) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{45, 0}
+	return file_plan_proto_rawDescGZIP(), []int{46, 0}
 }
 
 // ONE_ROW returns the first row of each match. WINDOW returns each row, with the match in its frame.
@@ -468,7 +469,7 @@ func (x RowPattern_Output) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RowPattern_Output.Descriptor instead.
 func (RowPattern_Output) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{46, 0}
+	return file_plan_proto_rawDescGZIP(), []int{47, 0}
 }
 
 type RowPattern_Skip int32
@@ -520,7 +521,7 @@ func (x RowPattern_Skip) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RowPattern_Skip.Descriptor instead.
 func (RowPattern_Skip) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{46, 1}
+	return file_plan_proto_rawDescGZIP(), []int{47, 1}
 }
 
 type PatternTerm_Kind int32
@@ -584,7 +585,7 @@ func (x PatternTerm_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use PatternTerm_Kind.Descriptor instead.
 func (PatternTerm_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{47, 0}
+	return file_plan_proto_rawDescGZIP(), []int{48, 0}
 }
 
 type MatchValue_Column int32
@@ -633,7 +634,7 @@ func (x MatchValue_Column) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use MatchValue_Column.Descriptor instead.
 func (MatchValue_Column) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{48, 0}
+	return file_plan_proto_rawDescGZIP(), []int{49, 0}
 }
 
 type Frame_Unit int32
@@ -682,7 +683,7 @@ func (x Frame_Unit) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Frame_Unit.Descriptor instead.
 func (Frame_Unit) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{50, 0}
+	return file_plan_proto_rawDescGZIP(), []int{51, 0}
 }
 
 // Exclude removes rows from the frame: the current row, it and its ties, or only its ties.
@@ -735,7 +736,7 @@ func (x Frame_Exclude) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Frame_Exclude.Descriptor instead.
 func (Frame_Exclude) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{50, 1}
+	return file_plan_proto_rawDescGZIP(), []int{51, 1}
 }
 
 type Frame_Bound_Kind int32
@@ -790,7 +791,7 @@ func (x Frame_Bound_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Frame_Bound_Kind.Descriptor instead.
 func (Frame_Bound_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{50, 0, 0}
+	return file_plan_proto_rawDescGZIP(), []int{51, 0, 0}
 }
 
 // Field is a column: its name, and its type as Hive writes it ("map<string,int>").
@@ -2125,6 +2126,7 @@ type Split struct {
 	ScanId        uint32                 `protobuf:"varint,1,opt,name=scan_id,json=scanId,proto3" json:"scan_id,omitempty"`
 	Files         []*FileRange           `protobuf:"bytes,2,rep,name=files,proto3" json:"files,omitempty"`
 	Caching       *Caching               `protobuf:"bytes,3,opt,name=caching,proto3" json:"caching,omitempty"` // unset: the scan uses no cache
+	Merged        *MergedName            `protobuf:"bytes,4,opt,name=merged,proto3" json:"merged,omitempty"`   // set for Write.concatenate; the files are whole, and in one folder
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2180,6 +2182,66 @@ func (x *Split) GetCaching() *Caching {
 	return nil
 }
 
+func (x *Split) GetMerged() *MergedName {
+	if x != nil {
+		return x.Merged
+	}
+	return nil
+}
+
+// MergedName is the text around Write.name and the task's part in the name of a merged file.
+type MergedName struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Start         string                 `protobuf:"bytes,1,opt,name=start,proto3" json:"start,omitempty"`
+	End           string                 `protobuf:"bytes,2,opt,name=end,proto3" json:"end,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MergedName) Reset() {
+	*x = MergedName{}
+	mi := &file_plan_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MergedName) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MergedName) ProtoMessage() {}
+
+func (x *MergedName) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MergedName.ProtoReflect.Descriptor instead.
+func (*MergedName) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *MergedName) GetStart() string {
+	if x != nil {
+		return x.Start
+	}
+	return ""
+}
+
+func (x *MergedName) GetEnd() string {
+	if x != nil {
+		return x.End
+	}
+	return ""
+}
+
 // Caching says how a scan uses the caches.
 type Caching struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -2193,7 +2255,7 @@ type Caching struct {
 
 func (x *Caching) Reset() {
 	*x = Caching{}
-	mi := &file_plan_proto_msgTypes[18]
+	mi := &file_plan_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2205,7 +2267,7 @@ func (x *Caching) String() string {
 func (*Caching) ProtoMessage() {}
 
 func (x *Caching) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[18]
+	mi := &file_plan_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2218,7 +2280,7 @@ func (x *Caching) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Caching.ProtoReflect.Descriptor instead.
 func (*Caching) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{18}
+	return file_plan_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Caching) GetSummaries() []*WantedSummary {
@@ -2254,7 +2316,7 @@ type WantedSummary struct {
 
 func (x *WantedSummary) Reset() {
 	*x = WantedSummary{}
-	mi := &file_plan_proto_msgTypes[19]
+	mi := &file_plan_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2266,7 +2328,7 @@ func (x *WantedSummary) String() string {
 func (*WantedSummary) ProtoMessage() {}
 
 func (x *WantedSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[19]
+	mi := &file_plan_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2279,7 +2341,7 @@ func (x *WantedSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WantedSummary.ProtoReflect.Descriptor instead.
 func (*WantedSummary) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{19}
+	return file_plan_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *WantedSummary) GetColumn() uint32 {
@@ -2320,7 +2382,7 @@ type FileSummary struct {
 
 func (x *FileSummary) Reset() {
 	*x = FileSummary{}
-	mi := &file_plan_proto_msgTypes[20]
+	mi := &file_plan_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2332,7 +2394,7 @@ func (x *FileSummary) String() string {
 func (*FileSummary) ProtoMessage() {}
 
 func (x *FileSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[20]
+	mi := &file_plan_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2345,7 +2407,7 @@ func (x *FileSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSummary.ProtoReflect.Descriptor instead.
 func (*FileSummary) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{20}
+	return file_plan_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *FileSummary) GetScanId() uint32 {
@@ -2428,7 +2490,7 @@ type FileRange struct {
 
 func (x *FileRange) Reset() {
 	*x = FileRange{}
-	mi := &file_plan_proto_msgTypes[21]
+	mi := &file_plan_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2440,7 +2502,7 @@ func (x *FileRange) String() string {
 func (*FileRange) ProtoMessage() {}
 
 func (x *FileRange) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[21]
+	mi := &file_plan_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2453,7 +2515,7 @@ func (x *FileRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileRange.ProtoReflect.Descriptor instead.
 func (*FileRange) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{21}
+	return file_plan_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *FileRange) GetPath() string {
@@ -2571,7 +2633,7 @@ type ListedFile struct {
 
 func (x *ListedFile) Reset() {
 	*x = ListedFile{}
-	mi := &file_plan_proto_msgTypes[22]
+	mi := &file_plan_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2583,7 +2645,7 @@ func (x *ListedFile) String() string {
 func (*ListedFile) ProtoMessage() {}
 
 func (x *ListedFile) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[22]
+	mi := &file_plan_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2596,7 +2658,7 @@ func (x *ListedFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedFile.ProtoReflect.Descriptor instead.
 func (*ListedFile) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{22}
+	return file_plan_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ListedFile) GetFormat() string {
@@ -2668,7 +2730,7 @@ type EqualityDeletes struct {
 
 func (x *EqualityDeletes) Reset() {
 	*x = EqualityDeletes{}
-	mi := &file_plan_proto_msgTypes[23]
+	mi := &file_plan_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2680,7 +2742,7 @@ func (x *EqualityDeletes) String() string {
 func (*EqualityDeletes) ProtoMessage() {}
 
 func (x *EqualityDeletes) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[23]
+	mi := &file_plan_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2693,7 +2755,7 @@ func (x *EqualityDeletes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EqualityDeletes.ProtoReflect.Descriptor instead.
 func (*EqualityDeletes) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{23}
+	return file_plan_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *EqualityDeletes) GetDigest() []byte {
@@ -2742,7 +2804,7 @@ type DeleteFile struct {
 
 func (x *DeleteFile) Reset() {
 	*x = DeleteFile{}
-	mi := &file_plan_proto_msgTypes[24]
+	mi := &file_plan_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2754,7 +2816,7 @@ func (x *DeleteFile) String() string {
 func (*DeleteFile) ProtoMessage() {}
 
 func (x *DeleteFile) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[24]
+	mi := &file_plan_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2767,7 +2829,7 @@ func (x *DeleteFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteFile.ProtoReflect.Descriptor instead.
 func (*DeleteFile) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{24}
+	return file_plan_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DeleteFile) GetPath() string {
@@ -2837,7 +2899,7 @@ type FieldConstant struct {
 
 func (x *FieldConstant) Reset() {
 	*x = FieldConstant{}
-	mi := &file_plan_proto_msgTypes[25]
+	mi := &file_plan_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2849,7 +2911,7 @@ func (x *FieldConstant) String() string {
 func (*FieldConstant) ProtoMessage() {}
 
 func (x *FieldConstant) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[25]
+	mi := &file_plan_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2862,7 +2924,7 @@ func (x *FieldConstant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FieldConstant.ProtoReflect.Descriptor instead.
 func (*FieldConstant) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{25}
+	return file_plan_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *FieldConstant) GetId() int32 {
@@ -2890,7 +2952,7 @@ type FieldID struct {
 
 func (x *FieldID) Reset() {
 	*x = FieldID{}
-	mi := &file_plan_proto_msgTypes[26]
+	mi := &file_plan_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2902,7 +2964,7 @@ func (x *FieldID) String() string {
 func (*FieldID) ProtoMessage() {}
 
 func (x *FieldID) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[26]
+	mi := &file_plan_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2915,7 +2977,7 @@ func (x *FieldID) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FieldID.ProtoReflect.Descriptor instead.
 func (*FieldID) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{26}
+	return file_plan_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *FieldID) GetId() int32 {
@@ -2944,7 +3006,7 @@ type MappedName struct {
 
 func (x *MappedName) Reset() {
 	*x = MappedName{}
-	mi := &file_plan_proto_msgTypes[27]
+	mi := &file_plan_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2956,7 +3018,7 @@ func (x *MappedName) String() string {
 func (*MappedName) ProtoMessage() {}
 
 func (x *MappedName) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[27]
+	mi := &file_plan_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2969,7 +3031,7 @@ func (x *MappedName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MappedName.ProtoReflect.Descriptor instead.
 func (*MappedName) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{27}
+	return file_plan_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *MappedName) GetNames() []string {
@@ -3004,7 +3066,7 @@ type Excerpt struct {
 
 func (x *Excerpt) Reset() {
 	*x = Excerpt{}
-	mi := &file_plan_proto_msgTypes[28]
+	mi := &file_plan_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3016,7 +3078,7 @@ func (x *Excerpt) String() string {
 func (*Excerpt) ProtoMessage() {}
 
 func (x *Excerpt) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[28]
+	mi := &file_plan_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3029,7 +3091,7 @@ func (x *Excerpt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Excerpt.ProtoReflect.Descriptor instead.
 func (*Excerpt) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{28}
+	return file_plan_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Excerpt) GetStart() []byte {
@@ -3065,7 +3127,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_plan_proto_msgTypes[29]
+	mi := &file_plan_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3077,7 +3139,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[29]
+	mi := &file_plan_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3090,7 +3152,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{29}
+	return file_plan_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Task) GetQueryId() string {
@@ -3197,7 +3259,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_plan_proto_msgTypes[30]
+	mi := &file_plan_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3209,7 +3271,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[30]
+	mi := &file_plan_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3222,7 +3284,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{30}
+	return file_plan_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Node) GetInputs() []*Node {
@@ -3570,7 +3632,7 @@ type Scan struct {
 
 func (x *Scan) Reset() {
 	*x = Scan{}
-	mi := &file_plan_proto_msgTypes[31]
+	mi := &file_plan_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3582,7 +3644,7 @@ func (x *Scan) String() string {
 func (*Scan) ProtoMessage() {}
 
 func (x *Scan) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[31]
+	mi := &file_plan_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3595,7 +3657,7 @@ func (x *Scan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scan.ProtoReflect.Descriptor instead.
 func (*Scan) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{31}
+	return file_plan_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Scan) GetScanId() uint32 {
@@ -3725,7 +3787,7 @@ type ScanColumn struct {
 
 func (x *ScanColumn) Reset() {
 	*x = ScanColumn{}
-	mi := &file_plan_proto_msgTypes[32]
+	mi := &file_plan_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3737,7 +3799,7 @@ func (x *ScanColumn) String() string {
 func (*ScanColumn) ProtoMessage() {}
 
 func (x *ScanColumn) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[32]
+	mi := &file_plan_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3750,7 +3812,7 @@ func (x *ScanColumn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanColumn.ProtoReflect.Descriptor instead.
 func (*ScanColumn) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{32}
+	return file_plan_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ScanColumn) GetSource() ScanColumn_Source {
@@ -3786,7 +3848,7 @@ type HandlerScan struct {
 
 func (x *HandlerScan) Reset() {
 	*x = HandlerScan{}
-	mi := &file_plan_proto_msgTypes[33]
+	mi := &file_plan_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3798,7 +3860,7 @@ func (x *HandlerScan) String() string {
 func (*HandlerScan) ProtoMessage() {}
 
 func (x *HandlerScan) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[33]
+	mi := &file_plan_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3811,7 +3873,7 @@ func (x *HandlerScan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HandlerScan.ProtoReflect.Descriptor instead.
 func (*HandlerScan) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{33}
+	return file_plan_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *HandlerScan) GetHandler() string {
@@ -3845,7 +3907,7 @@ type Values struct {
 
 func (x *Values) Reset() {
 	*x = Values{}
-	mi := &file_plan_proto_msgTypes[34]
+	mi := &file_plan_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3857,7 +3919,7 @@ func (x *Values) String() string {
 func (*Values) ProtoMessage() {}
 
 func (x *Values) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[34]
+	mi := &file_plan_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3870,7 +3932,7 @@ func (x *Values) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Values.ProtoReflect.Descriptor instead.
 func (*Values) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{34}
+	return file_plan_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Values) GetRows() []*Row {
@@ -3889,7 +3951,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_plan_proto_msgTypes[35]
+	mi := &file_plan_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3901,7 +3963,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[35]
+	mi := &file_plan_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3914,7 +3976,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{35}
+	return file_plan_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Row) GetValues() []*Expr {
@@ -3933,7 +3995,7 @@ type Filter struct {
 
 func (x *Filter) Reset() {
 	*x = Filter{}
-	mi := &file_plan_proto_msgTypes[36]
+	mi := &file_plan_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3945,7 +4007,7 @@ func (x *Filter) String() string {
 func (*Filter) ProtoMessage() {}
 
 func (x *Filter) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[36]
+	mi := &file_plan_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3958,7 +4020,7 @@ func (x *Filter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Filter.ProtoReflect.Descriptor instead.
 func (*Filter) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{36}
+	return file_plan_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Filter) GetPredicate() *Expr {
@@ -3977,7 +4039,7 @@ type Project struct {
 
 func (x *Project) Reset() {
 	*x = Project{}
-	mi := &file_plan_proto_msgTypes[37]
+	mi := &file_plan_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3989,7 +4051,7 @@ func (x *Project) String() string {
 func (*Project) ProtoMessage() {}
 
 func (x *Project) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[37]
+	mi := &file_plan_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4002,7 +4064,7 @@ func (x *Project) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Project.ProtoReflect.Descriptor instead.
 func (*Project) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{37}
+	return file_plan_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Project) GetExprs() []*Expr {
@@ -4026,7 +4088,7 @@ type Aggregate struct {
 
 func (x *Aggregate) Reset() {
 	*x = Aggregate{}
-	mi := &file_plan_proto_msgTypes[38]
+	mi := &file_plan_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4038,7 +4100,7 @@ func (x *Aggregate) String() string {
 func (*Aggregate) ProtoMessage() {}
 
 func (x *Aggregate) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[38]
+	mi := &file_plan_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4051,7 +4113,7 @@ func (x *Aggregate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Aggregate.ProtoReflect.Descriptor instead.
 func (*Aggregate) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{38}
+	return file_plan_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Aggregate) GetPhase() Aggregate_Phase {
@@ -4104,7 +4166,7 @@ type AggCall struct {
 
 func (x *AggCall) Reset() {
 	*x = AggCall{}
-	mi := &file_plan_proto_msgTypes[39]
+	mi := &file_plan_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4116,7 +4178,7 @@ func (x *AggCall) String() string {
 func (*AggCall) ProtoMessage() {}
 
 func (x *AggCall) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[39]
+	mi := &file_plan_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4129,7 +4191,7 @@ func (x *AggCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggCall.ProtoReflect.Descriptor instead.
 func (*AggCall) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{39}
+	return file_plan_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *AggCall) GetName() string {
@@ -4194,7 +4256,7 @@ type GroupingSets struct {
 
 func (x *GroupingSets) Reset() {
 	*x = GroupingSets{}
-	mi := &file_plan_proto_msgTypes[40]
+	mi := &file_plan_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4206,7 +4268,7 @@ func (x *GroupingSets) String() string {
 func (*GroupingSets) ProtoMessage() {}
 
 func (x *GroupingSets) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[40]
+	mi := &file_plan_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4219,7 +4281,7 @@ func (x *GroupingSets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupingSets.ProtoReflect.Descriptor instead.
 func (*GroupingSets) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{40}
+	return file_plan_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *GroupingSets) GetKeys() []uint32 {
@@ -4260,7 +4322,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_plan_proto_msgTypes[41]
+	mi := &file_plan_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4272,7 +4334,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[41]
+	mi := &file_plan_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4285,7 +4347,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{41}
+	return file_plan_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Join) GetKind() Join_Kind {
@@ -4362,7 +4424,7 @@ type SortKey struct {
 
 func (x *SortKey) Reset() {
 	*x = SortKey{}
-	mi := &file_plan_proto_msgTypes[42]
+	mi := &file_plan_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4374,7 +4436,7 @@ func (x *SortKey) String() string {
 func (*SortKey) ProtoMessage() {}
 
 func (x *SortKey) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[42]
+	mi := &file_plan_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4387,7 +4449,7 @@ func (x *SortKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SortKey.ProtoReflect.Descriptor instead.
 func (*SortKey) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{42}
+	return file_plan_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SortKey) GetExpr() *Expr {
@@ -4421,7 +4483,7 @@ type Sort struct {
 
 func (x *Sort) Reset() {
 	*x = Sort{}
-	mi := &file_plan_proto_msgTypes[43]
+	mi := &file_plan_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4433,7 +4495,7 @@ func (x *Sort) String() string {
 func (*Sort) ProtoMessage() {}
 
 func (x *Sort) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[43]
+	mi := &file_plan_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4446,7 +4508,7 @@ func (x *Sort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sort.ProtoReflect.Descriptor instead.
 func (*Sort) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{43}
+	return file_plan_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Sort) GetKeys() []*SortKey {
@@ -4473,7 +4535,7 @@ type Limit struct {
 
 func (x *Limit) Reset() {
 	*x = Limit{}
-	mi := &file_plan_proto_msgTypes[44]
+	mi := &file_plan_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4485,7 +4547,7 @@ func (x *Limit) String() string {
 func (*Limit) ProtoMessage() {}
 
 func (x *Limit) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[44]
+	mi := &file_plan_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4498,7 +4560,7 @@ func (x *Limit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Limit.ProtoReflect.Descriptor instead.
 func (*Limit) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{44}
+	return file_plan_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Limit) GetOffset() int64 {
@@ -4531,7 +4593,7 @@ type Window struct {
 
 func (x *Window) Reset() {
 	*x = Window{}
-	mi := &file_plan_proto_msgTypes[45]
+	mi := &file_plan_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4543,7 +4605,7 @@ func (x *Window) String() string {
 func (*Window) ProtoMessage() {}
 
 func (x *Window) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[45]
+	mi := &file_plan_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4556,7 +4618,7 @@ func (x *Window) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Window.ProtoReflect.Descriptor instead.
 func (*Window) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{45}
+	return file_plan_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Window) GetPartitionBy() []*Expr {
@@ -4619,7 +4681,7 @@ type RowPattern struct {
 
 func (x *RowPattern) Reset() {
 	*x = RowPattern{}
-	mi := &file_plan_proto_msgTypes[46]
+	mi := &file_plan_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4631,7 +4693,7 @@ func (x *RowPattern) String() string {
 func (*RowPattern) ProtoMessage() {}
 
 func (x *RowPattern) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[46]
+	mi := &file_plan_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4644,7 +4706,7 @@ func (x *RowPattern) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowPattern.ProtoReflect.Descriptor instead.
 func (*RowPattern) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{46}
+	return file_plan_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *RowPattern) GetPattern() *PatternTerm {
@@ -4725,7 +4787,7 @@ type PatternTerm struct {
 
 func (x *PatternTerm) Reset() {
 	*x = PatternTerm{}
-	mi := &file_plan_proto_msgTypes[47]
+	mi := &file_plan_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4737,7 +4799,7 @@ func (x *PatternTerm) String() string {
 func (*PatternTerm) ProtoMessage() {}
 
 func (x *PatternTerm) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[47]
+	mi := &file_plan_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4750,7 +4812,7 @@ func (x *PatternTerm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatternTerm.ProtoReflect.Descriptor instead.
 func (*PatternTerm) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{47}
+	return file_plan_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *PatternTerm) GetKind() PatternTerm_Kind {
@@ -4811,7 +4873,7 @@ type MatchValue struct {
 
 func (x *MatchValue) Reset() {
 	*x = MatchValue{}
-	mi := &file_plan_proto_msgTypes[48]
+	mi := &file_plan_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4823,7 +4885,7 @@ func (x *MatchValue) String() string {
 func (*MatchValue) ProtoMessage() {}
 
 func (x *MatchValue) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[48]
+	mi := &file_plan_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4836,7 +4898,7 @@ func (x *MatchValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MatchValue.ProtoReflect.Descriptor instead.
 func (*MatchValue) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{48}
+	return file_plan_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *MatchValue) GetColumns() []int32 {
@@ -4903,7 +4965,7 @@ type WindowCall struct {
 
 func (x *WindowCall) Reset() {
 	*x = WindowCall{}
-	mi := &file_plan_proto_msgTypes[49]
+	mi := &file_plan_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4915,7 +4977,7 @@ func (x *WindowCall) String() string {
 func (*WindowCall) ProtoMessage() {}
 
 func (x *WindowCall) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[49]
+	mi := &file_plan_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4928,7 +4990,7 @@ func (x *WindowCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WindowCall.ProtoReflect.Descriptor instead.
 func (*WindowCall) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{49}
+	return file_plan_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *WindowCall) GetName() string {
@@ -4992,7 +5054,7 @@ type Frame struct {
 
 func (x *Frame) Reset() {
 	*x = Frame{}
-	mi := &file_plan_proto_msgTypes[50]
+	mi := &file_plan_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5004,7 +5066,7 @@ func (x *Frame) String() string {
 func (*Frame) ProtoMessage() {}
 
 func (x *Frame) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[50]
+	mi := &file_plan_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5017,7 +5079,7 @@ func (x *Frame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame.ProtoReflect.Descriptor instead.
 func (*Frame) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{50}
+	return file_plan_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Frame) GetUnit() Frame_Unit {
@@ -5057,7 +5119,7 @@ type Union struct {
 
 func (x *Union) Reset() {
 	*x = Union{}
-	mi := &file_plan_proto_msgTypes[51]
+	mi := &file_plan_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5069,7 +5131,7 @@ func (x *Union) String() string {
 func (*Union) ProtoMessage() {}
 
 func (x *Union) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[51]
+	mi := &file_plan_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5082,7 +5144,7 @@ func (x *Union) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Union.ProtoReflect.Descriptor instead.
 func (*Union) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{51}
+	return file_plan_proto_rawDescGZIP(), []int{52}
 }
 
 // SetOp is INTERSECT or EXCEPT of two inputs with equal schemas.
@@ -5096,7 +5158,7 @@ type SetOp struct {
 
 func (x *SetOp) Reset() {
 	*x = SetOp{}
-	mi := &file_plan_proto_msgTypes[52]
+	mi := &file_plan_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5108,7 +5170,7 @@ func (x *SetOp) String() string {
 func (*SetOp) ProtoMessage() {}
 
 func (x *SetOp) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[52]
+	mi := &file_plan_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5121,7 +5183,7 @@ func (x *SetOp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetOp.ProtoReflect.Descriptor instead.
 func (*SetOp) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{52}
+	return file_plan_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SetOp) GetExcept() bool {
@@ -5148,7 +5210,7 @@ type EnforceSingleRow struct {
 
 func (x *EnforceSingleRow) Reset() {
 	*x = EnforceSingleRow{}
-	mi := &file_plan_proto_msgTypes[53]
+	mi := &file_plan_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5160,7 +5222,7 @@ func (x *EnforceSingleRow) String() string {
 func (*EnforceSingleRow) ProtoMessage() {}
 
 func (x *EnforceSingleRow) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[53]
+	mi := &file_plan_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5173,7 +5235,7 @@ func (x *EnforceSingleRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnforceSingleRow.ProtoReflect.Descriptor instead.
 func (*EnforceSingleRow) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{53}
+	return file_plan_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *EnforceSingleRow) GetWhat() string {
@@ -5195,7 +5257,7 @@ type Generate struct {
 
 func (x *Generate) Reset() {
 	*x = Generate{}
-	mi := &file_plan_proto_msgTypes[54]
+	mi := &file_plan_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5207,7 +5269,7 @@ func (x *Generate) String() string {
 func (*Generate) ProtoMessage() {}
 
 func (x *Generate) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[54]
+	mi := &file_plan_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5220,7 +5282,7 @@ func (x *Generate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Generate.ProtoReflect.Descriptor instead.
 func (*Generate) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{54}
+	return file_plan_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Generate) GetFunction() string {
@@ -5258,7 +5320,7 @@ type Sample struct {
 
 func (x *Sample) Reset() {
 	*x = Sample{}
-	mi := &file_plan_proto_msgTypes[55]
+	mi := &file_plan_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5270,7 +5332,7 @@ func (x *Sample) String() string {
 func (*Sample) ProtoMessage() {}
 
 func (x *Sample) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[55]
+	mi := &file_plan_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5283,7 +5345,7 @@ func (x *Sample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sample.ProtoReflect.Descriptor instead.
 func (*Sample) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{55}
+	return file_plan_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Sample) GetRowsPerTask() int64 {
@@ -5337,7 +5399,7 @@ type Transform struct {
 
 func (x *Transform) Reset() {
 	*x = Transform{}
-	mi := &file_plan_proto_msgTypes[56]
+	mi := &file_plan_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5349,7 +5411,7 @@ func (x *Transform) String() string {
 func (*Transform) ProtoMessage() {}
 
 func (x *Transform) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[56]
+	mi := &file_plan_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5362,7 +5424,7 @@ func (x *Transform) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transform.ProtoReflect.Descriptor instead.
 func (*Transform) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{56}
+	return file_plan_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Transform) GetCommand() []string {
@@ -5426,7 +5488,7 @@ type Exchange struct {
 
 func (x *Exchange) Reset() {
 	*x = Exchange{}
-	mi := &file_plan_proto_msgTypes[57]
+	mi := &file_plan_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5438,7 +5500,7 @@ func (x *Exchange) String() string {
 func (*Exchange) ProtoMessage() {}
 
 func (x *Exchange) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[57]
+	mi := &file_plan_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5451,7 +5513,7 @@ func (x *Exchange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Exchange.ProtoReflect.Descriptor instead.
 func (*Exchange) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{57}
+	return file_plan_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Exchange) GetStage() uint32 {
@@ -5493,13 +5555,15 @@ type Write struct {
 	Run               *Run                   `protobuf:"bytes,12,opt,name=run,proto3" json:"run,omitempty"`
 	Replace           bool                   `protobuf:"varint,13,opt,name=replace,proto3" json:"replace,omitempty"` // INSERT OVERWRITE with a handler
 	File              bool                   `protobuf:"varint,20,opt,name=file,proto3" json:"file,omitempty"`       // location is the one file to write, also if there are no rows
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// concatenate merges the files of the input, a Scan. Output: path, final, and the sources' names joined by slashes.
+	Concatenate   bool `protobuf:"varint,21,opt,name=concatenate,proto3" json:"concatenate,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Write) Reset() {
 	*x = Write{}
-	mi := &file_plan_proto_msgTypes[58]
+	mi := &file_plan_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5511,7 +5575,7 @@ func (x *Write) String() string {
 func (*Write) ProtoMessage() {}
 
 func (x *Write) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[58]
+	mi := &file_plan_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5524,7 +5588,7 @@ func (x *Write) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Write.ProtoReflect.Descriptor instead.
 func (*Write) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{58}
+	return file_plan_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Write) GetFormat() string {
@@ -5625,6 +5689,13 @@ func (x *Write) GetFile() bool {
 	return false
 }
 
+func (x *Write) GetConcatenate() bool {
+	if x != nil {
+		return x.Concatenate
+	}
+	return false
+}
+
 // Run identifies an INSERT that can be repeated; see connectors.Run.
 type Run struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5637,7 +5708,7 @@ type Run struct {
 
 func (x *Run) Reset() {
 	*x = Run{}
-	mi := &file_plan_proto_msgTypes[59]
+	mi := &file_plan_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5649,7 +5720,7 @@ func (x *Run) String() string {
 func (*Run) ProtoMessage() {}
 
 func (x *Run) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[59]
+	mi := &file_plan_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5662,7 +5733,7 @@ func (x *Run) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Run.ProtoReflect.Descriptor instead.
 func (*Run) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{59}
+	return file_plan_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Run) GetId() string {
@@ -5724,7 +5795,7 @@ type Stats struct {
 
 func (x *Stats) Reset() {
 	*x = Stats{}
-	mi := &file_plan_proto_msgTypes[60]
+	mi := &file_plan_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5736,7 +5807,7 @@ func (x *Stats) String() string {
 func (*Stats) ProtoMessage() {}
 
 func (x *Stats) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[60]
+	mi := &file_plan_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5749,7 +5820,7 @@ func (x *Stats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stats.ProtoReflect.Descriptor instead.
 func (*Stats) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{60}
+	return file_plan_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Stats) GetFiles() int64 {
@@ -5975,7 +6046,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_plan_proto_msgTypes[61]
+	mi := &file_plan_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5987,7 +6058,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[61]
+	mi := &file_plan_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6000,7 +6071,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{61}
+	return file_plan_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Header) GetTable() string {
@@ -6097,7 +6168,7 @@ type Warning struct {
 
 func (x *Warning) Reset() {
 	*x = Warning{}
-	mi := &file_plan_proto_msgTypes[62]
+	mi := &file_plan_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6109,7 +6180,7 @@ func (x *Warning) String() string {
 func (*Warning) ProtoMessage() {}
 
 func (x *Warning) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[62]
+	mi := &file_plan_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6122,7 +6193,7 @@ func (x *Warning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Warning.ProtoReflect.Descriptor instead.
 func (*Warning) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{62}
+	return file_plan_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Warning) GetCode() string {
@@ -6197,7 +6268,7 @@ type Stray struct {
 
 func (x *Stray) Reset() {
 	*x = Stray{}
-	mi := &file_plan_proto_msgTypes[63]
+	mi := &file_plan_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6209,7 +6280,7 @@ func (x *Stray) String() string {
 func (*Stray) ProtoMessage() {}
 
 func (x *Stray) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[63]
+	mi := &file_plan_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6222,7 +6293,7 @@ func (x *Stray) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stray.ProtoReflect.Descriptor instead.
 func (*Stray) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{63}
+	return file_plan_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Stray) GetColumn() string {
@@ -6286,7 +6357,7 @@ type BadValues struct {
 
 func (x *BadValues) Reset() {
 	*x = BadValues{}
-	mi := &file_plan_proto_msgTypes[64]
+	mi := &file_plan_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6298,7 +6369,7 @@ func (x *BadValues) String() string {
 func (*BadValues) ProtoMessage() {}
 
 func (x *BadValues) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[64]
+	mi := &file_plan_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6311,7 +6382,7 @@ func (x *BadValues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BadValues.ProtoReflect.Descriptor instead.
 func (*BadValues) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{64}
+	return file_plan_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *BadValues) GetTable() string {
@@ -6357,7 +6428,7 @@ type NodeStats struct {
 
 func (x *NodeStats) Reset() {
 	*x = NodeStats{}
-	mi := &file_plan_proto_msgTypes[65]
+	mi := &file_plan_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6369,7 +6440,7 @@ func (x *NodeStats) String() string {
 func (*NodeStats) ProtoMessage() {}
 
 func (x *NodeStats) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[65]
+	mi := &file_plan_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6382,7 +6453,7 @@ func (x *NodeStats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStats.ProtoReflect.Descriptor instead.
 func (*NodeStats) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{65}
+	return file_plan_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *NodeStats) GetNode() uint32 {
@@ -6444,7 +6515,7 @@ type GroupingSets_Set struct {
 
 func (x *GroupingSets_Set) Reset() {
 	*x = GroupingSets_Set{}
-	mi := &file_plan_proto_msgTypes[69]
+	mi := &file_plan_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6456,7 +6527,7 @@ func (x *GroupingSets_Set) String() string {
 func (*GroupingSets_Set) ProtoMessage() {}
 
 func (x *GroupingSets_Set) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[69]
+	mi := &file_plan_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6469,7 +6540,7 @@ func (x *GroupingSets_Set) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupingSets_Set.ProtoReflect.Descriptor instead.
 func (*GroupingSets_Set) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{40, 0}
+	return file_plan_proto_rawDescGZIP(), []int{41, 0}
 }
 
 func (x *GroupingSets_Set) GetKeys() []uint32 {
@@ -6498,7 +6569,7 @@ type RowPattern_Variable struct {
 
 func (x *RowPattern_Variable) Reset() {
 	*x = RowPattern_Variable{}
-	mi := &file_plan_proto_msgTypes[70]
+	mi := &file_plan_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6510,7 +6581,7 @@ func (x *RowPattern_Variable) String() string {
 func (*RowPattern_Variable) ProtoMessage() {}
 
 func (x *RowPattern_Variable) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[70]
+	mi := &file_plan_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6523,7 +6594,7 @@ func (x *RowPattern_Variable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowPattern_Variable.ProtoReflect.Descriptor instead.
 func (*RowPattern_Variable) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{46, 0}
+	return file_plan_proto_rawDescGZIP(), []int{47, 0}
 }
 
 func (x *RowPattern_Variable) GetName() string {
@@ -6564,7 +6635,7 @@ type RowPattern_Condition struct {
 
 func (x *RowPattern_Condition) Reset() {
 	*x = RowPattern_Condition{}
-	mi := &file_plan_proto_msgTypes[71]
+	mi := &file_plan_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6576,7 +6647,7 @@ func (x *RowPattern_Condition) String() string {
 func (*RowPattern_Condition) ProtoMessage() {}
 
 func (x *RowPattern_Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[71]
+	mi := &file_plan_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6589,7 +6660,7 @@ func (x *RowPattern_Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowPattern_Condition.ProtoReflect.Descriptor instead.
 func (*RowPattern_Condition) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{46, 1}
+	return file_plan_proto_rawDescGZIP(), []int{47, 1}
 }
 
 func (x *RowPattern_Condition) GetExpr() *Expr {
@@ -6616,7 +6687,7 @@ type Frame_Bound struct {
 
 func (x *Frame_Bound) Reset() {
 	*x = Frame_Bound{}
-	mi := &file_plan_proto_msgTypes[72]
+	mi := &file_plan_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6628,7 +6699,7 @@ func (x *Frame_Bound) String() string {
 func (*Frame_Bound) ProtoMessage() {}
 
 func (x *Frame_Bound) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[72]
+	mi := &file_plan_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6641,7 +6712,7 @@ func (x *Frame_Bound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame_Bound.ProtoReflect.Descriptor instead.
 func (*Frame_Bound) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{50, 0}
+	return file_plan_proto_rawDescGZIP(), []int{51, 0}
 }
 
 func (x *Frame_Bound) GetKind() Frame_Bound_Kind {
@@ -6784,11 +6855,16 @@ const file_plan_proto_rawDesc = "" +
 	"\aFOLDERS\x10\x02\"8\n" +
 	"\x0ePartitionValue\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x12\n" +
-	"\x04null\x18\x02 \x01(\bR\x04null\"z\n" +
+	"\x04null\x18\x02 \x01(\bR\x04null\"\xa9\x01\n" +
 	"\x05Split\x12\x17\n" +
 	"\ascan_id\x18\x01 \x01(\rR\x06scanId\x12*\n" +
 	"\x05files\x18\x02 \x03(\v2\x14.winnow.v1.FileRangeR\x05files\x12,\n" +
-	"\acaching\x18\x03 \x01(\v2\x12.winnow.v1.CachingR\acaching\"q\n" +
+	"\acaching\x18\x03 \x01(\v2\x12.winnow.v1.CachingR\acaching\x12-\n" +
+	"\x06merged\x18\x04 \x01(\v2\x15.winnow.v1.MergedNameR\x06merged\"4\n" +
+	"\n" +
+	"MergedName\x12\x14\n" +
+	"\x05start\x18\x01 \x01(\tR\x05start\x12\x10\n" +
+	"\x03end\x18\x02 \x01(\tR\x03end\"q\n" +
 	"\aCaching\x126\n" +
 	"\tsummaries\x18\x01 \x03(\v2\x18.winnow.v1.WantedSummaryR\tsummaries\x12\x14\n" +
 	"\x05again\x18\x02 \x01(\bR\x05again\x12\x18\n" +
@@ -7172,7 +7248,7 @@ const file_plan_proto_rawDesc = "" +
 	"\bExchange\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\rR\x05stage\x12-\n" +
 	"\bmerge_by\x18\x02 \x03(\v2\x12.winnow.v1.SortKeyR\amergeBy\x12\x16\n" +
-	"\x06hashed\x18\x03 \x01(\bR\x06hashed\"\x94\x05\n" +
+	"\x06hashed\x18\x03 \x01(\bR\x06hashed\"\xb6\x05\n" +
 	"\x05Write\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\tR\x06format\x12@\n" +
 	"\n" +
@@ -7190,7 +7266,8 @@ const file_plan_proto_rawDesc = "" +
 	"\x04name\x18\v \x01(\tR\x04name\x12 \n" +
 	"\x03run\x18\f \x01(\v2\x0e.winnow.v1.RunR\x03run\x12\x18\n" +
 	"\areplace\x18\r \x01(\bR\areplace\x12\x12\n" +
-	"\x04file\x18\x14 \x01(\bR\x04file\x1a=\n" +
+	"\x04file\x18\x14 \x01(\bR\x04file\x12 \n" +
+	"\vconcatenate\x18\x15 \x01(\bR\vconcatenate\x1a=\n" +
 	"\x0fPropertiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1aD\n" +
@@ -7304,7 +7381,7 @@ func file_plan_proto_rawDescGZIP() []byte {
 }
 
 var file_plan_proto_enumTypes = make([]protoimpl.EnumInfo, 14)
-var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 80)
+var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 81)
 var file_plan_proto_goTypes = []any{
 	(Call_Check)(0),              // 0: winnow.v1.Call.Check
 	(Output_Kind)(0),             // 1: winnow.v1.Output.Kind
@@ -7338,68 +7415,69 @@ var file_plan_proto_goTypes = []any{
 	(*TimeForm)(nil),             // 29: winnow.v1.TimeForm
 	(*PartitionValue)(nil),       // 30: winnow.v1.PartitionValue
 	(*Split)(nil),                // 31: winnow.v1.Split
-	(*Caching)(nil),              // 32: winnow.v1.Caching
-	(*WantedSummary)(nil),        // 33: winnow.v1.WantedSummary
-	(*FileSummary)(nil),          // 34: winnow.v1.FileSummary
-	(*FileRange)(nil),            // 35: winnow.v1.FileRange
-	(*ListedFile)(nil),           // 36: winnow.v1.ListedFile
-	(*EqualityDeletes)(nil),      // 37: winnow.v1.EqualityDeletes
-	(*DeleteFile)(nil),           // 38: winnow.v1.DeleteFile
-	(*FieldConstant)(nil),        // 39: winnow.v1.FieldConstant
-	(*FieldID)(nil),              // 40: winnow.v1.FieldID
-	(*MappedName)(nil),           // 41: winnow.v1.MappedName
-	(*Excerpt)(nil),              // 42: winnow.v1.Excerpt
-	(*Task)(nil),                 // 43: winnow.v1.Task
-	(*Node)(nil),                 // 44: winnow.v1.Node
-	(*Scan)(nil),                 // 45: winnow.v1.Scan
-	(*ScanColumn)(nil),           // 46: winnow.v1.ScanColumn
-	(*HandlerScan)(nil),          // 47: winnow.v1.HandlerScan
-	(*Values)(nil),               // 48: winnow.v1.Values
-	(*Row)(nil),                  // 49: winnow.v1.Row
-	(*Filter)(nil),               // 50: winnow.v1.Filter
-	(*Project)(nil),              // 51: winnow.v1.Project
-	(*Aggregate)(nil),            // 52: winnow.v1.Aggregate
-	(*AggCall)(nil),              // 53: winnow.v1.AggCall
-	(*GroupingSets)(nil),         // 54: winnow.v1.GroupingSets
-	(*Join)(nil),                 // 55: winnow.v1.Join
-	(*SortKey)(nil),              // 56: winnow.v1.SortKey
-	(*Sort)(nil),                 // 57: winnow.v1.Sort
-	(*Limit)(nil),                // 58: winnow.v1.Limit
-	(*Window)(nil),               // 59: winnow.v1.Window
-	(*RowPattern)(nil),           // 60: winnow.v1.RowPattern
-	(*PatternTerm)(nil),          // 61: winnow.v1.PatternTerm
-	(*MatchValue)(nil),           // 62: winnow.v1.MatchValue
-	(*WindowCall)(nil),           // 63: winnow.v1.WindowCall
-	(*Frame)(nil),                // 64: winnow.v1.Frame
-	(*Union)(nil),                // 65: winnow.v1.Union
-	(*SetOp)(nil),                // 66: winnow.v1.SetOp
-	(*EnforceSingleRow)(nil),     // 67: winnow.v1.EnforceSingleRow
-	(*Generate)(nil),             // 68: winnow.v1.Generate
-	(*Sample)(nil),               // 69: winnow.v1.Sample
-	(*Transform)(nil),            // 70: winnow.v1.Transform
-	(*Exchange)(nil),             // 71: winnow.v1.Exchange
-	(*Write)(nil),                // 72: winnow.v1.Write
-	(*Run)(nil),                  // 73: winnow.v1.Run
-	(*Stats)(nil),                // 74: winnow.v1.Stats
-	(*Header)(nil),               // 75: winnow.v1.Header
-	(*Warning)(nil),              // 76: winnow.v1.Warning
-	(*Stray)(nil),                // 77: winnow.v1.Stray
-	(*BadValues)(nil),            // 78: winnow.v1.BadValues
-	(*NodeStats)(nil),            // 79: winnow.v1.NodeStats
-	nil,                          // 80: winnow.v1.Session.SettingsEntry
-	nil,                          // 81: winnow.v1.Scan.PropertiesEntry
-	nil,                          // 82: winnow.v1.HandlerScan.PropertiesEntry
-	(*GroupingSets_Set)(nil),     // 83: winnow.v1.GroupingSets.Set
-	(*RowPattern_Variable)(nil),  // 84: winnow.v1.RowPattern.Variable
-	(*RowPattern_Condition)(nil), // 85: winnow.v1.RowPattern.Condition
-	(*Frame_Bound)(nil),          // 86: winnow.v1.Frame.Bound
-	nil,                          // 87: winnow.v1.Transform.InFormatEntry
-	nil,                          // 88: winnow.v1.Transform.OutFormatEntry
-	nil,                          // 89: winnow.v1.Write.PropertiesEntry
-	nil,                          // 90: winnow.v1.Write.HandlerPropertiesEntry
-	nil,                          // 91: winnow.v1.Stats.BadTextsEntry
-	nil,                          // 92: winnow.v1.Stats.FilesRuledOutEntry
-	nil,                          // 93: winnow.v1.Stray.FilesEntry
+	(*MergedName)(nil),           // 32: winnow.v1.MergedName
+	(*Caching)(nil),              // 33: winnow.v1.Caching
+	(*WantedSummary)(nil),        // 34: winnow.v1.WantedSummary
+	(*FileSummary)(nil),          // 35: winnow.v1.FileSummary
+	(*FileRange)(nil),            // 36: winnow.v1.FileRange
+	(*ListedFile)(nil),           // 37: winnow.v1.ListedFile
+	(*EqualityDeletes)(nil),      // 38: winnow.v1.EqualityDeletes
+	(*DeleteFile)(nil),           // 39: winnow.v1.DeleteFile
+	(*FieldConstant)(nil),        // 40: winnow.v1.FieldConstant
+	(*FieldID)(nil),              // 41: winnow.v1.FieldID
+	(*MappedName)(nil),           // 42: winnow.v1.MappedName
+	(*Excerpt)(nil),              // 43: winnow.v1.Excerpt
+	(*Task)(nil),                 // 44: winnow.v1.Task
+	(*Node)(nil),                 // 45: winnow.v1.Node
+	(*Scan)(nil),                 // 46: winnow.v1.Scan
+	(*ScanColumn)(nil),           // 47: winnow.v1.ScanColumn
+	(*HandlerScan)(nil),          // 48: winnow.v1.HandlerScan
+	(*Values)(nil),               // 49: winnow.v1.Values
+	(*Row)(nil),                  // 50: winnow.v1.Row
+	(*Filter)(nil),               // 51: winnow.v1.Filter
+	(*Project)(nil),              // 52: winnow.v1.Project
+	(*Aggregate)(nil),            // 53: winnow.v1.Aggregate
+	(*AggCall)(nil),              // 54: winnow.v1.AggCall
+	(*GroupingSets)(nil),         // 55: winnow.v1.GroupingSets
+	(*Join)(nil),                 // 56: winnow.v1.Join
+	(*SortKey)(nil),              // 57: winnow.v1.SortKey
+	(*Sort)(nil),                 // 58: winnow.v1.Sort
+	(*Limit)(nil),                // 59: winnow.v1.Limit
+	(*Window)(nil),               // 60: winnow.v1.Window
+	(*RowPattern)(nil),           // 61: winnow.v1.RowPattern
+	(*PatternTerm)(nil),          // 62: winnow.v1.PatternTerm
+	(*MatchValue)(nil),           // 63: winnow.v1.MatchValue
+	(*WindowCall)(nil),           // 64: winnow.v1.WindowCall
+	(*Frame)(nil),                // 65: winnow.v1.Frame
+	(*Union)(nil),                // 66: winnow.v1.Union
+	(*SetOp)(nil),                // 67: winnow.v1.SetOp
+	(*EnforceSingleRow)(nil),     // 68: winnow.v1.EnforceSingleRow
+	(*Generate)(nil),             // 69: winnow.v1.Generate
+	(*Sample)(nil),               // 70: winnow.v1.Sample
+	(*Transform)(nil),            // 71: winnow.v1.Transform
+	(*Exchange)(nil),             // 72: winnow.v1.Exchange
+	(*Write)(nil),                // 73: winnow.v1.Write
+	(*Run)(nil),                  // 74: winnow.v1.Run
+	(*Stats)(nil),                // 75: winnow.v1.Stats
+	(*Header)(nil),               // 76: winnow.v1.Header
+	(*Warning)(nil),              // 77: winnow.v1.Warning
+	(*Stray)(nil),                // 78: winnow.v1.Stray
+	(*BadValues)(nil),            // 79: winnow.v1.BadValues
+	(*NodeStats)(nil),            // 80: winnow.v1.NodeStats
+	nil,                          // 81: winnow.v1.Session.SettingsEntry
+	nil,                          // 82: winnow.v1.Scan.PropertiesEntry
+	nil,                          // 83: winnow.v1.HandlerScan.PropertiesEntry
+	(*GroupingSets_Set)(nil),     // 84: winnow.v1.GroupingSets.Set
+	(*RowPattern_Variable)(nil),  // 85: winnow.v1.RowPattern.Variable
+	(*RowPattern_Condition)(nil), // 86: winnow.v1.RowPattern.Condition
+	(*Frame_Bound)(nil),          // 87: winnow.v1.Frame.Bound
+	nil,                          // 88: winnow.v1.Transform.InFormatEntry
+	nil,                          // 89: winnow.v1.Transform.OutFormatEntry
+	nil,                          // 90: winnow.v1.Write.PropertiesEntry
+	nil,                          // 91: winnow.v1.Write.HandlerPropertiesEntry
+	nil,                          // 92: winnow.v1.Stats.BadTextsEntry
+	nil,                          // 93: winnow.v1.Stats.FilesRuledOutEntry
+	nil,                          // 94: winnow.v1.Stray.FilesEntry
 }
 var file_plan_proto_depIdxs = []int32{
 	16,  // 0: winnow.v1.Expr.literal:type_name -> winnow.v1.Literal
@@ -7414,10 +7492,10 @@ var file_plan_proto_depIdxs = []int32{
 	15,  // 9: winnow.v1.Case.else:type_name -> winnow.v1.Expr
 	15,  // 10: winnow.v1.When.cond:type_name -> winnow.v1.Expr
 	15,  // 11: winnow.v1.When.then:type_name -> winnow.v1.Expr
-	80,  // 12: winnow.v1.Session.settings:type_name -> winnow.v1.Session.SettingsEntry
+	81,  // 12: winnow.v1.Session.settings:type_name -> winnow.v1.Session.SettingsEntry
 	23,  // 13: winnow.v1.Plan.stages:type_name -> winnow.v1.Stage
 	21,  // 14: winnow.v1.Plan.session:type_name -> winnow.v1.Session
-	44,  // 15: winnow.v1.Stage.root:type_name -> winnow.v1.Node
+	45,  // 15: winnow.v1.Stage.root:type_name -> winnow.v1.Node
 	14,  // 16: winnow.v1.Stage.schema:type_name -> winnow.v1.Field
 	24,  // 17: winnow.v1.Stage.output:type_name -> winnow.v1.Output
 	25,  // 18: winnow.v1.Stage.scans:type_name -> winnow.v1.ScanSource
@@ -7428,131 +7506,132 @@ var file_plan_proto_depIdxs = []int32{
 	27,  // 23: winnow.v1.PartitionDir.time:type_name -> winnow.v1.TimeRange
 	29,  // 24: winnow.v1.TimeColumn.forms:type_name -> winnow.v1.TimeForm
 	2,   // 25: winnow.v1.TimeForm.clock:type_name -> winnow.v1.TimeForm.Clock
-	35,  // 26: winnow.v1.Split.files:type_name -> winnow.v1.FileRange
-	32,  // 27: winnow.v1.Split.caching:type_name -> winnow.v1.Caching
-	33,  // 28: winnow.v1.Caching.summaries:type_name -> winnow.v1.WantedSummary
-	33,  // 29: winnow.v1.FileSummary.of:type_name -> winnow.v1.WantedSummary
-	76,  // 30: winnow.v1.FileSummary.flaws:type_name -> winnow.v1.Warning
-	75,  // 31: winnow.v1.FileSummary.header:type_name -> winnow.v1.Header
-	30,  // 32: winnow.v1.FileRange.values:type_name -> winnow.v1.PartitionValue
-	27,  // 33: winnow.v1.FileRange.time:type_name -> winnow.v1.TimeRange
-	42,  // 34: winnow.v1.FileRange.excerpt:type_name -> winnow.v1.Excerpt
-	36,  // 35: winnow.v1.FileRange.listed:type_name -> winnow.v1.ListedFile
-	38,  // 36: winnow.v1.ListedFile.deletes:type_name -> winnow.v1.DeleteFile
-	39,  // 37: winnow.v1.ListedFile.constants:type_name -> winnow.v1.FieldConstant
-	37,  // 38: winnow.v1.ListedFile.equality_deletes:type_name -> winnow.v1.EqualityDeletes
-	14,  // 39: winnow.v1.EqualityDeletes.columns:type_name -> winnow.v1.Field
-	40,  // 40: winnow.v1.EqualityDeletes.field_ids:type_name -> winnow.v1.FieldID
-	38,  // 41: winnow.v1.EqualityDeletes.files:type_name -> winnow.v1.DeleteFile
-	15,  // 42: winnow.v1.FieldConstant.value:type_name -> winnow.v1.Expr
-	40,  // 43: winnow.v1.FieldID.parts:type_name -> winnow.v1.FieldID
-	41,  // 44: winnow.v1.MappedName.parts:type_name -> winnow.v1.MappedName
-	23,  // 45: winnow.v1.Task.stage:type_name -> winnow.v1.Stage
-	31,  // 46: winnow.v1.Task.splits:type_name -> winnow.v1.Split
-	21,  // 47: winnow.v1.Task.session:type_name -> winnow.v1.Session
-	44,  // 48: winnow.v1.Node.inputs:type_name -> winnow.v1.Node
-	14,  // 49: winnow.v1.Node.schema:type_name -> winnow.v1.Field
-	45,  // 50: winnow.v1.Node.scan:type_name -> winnow.v1.Scan
-	48,  // 51: winnow.v1.Node.values:type_name -> winnow.v1.Values
-	50,  // 52: winnow.v1.Node.filter:type_name -> winnow.v1.Filter
-	51,  // 53: winnow.v1.Node.project:type_name -> winnow.v1.Project
-	52,  // 54: winnow.v1.Node.aggregate:type_name -> winnow.v1.Aggregate
-	55,  // 55: winnow.v1.Node.join:type_name -> winnow.v1.Join
-	57,  // 56: winnow.v1.Node.sort:type_name -> winnow.v1.Sort
-	58,  // 57: winnow.v1.Node.limit:type_name -> winnow.v1.Limit
-	59,  // 58: winnow.v1.Node.window:type_name -> winnow.v1.Window
-	65,  // 59: winnow.v1.Node.union:type_name -> winnow.v1.Union
-	68,  // 60: winnow.v1.Node.generate:type_name -> winnow.v1.Generate
-	70,  // 61: winnow.v1.Node.transform:type_name -> winnow.v1.Transform
-	71,  // 62: winnow.v1.Node.exchange:type_name -> winnow.v1.Exchange
-	72,  // 63: winnow.v1.Node.write:type_name -> winnow.v1.Write
-	54,  // 64: winnow.v1.Node.grouping_sets:type_name -> winnow.v1.GroupingSets
-	47,  // 65: winnow.v1.Node.handler_scan:type_name -> winnow.v1.HandlerScan
-	66,  // 66: winnow.v1.Node.set_op:type_name -> winnow.v1.SetOp
-	67,  // 67: winnow.v1.Node.enforce_single_row:type_name -> winnow.v1.EnforceSingleRow
-	69,  // 68: winnow.v1.Node.sample:type_name -> winnow.v1.Sample
-	81,  // 69: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
-	14,  // 70: winnow.v1.Scan.data_columns:type_name -> winnow.v1.Field
-	14,  // 71: winnow.v1.Scan.partition_columns:type_name -> winnow.v1.Field
-	46,  // 72: winnow.v1.Scan.columns:type_name -> winnow.v1.ScanColumn
-	15,  // 73: winnow.v1.Scan.filters:type_name -> winnow.v1.Expr
-	28,  // 74: winnow.v1.Scan.time:type_name -> winnow.v1.TimeColumn
-	40,  // 75: winnow.v1.Scan.field_ids:type_name -> winnow.v1.FieldID
-	41,  // 76: winnow.v1.Scan.name_mapping:type_name -> winnow.v1.MappedName
-	3,   // 77: winnow.v1.ScanColumn.source:type_name -> winnow.v1.ScanColumn.Source
-	82,  // 78: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
-	49,  // 79: winnow.v1.Values.rows:type_name -> winnow.v1.Row
-	15,  // 80: winnow.v1.Row.values:type_name -> winnow.v1.Expr
-	15,  // 81: winnow.v1.Filter.predicate:type_name -> winnow.v1.Expr
-	15,  // 82: winnow.v1.Project.exprs:type_name -> winnow.v1.Expr
-	4,   // 83: winnow.v1.Aggregate.phase:type_name -> winnow.v1.Aggregate.Phase
-	15,  // 84: winnow.v1.Aggregate.keys:type_name -> winnow.v1.Expr
-	53,  // 85: winnow.v1.Aggregate.calls:type_name -> winnow.v1.AggCall
-	15,  // 86: winnow.v1.Aggregate.always:type_name -> winnow.v1.Expr
-	15,  // 87: winnow.v1.AggCall.args:type_name -> winnow.v1.Expr
-	15,  // 88: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
-	15,  // 89: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
-	83,  // 90: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
-	52,  // 91: winnow.v1.GroupingSets.merge:type_name -> winnow.v1.Aggregate
-	5,   // 92: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
-	15,  // 93: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
-	15,  // 94: winnow.v1.Join.right_keys:type_name -> winnow.v1.Expr
-	15,  // 95: winnow.v1.Join.residual:type_name -> winnow.v1.Expr
-	15,  // 96: winnow.v1.SortKey.expr:type_name -> winnow.v1.Expr
-	56,  // 97: winnow.v1.Sort.keys:type_name -> winnow.v1.SortKey
-	15,  // 98: winnow.v1.Window.partition_by:type_name -> winnow.v1.Expr
-	56,  // 99: winnow.v1.Window.order_by:type_name -> winnow.v1.SortKey
-	63,  // 100: winnow.v1.Window.calls:type_name -> winnow.v1.WindowCall
-	6,   // 101: winnow.v1.Window.first_by:type_name -> winnow.v1.Window.Ranking
-	60,  // 102: winnow.v1.Window.pattern:type_name -> winnow.v1.RowPattern
-	61,  // 103: winnow.v1.RowPattern.pattern:type_name -> winnow.v1.PatternTerm
-	15,  // 104: winnow.v1.RowPattern.inputs:type_name -> winnow.v1.Expr
-	84,  // 105: winnow.v1.RowPattern.variables:type_name -> winnow.v1.RowPattern.Variable
-	62,  // 106: winnow.v1.RowPattern.measures:type_name -> winnow.v1.MatchValue
-	7,   // 107: winnow.v1.RowPattern.output:type_name -> winnow.v1.RowPattern.Output
-	8,   // 108: winnow.v1.RowPattern.skip:type_name -> winnow.v1.RowPattern.Skip
-	64,  // 109: winnow.v1.RowPattern.frame:type_name -> winnow.v1.Frame
-	9,   // 110: winnow.v1.PatternTerm.kind:type_name -> winnow.v1.PatternTerm.Kind
-	61,  // 111: winnow.v1.PatternTerm.terms:type_name -> winnow.v1.PatternTerm
-	63,  // 112: winnow.v1.MatchValue.call:type_name -> winnow.v1.WindowCall
-	15,  // 113: winnow.v1.WindowCall.args:type_name -> winnow.v1.Expr
-	64,  // 114: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
-	15,  // 115: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
-	11,  // 116: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
-	86,  // 117: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
-	86,  // 118: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
-	12,  // 119: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
-	15,  // 120: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
-	15,  // 121: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
-	15,  // 122: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
-	87,  // 123: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
-	88,  // 124: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
-	56,  // 125: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
-	89,  // 126: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
-	14,  // 127: winnow.v1.Write.columns:type_name -> winnow.v1.Field
-	90,  // 128: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
-	73,  // 129: winnow.v1.Write.run:type_name -> winnow.v1.Run
-	78,  // 130: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
-	79,  // 131: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
-	91,  // 132: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
-	34,  // 133: winnow.v1.Stats.summaries:type_name -> winnow.v1.FileSummary
-	77,  // 134: winnow.v1.Stats.strays:type_name -> winnow.v1.Stray
-	92,  // 135: winnow.v1.Stats.files_ruled_out:type_name -> winnow.v1.Stats.FilesRuledOutEntry
-	76,  // 136: winnow.v1.Stats.coded_warnings:type_name -> winnow.v1.Warning
-	75,  // 137: winnow.v1.Stats.headers:type_name -> winnow.v1.Header
-	93,  // 138: winnow.v1.Stray.files:type_name -> winnow.v1.Stray.FilesEntry
-	85,  // 139: winnow.v1.RowPattern.Variable.whole:type_name -> winnow.v1.RowPattern.Condition
-	85,  // 140: winnow.v1.RowPattern.Variable.fixed:type_name -> winnow.v1.RowPattern.Condition
-	15,  // 141: winnow.v1.RowPattern.Condition.expr:type_name -> winnow.v1.Expr
-	62,  // 142: winnow.v1.RowPattern.Condition.operands:type_name -> winnow.v1.MatchValue
-	13,  // 143: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
-	15,  // 144: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
-	27,  // 145: winnow.v1.Stray.FilesEntry.value:type_name -> winnow.v1.TimeRange
-	146, // [146:146] is the sub-list for method output_type
-	146, // [146:146] is the sub-list for method input_type
-	146, // [146:146] is the sub-list for extension type_name
-	146, // [146:146] is the sub-list for extension extendee
-	0,   // [0:146] is the sub-list for field type_name
+	36,  // 26: winnow.v1.Split.files:type_name -> winnow.v1.FileRange
+	33,  // 27: winnow.v1.Split.caching:type_name -> winnow.v1.Caching
+	32,  // 28: winnow.v1.Split.merged:type_name -> winnow.v1.MergedName
+	34,  // 29: winnow.v1.Caching.summaries:type_name -> winnow.v1.WantedSummary
+	34,  // 30: winnow.v1.FileSummary.of:type_name -> winnow.v1.WantedSummary
+	77,  // 31: winnow.v1.FileSummary.flaws:type_name -> winnow.v1.Warning
+	76,  // 32: winnow.v1.FileSummary.header:type_name -> winnow.v1.Header
+	30,  // 33: winnow.v1.FileRange.values:type_name -> winnow.v1.PartitionValue
+	27,  // 34: winnow.v1.FileRange.time:type_name -> winnow.v1.TimeRange
+	43,  // 35: winnow.v1.FileRange.excerpt:type_name -> winnow.v1.Excerpt
+	37,  // 36: winnow.v1.FileRange.listed:type_name -> winnow.v1.ListedFile
+	39,  // 37: winnow.v1.ListedFile.deletes:type_name -> winnow.v1.DeleteFile
+	40,  // 38: winnow.v1.ListedFile.constants:type_name -> winnow.v1.FieldConstant
+	38,  // 39: winnow.v1.ListedFile.equality_deletes:type_name -> winnow.v1.EqualityDeletes
+	14,  // 40: winnow.v1.EqualityDeletes.columns:type_name -> winnow.v1.Field
+	41,  // 41: winnow.v1.EqualityDeletes.field_ids:type_name -> winnow.v1.FieldID
+	39,  // 42: winnow.v1.EqualityDeletes.files:type_name -> winnow.v1.DeleteFile
+	15,  // 43: winnow.v1.FieldConstant.value:type_name -> winnow.v1.Expr
+	41,  // 44: winnow.v1.FieldID.parts:type_name -> winnow.v1.FieldID
+	42,  // 45: winnow.v1.MappedName.parts:type_name -> winnow.v1.MappedName
+	23,  // 46: winnow.v1.Task.stage:type_name -> winnow.v1.Stage
+	31,  // 47: winnow.v1.Task.splits:type_name -> winnow.v1.Split
+	21,  // 48: winnow.v1.Task.session:type_name -> winnow.v1.Session
+	45,  // 49: winnow.v1.Node.inputs:type_name -> winnow.v1.Node
+	14,  // 50: winnow.v1.Node.schema:type_name -> winnow.v1.Field
+	46,  // 51: winnow.v1.Node.scan:type_name -> winnow.v1.Scan
+	49,  // 52: winnow.v1.Node.values:type_name -> winnow.v1.Values
+	51,  // 53: winnow.v1.Node.filter:type_name -> winnow.v1.Filter
+	52,  // 54: winnow.v1.Node.project:type_name -> winnow.v1.Project
+	53,  // 55: winnow.v1.Node.aggregate:type_name -> winnow.v1.Aggregate
+	56,  // 56: winnow.v1.Node.join:type_name -> winnow.v1.Join
+	58,  // 57: winnow.v1.Node.sort:type_name -> winnow.v1.Sort
+	59,  // 58: winnow.v1.Node.limit:type_name -> winnow.v1.Limit
+	60,  // 59: winnow.v1.Node.window:type_name -> winnow.v1.Window
+	66,  // 60: winnow.v1.Node.union:type_name -> winnow.v1.Union
+	69,  // 61: winnow.v1.Node.generate:type_name -> winnow.v1.Generate
+	71,  // 62: winnow.v1.Node.transform:type_name -> winnow.v1.Transform
+	72,  // 63: winnow.v1.Node.exchange:type_name -> winnow.v1.Exchange
+	73,  // 64: winnow.v1.Node.write:type_name -> winnow.v1.Write
+	55,  // 65: winnow.v1.Node.grouping_sets:type_name -> winnow.v1.GroupingSets
+	48,  // 66: winnow.v1.Node.handler_scan:type_name -> winnow.v1.HandlerScan
+	67,  // 67: winnow.v1.Node.set_op:type_name -> winnow.v1.SetOp
+	68,  // 68: winnow.v1.Node.enforce_single_row:type_name -> winnow.v1.EnforceSingleRow
+	70,  // 69: winnow.v1.Node.sample:type_name -> winnow.v1.Sample
+	82,  // 70: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
+	14,  // 71: winnow.v1.Scan.data_columns:type_name -> winnow.v1.Field
+	14,  // 72: winnow.v1.Scan.partition_columns:type_name -> winnow.v1.Field
+	47,  // 73: winnow.v1.Scan.columns:type_name -> winnow.v1.ScanColumn
+	15,  // 74: winnow.v1.Scan.filters:type_name -> winnow.v1.Expr
+	28,  // 75: winnow.v1.Scan.time:type_name -> winnow.v1.TimeColumn
+	41,  // 76: winnow.v1.Scan.field_ids:type_name -> winnow.v1.FieldID
+	42,  // 77: winnow.v1.Scan.name_mapping:type_name -> winnow.v1.MappedName
+	3,   // 78: winnow.v1.ScanColumn.source:type_name -> winnow.v1.ScanColumn.Source
+	83,  // 79: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
+	50,  // 80: winnow.v1.Values.rows:type_name -> winnow.v1.Row
+	15,  // 81: winnow.v1.Row.values:type_name -> winnow.v1.Expr
+	15,  // 82: winnow.v1.Filter.predicate:type_name -> winnow.v1.Expr
+	15,  // 83: winnow.v1.Project.exprs:type_name -> winnow.v1.Expr
+	4,   // 84: winnow.v1.Aggregate.phase:type_name -> winnow.v1.Aggregate.Phase
+	15,  // 85: winnow.v1.Aggregate.keys:type_name -> winnow.v1.Expr
+	54,  // 86: winnow.v1.Aggregate.calls:type_name -> winnow.v1.AggCall
+	15,  // 87: winnow.v1.Aggregate.always:type_name -> winnow.v1.Expr
+	15,  // 88: winnow.v1.AggCall.args:type_name -> winnow.v1.Expr
+	15,  // 89: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
+	15,  // 90: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
+	84,  // 91: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
+	53,  // 92: winnow.v1.GroupingSets.merge:type_name -> winnow.v1.Aggregate
+	5,   // 93: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
+	15,  // 94: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
+	15,  // 95: winnow.v1.Join.right_keys:type_name -> winnow.v1.Expr
+	15,  // 96: winnow.v1.Join.residual:type_name -> winnow.v1.Expr
+	15,  // 97: winnow.v1.SortKey.expr:type_name -> winnow.v1.Expr
+	57,  // 98: winnow.v1.Sort.keys:type_name -> winnow.v1.SortKey
+	15,  // 99: winnow.v1.Window.partition_by:type_name -> winnow.v1.Expr
+	57,  // 100: winnow.v1.Window.order_by:type_name -> winnow.v1.SortKey
+	64,  // 101: winnow.v1.Window.calls:type_name -> winnow.v1.WindowCall
+	6,   // 102: winnow.v1.Window.first_by:type_name -> winnow.v1.Window.Ranking
+	61,  // 103: winnow.v1.Window.pattern:type_name -> winnow.v1.RowPattern
+	62,  // 104: winnow.v1.RowPattern.pattern:type_name -> winnow.v1.PatternTerm
+	15,  // 105: winnow.v1.RowPattern.inputs:type_name -> winnow.v1.Expr
+	85,  // 106: winnow.v1.RowPattern.variables:type_name -> winnow.v1.RowPattern.Variable
+	63,  // 107: winnow.v1.RowPattern.measures:type_name -> winnow.v1.MatchValue
+	7,   // 108: winnow.v1.RowPattern.output:type_name -> winnow.v1.RowPattern.Output
+	8,   // 109: winnow.v1.RowPattern.skip:type_name -> winnow.v1.RowPattern.Skip
+	65,  // 110: winnow.v1.RowPattern.frame:type_name -> winnow.v1.Frame
+	9,   // 111: winnow.v1.PatternTerm.kind:type_name -> winnow.v1.PatternTerm.Kind
+	62,  // 112: winnow.v1.PatternTerm.terms:type_name -> winnow.v1.PatternTerm
+	64,  // 113: winnow.v1.MatchValue.call:type_name -> winnow.v1.WindowCall
+	15,  // 114: winnow.v1.WindowCall.args:type_name -> winnow.v1.Expr
+	65,  // 115: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
+	15,  // 116: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
+	11,  // 117: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
+	87,  // 118: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
+	87,  // 119: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
+	12,  // 120: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
+	15,  // 121: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
+	15,  // 122: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
+	15,  // 123: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
+	88,  // 124: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
+	89,  // 125: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
+	57,  // 126: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
+	90,  // 127: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
+	14,  // 128: winnow.v1.Write.columns:type_name -> winnow.v1.Field
+	91,  // 129: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
+	74,  // 130: winnow.v1.Write.run:type_name -> winnow.v1.Run
+	79,  // 131: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
+	80,  // 132: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
+	92,  // 133: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
+	35,  // 134: winnow.v1.Stats.summaries:type_name -> winnow.v1.FileSummary
+	78,  // 135: winnow.v1.Stats.strays:type_name -> winnow.v1.Stray
+	93,  // 136: winnow.v1.Stats.files_ruled_out:type_name -> winnow.v1.Stats.FilesRuledOutEntry
+	77,  // 137: winnow.v1.Stats.coded_warnings:type_name -> winnow.v1.Warning
+	76,  // 138: winnow.v1.Stats.headers:type_name -> winnow.v1.Header
+	94,  // 139: winnow.v1.Stray.files:type_name -> winnow.v1.Stray.FilesEntry
+	86,  // 140: winnow.v1.RowPattern.Variable.whole:type_name -> winnow.v1.RowPattern.Condition
+	86,  // 141: winnow.v1.RowPattern.Variable.fixed:type_name -> winnow.v1.RowPattern.Condition
+	15,  // 142: winnow.v1.RowPattern.Condition.expr:type_name -> winnow.v1.Expr
+	63,  // 143: winnow.v1.RowPattern.Condition.operands:type_name -> winnow.v1.MatchValue
+	13,  // 144: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
+	15,  // 145: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
+	27,  // 146: winnow.v1.Stray.FilesEntry.value:type_name -> winnow.v1.TimeRange
+	147, // [147:147] is the sub-list for method output_type
+	147, // [147:147] is the sub-list for method input_type
+	147, // [147:147] is the sub-list for extension type_name
+	147, // [147:147] is the sub-list for extension extendee
+	0,   // [0:147] is the sub-list for field type_name
 }
 
 func init() { file_plan_proto_init() }
@@ -7574,7 +7653,7 @@ func file_plan_proto_init() {
 		(*Literal_Bytes)(nil),
 		(*Literal_Ipc)(nil),
 	}
-	file_plan_proto_msgTypes[30].OneofWrappers = []any{
+	file_plan_proto_msgTypes[31].OneofWrappers = []any{
 		(*Node_Scan)(nil),
 		(*Node_Values)(nil),
 		(*Node_Filter)(nil),
@@ -7601,7 +7680,7 @@ func file_plan_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_plan_proto_rawDesc), len(file_plan_proto_rawDesc)),
 			NumEnums:      14,
-			NumMessages:   80,
+			NumMessages:   81,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

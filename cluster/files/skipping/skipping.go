@@ -253,7 +253,7 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 		return nil, Skipped{}, err
 	}
 	var skipped Skipped
-	out, caching := &winnowpb.Split{ScanId: split.ScanId}, &winnowpb.Caching{Analyze: s.analyze}
+	out, caching := &winnowpb.Split{ScanId: split.ScanId, Merged: split.Merged}, &winnowpb.Caching{Analyze: s.analyze}
 	for i, f := range split.Files {
 		z.recordAgain(i)
 		if z.excluded[i] {

@@ -42,6 +42,7 @@ func (q *Query) newBalance(s *stageState) balance {
 		switch m := m.(type) {
 		case *winnowpb.Write:
 			b.least = leastWriteWork
+			seesTasks = seesTasks || m.Concatenate
 		case *winnowpb.Sample, *winnowpb.Transform:
 			seesTasks = true
 		case *winnowpb.Call:

@@ -65,6 +65,7 @@ var all = []Feature{
 	{"renamed columns of ORC", 13, readsProperty(property.ORCRenames.Key)},
 	{"checks of inferred strings and footers", 13, checksGuesses},
 	{"scalars in the place of inferred structs", 13, readsInferredFields},
+	{"CONCATENATE", 13, concatenates},
 }
 
 // Needed returns the first protocol that has all features of the tasks of a plan, or 0 if they use none.
@@ -86,6 +87,11 @@ func Needed(plan *winnowpb.Plan) (protocol int) {
 
 func calls(functions ...string) func(proto.Message) bool {
 	return func(part proto.Message) bool { return slices.Contains(functions, functionOf(part)) }
+}
+
+func concatenates(part proto.Message) bool {
+	write, _ := part.(*winnowpb.Write)
+	return write.GetConcatenate()
 }
 
 func sendsDistinct(part proto.Message) bool {

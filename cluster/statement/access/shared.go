@@ -65,7 +65,7 @@ func targetsOf(st ast.Statement) (all []ast.InsertTarget) {
 		}
 	case *ast.AlterTable:
 		switch a := st.Action.(type) {
-		case *ast.DropPartitions, *ast.RenamePartition:
+		case *ast.DropPartitions, *ast.RenamePartition, *ast.Compact:
 			add(&st.Name, true)
 		case *ast.ExchangePartition:
 			add(&st.Name, false)

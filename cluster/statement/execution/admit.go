@@ -83,6 +83,11 @@ func (s *Statement) admit(ctx context.Context, p *planner.Planned) error {
 			return err
 		}
 	}
+	return s.takeSlot(ctx, p)
+}
+
+// takeSlot checks the quota and waits for an admission slot, unless the statement has one.
+func (s *Statement) takeSlot(ctx context.Context, p *planner.Planned) error {
 	if s.Tracked.Admitted() && !s.admittedEarly {
 		return nil
 	}

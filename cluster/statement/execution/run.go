@@ -14,13 +14,17 @@ import (
 	"github.com/winnowdb/winnow/cluster/node/feature"
 	"github.com/winnowdb/winnow/cluster/node/member"
 	"github.com/winnowdb/winnow/cluster/statement/tracker"
+	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/planner"
+	"github.com/winnowdb/winnow/planner/effort"
+	"github.com/winnowdb/winnow/planner/fragment"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // Query runs the SELECT query n, whose rows go to the client. p is the plan that Offload has returned, or nil.
@@ -55,6 +59,27 @@ func (s *Statement) Execute(ctx context.Context, n logical.Node, each func(arrow
 	if err != nil {
 		return err
 	}
+	return s.complete(ctx, out, each)
+}
+
+// ExecuteSplits is like Execute for a plan with one scan. It runs n as it is, with a task for each of the given splits.
+func (s *Statement) ExecuteSplits(
+	ctx context.Context, n logical.Node, given []*winnowpb.Split, each func(arrow.Record),
+) error {
+	s.continues, s.stores = true, s.executor.Set
+	plan, err := fragment.Cut(n, fragment.Config{Meter: effort.New(ctx, nil), Session: s.Session, Partitions: 1})
+	if err != nil {
+		return err
+	}
+	plan.Session = wire.SessionProto(s.Session)
+	p := &planner.Planned{Logical: n, Plan: plan}
+	if err := s.takeSlot(ctx, p); err != nil {
+		return err
+	}
+	return s.complete(ctx, s.start(ctx, p, map[uint32]*splits.Listing{given[0].ScanId: {Splits: given}}), each)
+}
+
+func (s *Statement) complete(ctx context.Context, out *Output, each func(arrow.Record)) error {
 	defer out.Close()
 	if err := s.drain(ctx, out, func(rec arrow.Record) error { each(rec); return nil }); err != nil {
 		return err

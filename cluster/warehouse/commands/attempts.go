@@ -43,7 +43,7 @@ func (s *Statement) removeLostAttempts(ctx context.Context, node *logical.Write,
 		if err != nil {
 			return err
 		}
-		if name := path.Base(o.Path); strings.HasPrefix(name, node.Name+"-") && !reported[name] {
+		if name := path.Base(o.Path); strings.Contains(name, node.Name+"-") && !reported[name] {
 			lost = append(lost, o.Path)
 		}
 	}

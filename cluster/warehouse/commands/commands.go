@@ -41,6 +41,8 @@ type Host interface {
 	PinFolders() *pinned.Folders
 	// Execute runs a plan and calls each with its batches.
 	Execute(ctx context.Context, plan logical.Node, each func(arrow.Record)) error
+	// ExecuteSplits is like Execute for a plan with one scan, which has a task for each of the splits.
+	ExecuteSplits(ctx context.Context, plan logical.Node, splits []*winnowpb.Split, each func(arrow.Record)) error
 	// BuildStatistics builds statistics from the result of query for the files of t that lack them, and returns a description of the work done.
 	BuildStatistics(
 		ctx context.Context, t *catalog.Table, a skipping.Analysis, allFiles bool, query func() (logical.Node, error),
@@ -137,6 +139,11 @@ func (s *Statement) Run(ctx context.Context, st ast.Statement) (out Outcome, err
 		err = s.truncate(ctx, st)
 	case *ast.Delete:
 		return s.delete(ctx, st)
+	case *ast.AlterTable:
+		if a, ok := st.Action.(*ast.Compact); ok && a.Kind == "" {
+			return s.concatenate(ctx, st)
+		}
+		err = s.define(ctx, st)
 	case *ast.Insert, *ast.MultiInsert:
 		err = s.insertAll(ctx, st)
 	default:

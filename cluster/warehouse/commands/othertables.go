@@ -233,7 +233,7 @@ func (t *transaction) checkReplaced(ctx context.Context) error {
 			}
 		}
 	}
-	if len(folders) == 0 {
+	if len(folders) == 0 || t.keepsRows {
 		return nil
 	}
 	readers, err := t.s.readers(ctx, catalog.Question{Depth: depth}, folders...)

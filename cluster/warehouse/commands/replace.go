@@ -116,7 +116,7 @@ func (s *Statement) ownFiles(folder string, files []catalog.File) (own []catalog
 	for _, f := range files {
 		if wrote, err := s.env.Bind.Snapshot.Files.Wrote(folder + "/" + f.Name); err != nil {
 			return nil, err
-		} else if wrote {
+		} else if wrote && !hasForeignRows(f.Name) {
 			own = append(own, f)
 		}
 	}

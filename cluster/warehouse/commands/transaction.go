@@ -56,6 +56,7 @@ type transaction struct {
 	plain       map[string]bool // folders that checkPlain has accepted
 	exports     map[string]bool // those of them that are written by path
 	succeeded   *catalog.Table  // an external table whose files all give way to those of the table that replaces it
+	keepsRows   bool            // all readers of the replaced files find their rows in the new ones
 	tables      bool            // it writes to tables
 	unrecorded  bool            // it is an export, and the warehouse is read-only
 	tried       bool            // the catalog was asked to commit

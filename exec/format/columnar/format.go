@@ -29,6 +29,8 @@ type Format struct {
 	// Open reads the footer of a file of size bytes. It and later calls fail with code BadFile for a damaged file, and
 	// with code Unsupported for a valid file that they cannot read. memory may be nil.
 	Open func(path string, src Source, size int64, memory *budget.Buffers) (File, error)
+	// Piece prepares a whole file for merging. It is nil if the files of the format cannot be merged.
+	Piece func(path string, file []byte) (Piece, error)
 	// Unreadable names the part of a table's definition that readers will refuse, or returns "". It may be nil.
 	Unreadable func(columns []Column, props map[string]string) string
 	// Output is nil if the format is read-only.

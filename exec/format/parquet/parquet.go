@@ -32,7 +32,7 @@ func Columnar() *columnar.Format {
 			Mark:        "parquet",
 		},
 		Properties: property.OfParquet, Positional: property.ParquetByPosition,
-		Open: Open,
+		Open: Open, Piece: newPiece,
 		Output: &columnar.Output{
 			Prepare:      prepareOutput,
 			Compression:  property.ParquetCompression.Key,

@@ -119,6 +119,9 @@ func (t *Table) OpenText(path string, raw io.Reader) (*textfile.Input, Cut, erro
 	return text, cut, nil
 }
 
+// HasDocuments reports whether each file is one document that encloses its records.
+func (f *Format) HasDocuments() bool { return f.unwrap != nil }
+
 // HasDirectives reports whether a file may contain, at any position, directive lines that assign fields to columns; see logfields.Directive.
 func (t *Table) HasDirectives() bool { return t.Format.reorders(t.spec.props) }
 

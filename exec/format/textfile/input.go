@@ -46,6 +46,8 @@ type Opener struct {
 type Input struct {
 	io.Reader
 	Compression  string // "" if there is none
+	Archive      bool   // the text is that of the files in a zip or tar archive
+	UTF16        bool   // it is converted
 	ByBlock      bool   // blocks are decompressed by all of Opener.Cores that are idle
 	Undivided    bool   // records are found only by reading the file from its start
 	Verbatim     bool   // the text is the bytes of the file
@@ -87,6 +89,7 @@ func (o *Opener) Open(path string, raw io.Reader, warn warning.Func) (*Input, er
 	if marked := o.markedUTF16(head); marked || o.Charset.IsUTF16() {
 		in.Head, _, _ = transform.Bytes(unicode.BOMOverride(o.utf16Decoder(head)), head[:len(head)&^1])
 		in.Undivided, in.Verbatim = marked || skipsHole, false
+		in.UTF16 = true
 		in.Reader = transform.NewReader(in.Reader, unicode.BOMOverride(o.utf16Decoder(head)))
 	}
 	return in, nil
@@ -132,6 +135,7 @@ func (o *Opener) decompress(in *Input, path string, head []byte, warn warning.Fu
 			d = openInnerGzip(o, path, d, warn)
 			head = d.Peek(HeadBytes)
 		}
+		in.Archive = isTar(head) || c.name == "tar" || c.name == "zip"
 		if isTar(head) {
 			files := newExternal("tar", path, d)
 			files.done = d.Close

@@ -1,0 +1,236 @@
+package commands
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/discover"
+	"github.com/winnowdb/winnow/catalog/tableformat"
+	"github.com/winnowdb/winnow/cluster/files/filesource"
+	"github.com/winnowdb/winnow/cluster/files/smallfiles"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/format/serde"
+	"github.com/winnowdb/winnow/exec/format/textfile"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
+)
+
+// This file chooses the files that CONCATENATE merges.
+
+// mergeTaskBytes is the input of a task. It is large, because the last file that a task writes may be small.
+const mergeTaskBytes = 1 << 30
+
+// mergedPartition is a partition, or a table without any, and its small files.
+type mergedPartition struct {
+	catalog.PartitionSpec
+	table  *catalog.Table // with the format of the partition
+	folder string
+	files  []connectors.Object
+	groups []smallfiles.Group
+}
+
+// mergeable returns the partitions of st that have files to merge.
+func (s *Statement) mergeable(
+	ctx context.Context, tx *transaction, t *catalog.Table, st *ast.AlterTable,
+) ([]*mergedPartition, error) {
+	parts, err := s.partitionsToMerge(ctx, t, st)
+	if err != nil {
+		return nil, err
+	}
+	q := catalog.Question{Depth: catalog.Attached, Partial: true}
+	for _, p := range parts {
+		q.Locations = append(q.Locations, p.folder)
+	}
+	if err := s.WillRead(ctx, q.Locations...); err != nil {
+		return nil, err
+	}
+	if err := tx.open(ctx); err != nil {
+		return nil, err
+	}
+	names := map[any]int{} // how often each file was listed
+	for _, p := range parts {
+		if err := tx.pend(ctx, t, p.folder); err != nil {
+			return nil, err
+		}
+		if err := s.listSmall(ctx, p, names); err != nil {
+			return nil, err
+		}
+	}
+	owners, err := s.Source.Owners(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	own := catalog.At(q.Locations...).Filter(new(catalog.Resolver), t.Owners()) // in case its catalog cannot be listed
+	readers := smallfiles.NewReaders(append(owners, own...), bind.Recursive(s.env.Bind, &catalog.Table{}))
+	for _, p := range parts {
+		s.leave(p, "it has several names or partitions", func(o connectors.Object) bool { return names[s.identity(o)] > 1 })
+		if err := s.group(p, readers); err != nil {
+			return nil, err
+		}
+	}
+	return slices.DeleteFunc(parts, func(p *mergedPartition) bool { return len(p.groups) == 0 }), nil
+}
+
+func (s *Statement) partitionsToMerge(
+	ctx context.Context, t *catalog.Table, st *ast.AlterTable,
+) (parts []*mergedPartition, err error) {
+	if err := checkMergeable(t, t.FullName()); err != nil {
+		return nil, diag.Place(err, st.Name.Span())
+	}
+	specs := []catalog.PartitionSpec{{Location: t.Location}}
+	switch {
+	case st.Partition != nil && !t.IsPartitioned():
+		err = diag.At(st.Partition.Span(), diag.Type, "table %s is not partitioned", t.FullName())
+	case st.Partition != nil:
+		specs, err = s.env.Partitions(ctx, t, *st.Partition)
+		if err == nil && len(specs) == 0 {
+			err = diag.At(st.Partition.Span(), diag.Unknown, "no partition of %s matches the PARTITION clause", t.FullName())
+		}
+	case t.IsPartitioned():
+		specs, err = s.env.Partitions(ctx, t)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, spec := range specs {
+		p := &mergedPartition{PartitionSpec: spec}
+		if p.table, err = spec.Defined(t); err != nil {
+			return nil, err
+		}
+		if err := checkMergeable(p.table, "partition "+t.PartitionName(spec.Values)+" of "+t.FullName()); err != nil {
+			return nil, err
+		}
+		folder, _ := connectors.Glob(spec.Location)
+		p.folder = strings.TrimSuffix(folder, "/")
+		parts = append(parts, p)
+	}
+	return parts, nil
+}
+
+// checkMergeable refuses a definition under which no files can be merged.
+func checkMergeable(t *catalog.Table, name string) error {
+	if t.Refused != nil {
+		return t.Refused
+	}
+	if why := whyNotMergeable(t); why != "" {
+		return diag.Errorf(diag.Unsupported, "cannot concatenate %s: %s", name, why).
+			WithHint("CREATE TABLE … AS SELECT copies its columns to large files")
+	}
+	return nil
+}
+
+func whyNotMergeable(t *catalog.Table) string {
+	props := t.Properties()
+	charset, _ := textfile.LookupCharset(props[property.Encoding.Key])
+	format, err := serde.Lookup(t.Format.Reader())
+	switch {
+	case t.Handler != "":
+		return "its rows are stored by the handler " + t.Handler
+	case tableformat.Of(t) != tableformat.Plain:
+		return "it is " + tableformat.Of(t).ATable()
+	case t.Bucketing.Buckets > 0:
+		return "it is bucketed"
+	case t.Format.Links():
+		return "it is a symlink table"
+	case err != nil:
+		return err.Error()
+	case format.Columnar != nil && format.Columnar.Piece == nil:
+		return "winnow cannot merge " + format.Columnar.Title + " files"
+	case format.HasDocuments():
+		return "each file of the format " + format.Name + " is one document"
+	case property.Footer.Get(props) > 0:
+		return "its files have footer lines"
+	case charset.IsUTF16():
+		return "its files are UTF-16"
+	}
+	return ""
+}
+
+// listSmall sets the files of p to those that are small and finished. It counts all listed files in names.
+func (s *Statement) listSmall(ctx context.Context, p *mergedPartition, names map[any]int) error {
+	request := filesource.Request{Table: p.table, Recursive: bind.Recursive(s.env.Bind, p.table)}
+	source := filesource.New(s.Set, nil, request, s.Warn)
+	selector, ofTable := source.Selector(p.Location), discover.Selector(p.table)
+	c, err := s.contentsOf(ctx, outputOf(p.table), p.folder, source.Recursive || selector.HasPattern())
+	if err != nil {
+		return err
+	}
+	set := s.Session.Settings
+	large := min(settings.MergeSmall.Get(set), settings.MergeTarget.Get(set))
+	age := settings.MergeAge.Get(set)
+	for _, o := range c.visible {
+		names[s.identity(o)]++
+		isRead := selector.Match(o.Path) && !ofTable.Excludes(o.Path) && o.Archive == connectors.Readable
+		isSmall := o.Size > 0 && o.Size < large
+		isOld := age == 0 || s.Session.Now.Sub(o.ModTime) >= age
+		if isRead && isSmall && isOld && s.checkClosed([]connectors.Object{o}) == nil {
+			p.files = append(p.files, o)
+		}
+	}
+	slices.SortFunc(p.files, func(a, b connectors.Object) int { return strings.Compare(a.Path, b.Path) })
+	rotating := smallfiles.Rotating(c.visible)
+	s.leave(p, "it belongs to a log that is being rotated", func(o connectors.Object) bool { return rotating[o.Path] })
+	return nil
+}
+
+// identity is equal for all names of a listed file.
+func (s *Statement) identity(o connectors.Object) any {
+	store, _ := s.Set.Store(o.Path) // it has listed o
+	if h, ok := store.(connectors.Holder); ok && h.FileID(o) != 0 {
+		return h.FileID(o)
+	}
+	return catalog.Canonical(o.Path)
+}
+
+// leave takes the files that stay out of p.
+func (s *Statement) leave(p *mergedPartition, why string, stays func(connectors.Object) bool) {
+	for _, o := range p.files {
+		if stays(o) {
+			s.warnNotMerged(p, o, why)
+		}
+	}
+	p.files = slices.DeleteFunc(p.files, stays)
+}
+
+func (s *Statement) warnNotMerged(p *mergedPartition, o connectors.Object, why string) {
+	s.Warn(warning.NotMerged.Newf("%s is not merged: %s", o.Path, why).OnTable(p.table.FullName()).InFile(o.Path))
+}
+
+// group sets the groups of p, and keeps only their files.
+func (s *Statement) group(p *mergedPartition, readers *smallfiles.Readers) error {
+	groups, nameless := smallfiles.Groups(p.files, readers, max(mergeTaskBytes, settings.MergeTarget.Get(s.Session.Settings)))
+	for _, o := range nameless {
+		s.warnNotMerged(p, o, "the pattern or layout of a table would not fit a new name")
+	}
+	p.groups, p.files = groups, nil
+	for _, g := range groups {
+		p.files = append(p.files, g.Files...)
+		for _, other := range readers.Of(g.Files[0].Path) {
+			if !other.Is(p.table) && !findsSameRecords(p.table, other.Table) {
+				return diag.Errorf(diag.Unsupported, "cannot concatenate %s: %s reads the files in %s differently, "+
+					"so its rows could change", p.table.FullName(), s.ownerName(other), p.folder).
+					WithHint("give both tables the same header lines and record format, or drop one of them")
+			}
+		}
+	}
+	return nil
+}
+
+// findsSameRecords reports whether a merge that keeps the records of t also keeps those of another table.
+func findsSameRecords(t, other *catalog.Table) bool {
+	mine, theirs := t.Properties(), other.Properties()
+	differ := func(key string) bool { return mine[key] != theirs[key] }
+	detectsHeader := func(props map[string]string) bool {
+		return slices.Contains(property.Detect.Get(props), property.DetectHeader)
+	}
+	sameHeader := property.Header.Get(mine) == property.Header.Get(theirs) && detectsHeader(mine) == detectsHeader(theirs)
+	joinsOtherLines := theirs[property.RecordStart.Key] != "" && differ(property.RecordStart.Key)
+	isMergeable := whyNotMergeable(other) == ""
+	return isMergeable && sameHeader && !joinsOtherLines && !differ(property.RecordDelimiter.Key)
+}

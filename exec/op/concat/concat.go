@@ -1,0 +1,216 @@
+// Package concat implements the operator of ALTER TABLE … CONCATENATE, which merges the files of a split.
+//
+// It fetches each file once, and appends it to the output for its kind: its codec and header, or its schema. It knows
+// little about formats. Instead, the ordinary scan reads each source and each stored output, and an output counts only
+// if it has the same rows as its sources. A file that cannot be merged stays, with a warning.
+//
+// Read New first, then text.go.
+package concat
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/format/columnar"
+	"github.com/winnowdb/winnow/exec/format/serde"
+	"github.com/winnowdb/winnow/exec/format/textfile"
+	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/exec/op/scan"
+	"github.com/winnowdb/winnow/proto/budget"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/warning"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// mostOpen limits the outputs that are written at the same time, since each has the buffers of an upload.
+const mostOpen = 16
+
+type concat struct {
+	op.Unary
+	spec   *winnowpb.Write
+	scan   *winnowpb.Node
+	split  *winnowpb.Split
+	store  connectors.Store
+	target int64
+	reader *reader
+	texts  *texts // nil for a columnar format
+
+	memory  *budget.Buffers
+	raw     []byte    // the present source
+	open    []*output // the most recently used is last
+	done    []*output
+	created int
+	started bool
+}
+
+// New returns the operator of a Write node that concatenates. It takes only the definition and the files of input.
+func New(env *op.Env, n *winnowpb.Node, input op.Operator) (op.Operator, error) {
+	schema, err := op.SchemaOf(n.Schema)
+	if err != nil {
+		return nil, err
+	}
+	splits, spec := env.Task.GetSplits(), n.Inputs[0].GetScan()
+	if spec == nil || len(splits) != 1 || splits[0].Merged == nil {
+		return nil, diag.Errorf(diag.Internal, "plan: a task that concatenates needs a scan and one split")
+	}
+	c := &concat{
+		Unary: op.Unary{Env: env, Input: input, OutSchema: schema}, spec: n.GetWrite(), scan: n.Inputs[0], split: splits[0],
+		target: settings.MergeTarget.Get(env.Task.GetSession().GetSettings()), reader: newReader(env, spec),
+	}
+	if serde.Columnar(spec.Format) == nil {
+		if c.texts, err = newTexts(c.reader.node.GetScan(), env.Slot, c.target); err != nil {
+			return nil, err
+		}
+	}
+	c.store, err = env.Set.Store(c.spec.Location)
+	return c, err
+}
+
+// Next implements op.Operator. The first call does all the work. After an error, the transaction removes the outputs.
+func (c *concat) Next(ctx context.Context) (arrow.Record, error) {
+	if c.started {
+		return nil, io.EOF
+	}
+	c.started = true
+	err := c.merge(ctx)
+	switch {
+	case errors.Is(err, io.EOF): // of a dropped connection, which must not pass for the end of the rows
+		return nil, diag.Errorf(diag.Unavailable, "%v", err)
+	case err != nil:
+		return nil, err
+	case len(c.done) == 0:
+		return nil, io.EOF
+	}
+	b := array.NewRecordBuilder(c.Env.Mem, c.OutSchema)
+	defer b.Release()
+	for _, out := range c.done {
+		for i, value := range []string{out.path, out.final, strings.Join(out.sources, "/")} {
+			b.Field(i).(*array.StringBuilder).Append(value)
+		}
+	}
+	return b.NewRecord(), nil
+}
+
+func (c *concat) merge(ctx context.Context) (err error) {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	if c.memory = budget.NewBuffers(ctx, budget.Fetching); c.memory != nil {
+		c.memory.Idle = c.Env.Slot.Without
+	}
+	defer c.memory.Release()
+	scan.Expect(ctx, c.Env.Set, nil, c.scan, &winnowpb.Split{Files: c.split.Files})
+	for i := 0; i < len(c.split.Files) && err == nil; i++ {
+		err = c.add(ctx, c.split.Files[i])
+	}
+	for len(c.open) > 0 && err == nil {
+		err = c.finish(ctx, c.open[0])
+	}
+	for _, out := range c.open {
+		err = errors.Join(err, out.abort())
+	}
+	return err
+}
+
+// add appends a file to its output, or leaves it.
+func (c *concat) add(ctx context.Context, f *winnowpb.FileRange) error {
+	defer c.Env.Counters.RangeDone(f.Size)
+	o := connectors.Object{Path: f.Path, Size: f.Size, ETag: f.Etag, ModTime: time.Unix(0, f.ModTimeUnixNanos)}
+	if err := c.fetch(ctx, o); errors.Is(err, connectors.ErrChanged) { // so it is recent, or gone
+		return nil
+	} else if err != nil {
+		return err
+	}
+	piece, rows, err := c.examine(ctx, o)
+	if why := objection(err); why != "" {
+		c.leave(o.Path, strings.TrimPrefix(why, o.Path+": "))
+		return nil
+	} else if err != nil {
+		return err
+	}
+	c.Env.Counters.Add(&winnowpb.Stats{Files: 1, BytesRead: o.Size, RowsRead: rows.count})
+	out, err := c.outputFor(ctx, piece)
+	if err != nil {
+		return err
+	}
+	out.sources = append(out.sources, path.Base(o.Path))
+	out.rows = out.rows.plus(rows)
+	more, err := out.joiner.Add(piece)
+	if err != nil || more && out.bytes < c.target {
+		return err
+	}
+	out.full = true
+	return c.finish(ctx, out)
+}
+
+func (c *concat) fetch(ctx context.Context, o connectors.Object) (err error) {
+	c.memory.Advance()
+	if err := c.memory.Need("file", o.Size); err != nil {
+		return err
+	}
+	c.raw = slices.Grow(c.raw[:0], int(o.Size))[:o.Size]
+	c.Env.Slot.Without(func() { err = columnar.ReadAt(columnar.Object(ctx, c.store, o), 0, c.raw) })
+	return err
+}
+
+// examine returns the fetched file o as a piece, and its rows.
+func (c *concat) examine(ctx context.Context, o connectors.Object) (columnar.Piece, digest, error) {
+	rows, err := c.reader.digest(ctx, storeOf(c.raw), o)
+	if err != nil {
+		return nil, rows, err
+	}
+	if c.reader.changesYears(c.finalPath(), c.Env.Machine.Now()) {
+		return nil, rows, refusal("its times have no year, and would get another one from a new file")
+	}
+	if c.texts == nil {
+		piece, err := serde.Columnar(c.scan.GetScan().Format).Piece(o.Path, c.raw)
+		return piece, rows, err
+	}
+	piece, err := c.texts.piece(o.Path, c.raw)
+	if err != nil {
+		return nil, rows, err
+	}
+	// A file that can follow itself begins and ends between records. Otherwise it would spoil a whole output.
+	store, doubled := piece.twice(o)
+	twice, err := c.reader.digest(ctx, store, doubled)
+	if err == nil && twice != rows.plus(rows) {
+		err = refusal("its first or last record would be read differently next to another file")
+	}
+	return piece, rows, err
+}
+
+func refusal(why string) error { return diag.Errorf(diag.Unsupported, "%s", why) }
+
+// objection returns the message of an error that is about the contents of one file, and else "".
+func objection(err error) string {
+	if damage, ok := errors.AsType[*textfile.DamagedError](err); ok {
+		return damage.Error()
+	}
+	kinds := []diag.Kind{diag.BadFile, diag.BadValue, diag.Type, diag.Unsupported}
+	if d, ok := errors.AsType[*diag.Error](err); ok && slices.Contains(kinds, d.Kind) {
+		return d.Msg
+	}
+	return ""
+}
+
+func (c *concat) leave(file, why string) {
+	w := warning.NotMerged.Newf("%s is not merged: %s", file, why)
+	c.Env.Counters.Warn(w.OnTable(c.scan.GetScan().Table).InFile(file))
+}
+
+// finalPath returns where the next output belongs. As in package write, its name tells the attempts of a task apart.
+func (c *concat) finalPath() string {
+	_, attempt, _ := strings.Cut(c.Env.Task.GetAttemptId(), "-")
+	folder, name := connectors.Parent(c.split.Files[0].Path), c.split.Merged
+	return fmt.Sprintf("%s/%s%s-%s-%05d%s", folder, name.Start, c.spec.Name, attempt, c.created, name.End)
+}

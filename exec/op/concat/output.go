@@ -1,0 +1,117 @@
+package concat
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"path"
+	"slices"
+
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/format/columnar"
+	"github.com/winnowdb/winnow/exec/slots"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// output is a merged file.
+type output struct {
+	kind        string
+	path, final string // where it is written, and where it belongs
+	slot        *slots.Slot
+	file        io.WriteCloser
+	joiner      columnar.Joiner
+	bytes       int64
+	full        bool
+	sources     []string // their names
+	rows        digest   // of the sources
+}
+
+// Write implements io.Writer.
+func (o *output) Write(p []byte) (n int, err error) {
+	o.slot.Without(func() { n, err = o.file.Write(p) })
+	o.bytes += int64(n)
+	return n, err
+}
+
+func (o *output) abort() (err error) {
+	if a, ok := o.file.(connectors.Aborter); ok {
+		o.slot.Without(func() { err = a.Abort() })
+	}
+	return err
+}
+
+// outputFor returns an open output for the kind of piece.
+func (c *concat) outputFor(ctx context.Context, piece columnar.Piece) (_ *output, err error) {
+	kind := piece.Kind()
+	for i, out := range c.open {
+		if out.kind == kind {
+			c.open = append(slices.Delete(c.open, i, i+1), out)
+			return out, nil
+		}
+	}
+	if len(c.open) == mostOpen {
+		if err := c.finish(ctx, c.open[0]); err != nil {
+			return nil, err
+		}
+	}
+	final := c.finalPath()
+	out := &output{kind: kind, path: final, final: final, slot: c.Env.Slot}
+	if c.spec.Staging != "" {
+		out.path = c.spec.Staging + "/" + path.Base(final)
+	}
+	out.slot.Without(func() { out.file, err = c.store.Create(ctx, out.path) })
+	if err != nil {
+		return nil, fmt.Errorf("create %s: %w", out.path, err)
+	}
+	c.created++
+	c.open = append(c.open, out)
+	out.joiner, err = piece.NewJoiner(out)
+	return out, err
+}
+
+// finish stores and verifies an output, unless it would only be a copy of one file.
+func (c *concat) finish(ctx context.Context, out *output) (err error) {
+	isOut := func(o *output) bool { return o == out }
+	first := connectors.Parent(out.final) + "/" + out.sources[0]
+	if len(out.sources) == 1 {
+		isRemainder := slices.ContainsFunc(c.done, func(o *output) bool { return o.kind == out.kind })
+		if !out.full && !isRemainder {
+			c.leave(first, "no other file has its header, line ends, codec and schema")
+		}
+		c.open = slices.DeleteFunc(c.open, isOut)
+		return out.abort()
+	}
+	if err := c.Env.Machine.Fault("write.close"); err != nil {
+		return err
+	}
+	if err := out.joiner.Close(); err != nil {
+		return fmt.Errorf("write %s: %w", out.path, err)
+	}
+	c.open = slices.DeleteFunc(c.open, isOut)
+	out.slot.Without(func() { err = out.file.Close() })
+	if err != nil {
+		return fmt.Errorf("write %s: %w", out.path, err)
+	}
+	out.file, out.joiner = nil, nil // with their buffers
+	rows, err := c.readBack(ctx, out)
+	if err != nil {
+		return err
+	}
+	if rows != out.rows {
+		c.leave(first, fmt.Sprintf("it and %d other files would have different rows as one file", len(out.sources)-1))
+		return c.Env.Set.Remove(ctx, out.path)
+	}
+	c.done = append(c.done, out)
+	return nil
+}
+
+func (c *concat) readBack(ctx context.Context, out *output) (digest, error) {
+	for o, err := range c.store.List(ctx, out.path) {
+		if err != nil {
+			return digest{}, err
+		}
+		return c.reader.digestAs(ctx, c.store, o, out.final)
+	}
+	return digest{}, diag.Errorf(diag.Conflict, "the merged file %s was removed before its commit", out.path).
+		WithHint("nothing was changed: run the statement again")
+}
