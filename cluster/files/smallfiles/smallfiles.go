@@ -103,6 +103,9 @@ func ownName(file string) string {
 		return start
 	}
 	_, rest, _ = strings.Cut(rest, "-") // the target, with its stamp
+	if dateOf(rest) == "" {             // LOAD DATA keeps the original name there
+		rest = ""
+	}
 	return catalog.FilePrefix + rest
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/discover"
@@ -168,7 +169,7 @@ func (s *Statement) listSmall(ctx context.Context, p *mergedPartition, names map
 		names[s.identity(o)]++
 		isRead := selector.Match(o.Path) && !ofTable.Excludes(o.Path) && o.Archive == connectors.Readable
 		isSmall := o.Size > 0 && o.Size < large
-		isOld := age == 0 || s.Session.Now.Sub(o.ModTime) >= age
+		isOld := age == 0 || time.Since(o.ModTime) >= age
 		if isRead && isSmall && isOld && s.checkClosed([]connectors.Object{o}) == nil {
 			p.files = append(p.files, o)
 		}
