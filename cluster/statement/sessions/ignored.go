@@ -21,6 +21,7 @@ var tolerant = settings.ListOf(
 	settings.PartitionsSeparately, settings.PathStyle, settings.QuotedIdentifiers, settings.Recursive,
 	settings.RemoveSubqueryOrder, settings.RequesterPays, settings.ResultCache, settings.RulesOff,
 	settings.StrictTimestamps, settings.CredentialsProvider, settings.DropMissing, settings.QualifiedNames,
+	settings.MergeSmall, settings.MergeTarget,
 )
 
 // Check returns the error with which a session refuses a setting or its value, or nil.
