@@ -149,7 +149,7 @@ func newOperator(env *op.Env, n *winnowpb.Node, in []op.Operator) (op.Operator, 
 		return row.NewTransform(env, n, in[0])
 	case *winnowpb.Node_Write:
 		if n.GetWrite().Concatenate {
-			return concat.New(env, n, in[0])
+			return concat.New(env, n, in[0], scan.New)
 		}
 		return write.New(env, n, in[0])
 	case *winnowpb.Node_EnforceSingleRow:

@@ -21,8 +21,9 @@ import (
 )
 
 const (
-	mostFiles    = 200_000 // in a group, whose task is one message
-	longestStart = 140     // file systems allow 255 bytes for a name
+	mostFiles     = 200_000 // in a group, whose task is one message
+	longestStart  = 140     // file systems allow 255 bytes for a name
+	longestFormat = 8       // with its dot; a longer extension is taken for an ID
 
 	// exampleMiddle has the form of what a task puts between the start and the end of a name.
 	exampleMiddle = catalog.MergedMark + "tag-w000000000000000-0-0-0-0-00000"
@@ -113,7 +114,7 @@ func ownName(file string) string {
 func extension(file string) string {
 	plain := textfile.UncompressedName(file)
 	format := path.Ext(plain)
-	if len(format) > len(".parquet") || strings.TrimRightFunc(format, unicode.IsLetter) != "." {
+	if len(format) > longestFormat || strings.TrimRightFunc(format, unicode.IsLetter) != "." {
 		format = ""
 	}
 	return format + file[len(plain):]

@@ -25,7 +25,6 @@ import (
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/exec/op"
-	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
@@ -39,7 +38,7 @@ const mostOpen = 16
 type concat struct {
 	op.Unary
 	spec   *winnowpb.Write
-	scan   *winnowpb.Node
+	scan   *winnowpb.Scan
 	split  *winnowpb.Split
 	store  connectors.Store
 	target int64
@@ -54,8 +53,11 @@ type concat struct {
 	started bool
 }
 
+// NewScan returns the operator of a Scan node.
+type NewScan func(*op.Env, *winnowpb.Node) (op.Operator, error)
+
 // New returns the operator of a Write node that concatenates. It takes only the definition and the files of input.
-func New(env *op.Env, n *winnowpb.Node, input op.Operator) (op.Operator, error) {
+func New(env *op.Env, n *winnowpb.Node, input op.Operator, newScan NewScan) (op.Operator, error) {
 	schema, err := op.SchemaOf(n.Schema)
 	if err != nil {
 		return nil, err
@@ -65,8 +67,8 @@ func New(env *op.Env, n *winnowpb.Node, input op.Operator) (op.Operator, error) 
 		return nil, diag.Errorf(diag.Internal, "plan: a task that concatenates needs a scan and one split")
 	}
 	c := &concat{
-		Unary: op.Unary{Env: env, Input: input, OutSchema: schema}, spec: n.GetWrite(), scan: n.Inputs[0], split: splits[0],
-		target: settings.MergeTarget.Get(env.Task.GetSession().GetSettings()), reader: newReader(env, spec),
+		Unary: op.Unary{Env: env, Input: input, OutSchema: schema}, spec: n.GetWrite(), scan: spec, split: splits[0],
+		target: settings.MergeTarget.Get(env.Task.GetSession().GetSettings()), reader: newReader(env, spec, newScan),
 	}
 	if serde.Columnar(spec.Format) == nil {
 		if c.texts, err = newTexts(c.reader.node.GetScan(), env.Slot, c.target); err != nil {
@@ -109,9 +111,16 @@ func (c *concat) merge(ctx context.Context) (err error) {
 		c.memory.Idle = c.Env.Slot.Without
 	}
 	defer c.memory.Release()
-	scan.Expect(ctx, c.Env.Set, nil, c.scan, &winnowpb.Split{Files: c.split.Files})
-	for i := 0; i < len(c.split.Files) && err == nil; i++ {
-		err = c.add(ctx, c.split.Files[i])
+	files := make([]connectors.Range, len(c.split.Files))
+	for i, f := range c.split.Files {
+		o := connectors.Object{Path: f.Path, Size: f.Size, ETag: f.Etag, ModTime: time.Unix(0, f.ModTimeUnixNanos)}
+		files[i] = connectors.Range{Object: o, Len: o.Size}
+	}
+	if ahead, ok := c.store.(connectors.Expecter); ok {
+		ahead.Expect(ctx, files, false)
+	}
+	for i := 0; i < len(files) && err == nil; i++ {
+		err = c.add(ctx, files[i].Object)
 	}
 	for len(c.open) > 0 && err == nil {
 		err = c.finish(ctx, c.open[0])
@@ -123,9 +132,8 @@ func (c *concat) merge(ctx context.Context) (err error) {
 }
 
 // add appends a file to its output, or leaves it.
-func (c *concat) add(ctx context.Context, f *winnowpb.FileRange) error {
-	defer c.Env.Counters.RangeDone(f.Size)
-	o := connectors.Object{Path: f.Path, Size: f.Size, ETag: f.Etag, ModTime: time.Unix(0, f.ModTimeUnixNanos)}
+func (c *concat) add(ctx context.Context, o connectors.Object) error {
+	defer c.Env.Counters.RangeDone(o.Size)
 	if err := c.fetch(ctx, o); errors.Is(err, connectors.ErrChanged) { // so it is recent, or gone
 		return nil
 	} else if err != nil {
@@ -173,7 +181,7 @@ func (c *concat) examine(ctx context.Context, o connectors.Object) (columnar.Pie
 		return nil, rows, refusal("its times have no year, and would get another one from a new file")
 	}
 	if c.texts == nil {
-		piece, err := serde.Columnar(c.scan.GetScan().Format).Piece(o.Path, c.raw)
+		piece, err := serde.Columnar(c.scan.Format).Piece(o.Path, c.raw)
 		return piece, rows, err
 	}
 	piece, err := c.texts.piece(o.Path, c.raw)
@@ -205,7 +213,7 @@ func objection(err error) string {
 
 func (c *concat) leave(file, why string) {
 	w := warning.NotMerged.Newf("%s is not merged: %s", file, why)
-	c.Env.Counters.Warn(w.OnTable(c.scan.GetScan().Table).InFile(file))
+	c.Env.Counters.Warn(w.OnTable(c.scan.Table).InFile(file))
 }
 
 // finalPath returns where the next output belongs. As in package write, its name tells the attempts of a task apart.

@@ -16,7 +16,6 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/op"
-	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/exec/text/logtime"
 	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -33,16 +32,17 @@ func (d digest) plus(e digest) digest { return digest{d.count + e.count, d.hash 
 
 // reader computes digests with the scan that queries use.
 type reader struct {
-	env  op.Env
-	node *winnowpb.Node
-	key  []byte
+	env     op.Env
+	node    *winnowpb.Node
+	newScan NewScan
+	key     []byte
 
 	// These are about the file that was read last.
 	file     logtime.File
 	yearless map[int64]int64 // from the hours of times without a year to what file makes of them
 }
 
-func newReader(env *op.Env, of *winnowpb.Scan) *reader {
+func newReader(env *op.Env, of *winnowpb.Scan, newScan NewScan) *reader {
 	spec := &winnowpb.Scan{
 		ScanId: of.ScanId + 1, Format: of.Format, Table: of.Table, DataColumns: of.DataColumns,
 		Properties: map[string]string{},
@@ -62,7 +62,7 @@ func newReader(env *op.Env, of *winnowpb.Scan) *reader {
 		spec.Columns = append(spec.Columns, &winnowpb.ScanColumn{Source: winnowpb.ScanColumn_LINE})
 		node.Schema = append(node.Schema, &winnowpb.Field{Name: "$raw", Type: "string"})
 	}
-	r := &reader{env: *env, node: node, yearless: map[int64]int64{}}
+	r := &reader{env: *env, node: node, newScan: newScan, yearless: map[int64]int64{}}
 	r.env.Cache, r.env.Slots = nil, nil
 	return r
 }
@@ -83,7 +83,7 @@ func (r *reader) digestAs(
 	env.Set = &connectors.Set{Stores: map[string]connectors.Store{connectors.Scheme(o.Path): store}}
 	env.Task = &winnowpb.Task{Session: env.Task.GetSession(), Splits: []*winnowpb.Split{split}}
 	env.Counters = op.NewCounters() // the warnings about values are for queries
-	rows, err := scan.New(&env, r.node)
+	rows, err := r.newScan(&env, r.node)
 	if err != nil {
 		return d, err
 	}
