@@ -175,7 +175,7 @@ func (t *transaction) leaving(ctx context.Context, c contents) ([]catalog.File, 
 }
 
 // seize lists the whole folder of a table, and makes the transaction conflict with all concurrent writes to it.
-func (t *transaction) seize(ctx context.Context, table *catalog.Table) (contents, error) {
+func (t *transaction) seize(ctx context.Context, table *catalog.Table) (c contents, err error) {
 	folder := tableFolder(table)
 	if err := t.join(ctx, table, folder); err != nil {
 		return contents{}, err
@@ -183,7 +183,13 @@ func (t *transaction) seize(ctx context.Context, table *catalog.Table) (contents
 	if err := t.move(ctx, table, folder); err != nil {
 		return contents{}, err
 	}
-	return t.s.pinnedContents(ctx, outputOf(table), folder, true)
+	c, listed := t.seized[folder] // a second listing could show a concurrent write, which is for the commit to report
+	if !listed {
+		c, err = t.s.pinnedContents(ctx, outputOf(table), folder, true)
+		t.seized[folder] = c
+	}
+	c.of, c.visible = outputOf(table), slices.Clone(c.visible)
+	return c, err
 }
 
 // removeTable adds the entry of the trash to the transaction. The warehouse adds the partitions of its own tables.

@@ -42,7 +42,8 @@ type transaction struct {
 	searched    bool            // for nearby
 
 	rewritten    []contents
-	readRemotely bool // another engine has read those folders
+	seized       map[string]contents // by folder
+	readRemotely bool                // another engine has read those folders
 
 	leases map[string]*lease.Lease // by resolved folder
 	swept  []string                // writes
@@ -73,6 +74,7 @@ func (s *Statement) begin() *transaction {
 	return &transaction{
 		s: s, roots: map[string]*root{}, overwritten: map[string]bool{}, exports: map[string]bool{}, plain: map[string]bool{},
 		leases: map[string]*lease.Lease{}, denied: map[string]bool{},
+		seized: map[string]contents{},
 	}
 }
 

@@ -204,15 +204,17 @@ func (t *Trash) AbandonIn(ctx context.Context, w *catalog.Write, folder string) 
 	if err != nil {
 		return err
 	}
+	var files []string
 	emptied := map[string]bool{}
 	for name, o := range there {
 		if !visibility.Wrote(w.Name, name) {
 			continue
 		}
-		if err := remover.Remove(ctx, o.Path); err != nil {
-			return err
-		}
+		files = append(files, o.Path)
 		emptied[o.Path[:strings.LastIndexByte(o.Path, '/')]] = true
+	}
+	if err := t.Set.RemoveFiles(ctx, files...); err != nil {
+		return err
 	}
 	if !t.InWarehouse(folder) { // catalog format 2 did not record it
 		if err := remover.Remove(ctx, Staging(folder, w)); err != nil {
