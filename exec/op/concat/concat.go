@@ -173,11 +173,12 @@ func (c *concat) fetch(ctx context.Context, o connectors.Object) (err error) {
 
 // examine returns the fetched file o as a piece, and its rows.
 func (c *concat) examine(ctx context.Context, o connectors.Object) (columnar.Piece, digest, error) {
-	rows, err := c.reader.digest(ctx, storeOf(c.raw), o)
+	times := yearless{}
+	rows, err := c.reader.digest(ctx, storeOf(c.raw), o, times)
 	if err != nil {
 		return nil, rows, err
 	}
-	if c.reader.changesYears(c.finalPath(), c.Env.Machine.Now()) {
+	if times.differIn(o, connectors.Object{Path: c.finalPath(), ModTime: c.Env.Machine.Now()}) {
 		return nil, rows, refusal("its times have no year, and would get another one from a new file")
 	}
 	if c.texts == nil {
@@ -190,7 +191,7 @@ func (c *concat) examine(ctx context.Context, o connectors.Object) (columnar.Pie
 	}
 	// A file that can follow itself begins and ends between records. Otherwise it would spoil a whole output.
 	store, doubled := piece.twice(o)
-	twice, err := c.reader.digest(ctx, store, doubled)
+	twice, err := c.reader.digest(ctx, store, doubled, nil)
 	if err == nil && twice != rows.plus(rows) {
 		err = refusal("its first or last record would be read differently next to another file")
 	}

@@ -7,7 +7,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -22,7 +21,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// digest stands for a multiset of rows: their values, their raw records, and the years that the file gives to times.
+// digest stands for a multiset of rows: their values and their raw records.
 type digest struct {
 	count int64
 	hash  uint64
@@ -36,10 +35,6 @@ type reader struct {
 	node    *winnowpb.Node
 	newScan NewScan
 	key     []byte
-
-	// These are about the file that was read last.
-	file     logtime.File
-	yearless map[int64]int64 // from the hours of times without a year to what file makes of them
 }
 
 func newReader(env *op.Env, of *winnowpb.Scan, newScan NewScan) *reader {
@@ -62,18 +57,14 @@ func newReader(env *op.Env, of *winnowpb.Scan, newScan NewScan) *reader {
 		spec.Columns = append(spec.Columns, &winnowpb.ScanColumn{Source: winnowpb.ScanColumn_LINE})
 		node.Schema = append(node.Schema, &winnowpb.Field{Name: "$raw", Type: "string"})
 	}
-	r := &reader{env: *env, node: node, newScan: newScan, yearless: map[int64]int64{}}
+	r := &reader{env: *env, node: node, newScan: newScan}
 	r.env.Cache, r.env.Slots = nil, nil
 	return r
 }
 
-func (r *reader) digest(ctx context.Context, store connectors.Store, o connectors.Object) (digest, error) {
-	return r.digestAs(ctx, store, o, o.Path)
-}
-
-// digestAs reads o, which is going to have the path final.
-func (r *reader) digestAs(
-	ctx context.Context, store connectors.Store, o connectors.Object, final string,
+// digest reads o. It adds the times in its rows to found, unless that is nil.
+func (r *reader) digest(
+	ctx context.Context, store connectors.Store, o connectors.Object, found yearless,
 ) (d digest, _ error) {
 	whole := &winnowpb.FileRange{
 		Path: o.Path, Size: o.Size, Length: o.Size, Etag: o.ETag, ModTimeUnixNanos: o.ModTime.UnixNano(),
@@ -87,49 +78,44 @@ func (r *reader) digestAs(
 	if err != nil {
 		return d, err
 	}
-	r.file = logtime.FileOf([]byte(final), o.ModTime.Unix())
-	clear(r.yearless)
 	err = op.Drain(ctx, rows, func(rec arrow.Record) error {
 		columns := rec.Columns()
 		for i := range int(rec.NumRows()) {
-			d = d.plus(digest{1, r.hash(columns, i)})
+			d = d.plus(digest{1, r.hash(columns, i, found)})
 		}
 		return nil
 	})
 	return d, errors.Join(err, rows.Close())
 }
 
-func (r *reader) hash(columns []arrow.Array, row int) uint64 {
+func (r *reader) hash(columns []arrow.Array, row int, found yearless) uint64 {
 	r.key = r.key[:0]
-	var dates int64
 	for _, column := range columns {
 		r.key = vec.AppendKey(r.key, column, row)
-		if texts, ok := column.(*array.String); ok && texts.IsValid(row) {
-			dates += r.date(r.key[len(r.key)-len(texts.Value(row)):]) // the key ends with the bytes of the value
+		if texts, ok := column.(*array.String); ok && found != nil && texts.IsValid(row) {
+			found.add(r.key[len(r.key)-len(texts.Value(row)):]) // the key ends with the bytes of the value
 		}
 	}
-	return xxh3.Hash(r.key) + uint64(dates)
+	return xxh3.Hash(r.key)
 }
 
-// date returns the hour of a time without a year in text, or 0. Any text counts, since other tables may read the file.
-func (r *reader) date(text []byte) int64 {
+// yearless holds the hours of times that get their year from their file. Any text counts, since other tables may read
+// the file too.
+type yearless map[int64]bool
+
+func (y yearless) add(text []byte) {
 	from, to := logtime.Find(text)
-	stamp, ok := logtime.Parse(text[from:to])
-	if !ok || !stamp.NoYear {
-		return 0
+	if stamp, ok := logtime.Parse(text[from:to]); ok && stamp.NoYear {
+		y[stamp.Sec-stamp.Sec%3600] = true
 	}
-	hour := stamp.Sec - stamp.Sec%3600
-	if _, known := r.yearless[hour]; !known {
-		r.yearless[hour], _ = r.file.Date(hour)
-	}
-	return r.yearless[hour]
 }
 
-// changesYears reports whether times of the last file would have other years in a file at path.
-func (r *reader) changesYears(path string, modified time.Time) bool {
-	file := logtime.FileOf([]byte(path), modified.Unix())
-	for hour, was := range r.yearless {
-		if is, _ := file.Date(hour); is != was {
+// differIn reports whether a time has different years in two files.
+func (y yearless) differIn(a, b connectors.Object) bool {
+	for hour := range y {
+		inA, _ := logtime.FileOf([]byte(a.Path), a.ModTime.Unix()).Date(hour)
+		inB, _ := logtime.FileOf([]byte(b.Path), b.ModTime.Unix()).Date(hour)
+		if inA != inB {
 			return true
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/winnowdb/winnow/exec/text/logtime"
+	"github.com/winnowdb/winnow/connectors"
 )
 
 func TestTimesKeepTheirYears(t *testing.T) {
@@ -14,9 +14,10 @@ func TestTimesKeepTheirYears(t *testing.T) {
 		months  int // until the merge
 		changes bool
 	}{{"/logs/a", 11, false}, {"/logs/a", 12, true}, {"/logs/2024-03-01/a", 30, false}} {
-		r := &reader{file: logtime.FileOf([]byte(c.path), written.Unix()), yearless: map[int64]int64{}}
-		r.date([]byte("Mar  1 10:00:00 host program: text"))
-		if got := r.changesYears(c.path, written.AddDate(0, c.months, 0)); got != c.changes {
+		times := yearless{}
+		times.add([]byte("Mar  1 10:00:00 host program: text"))
+		merged := connectors.Object{Path: c.path, ModTime: written.AddDate(0, c.months, 0)}
+		if got := times.differIn(connectors.Object{Path: c.path, ModTime: written}, merged); got != c.changes {
 			t.Errorf("%+v: got %t", c, got)
 		}
 	}

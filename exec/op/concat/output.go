@@ -110,7 +110,7 @@ func (c *concat) readBack(ctx context.Context, out *output) (digest, error) {
 		if err != nil {
 			return digest{}, err
 		}
-		return c.reader.digestAs(ctx, c.store, o, out.final)
+		return c.reader.digest(ctx, c.store, o, nil)
 	}
 	return digest{}, diag.Errorf(diag.Conflict, "the merged file %s was removed before its commit", out.path).
 		WithHint("nothing was changed: run the statement again")
