@@ -343,7 +343,8 @@ type Warehouse interface {
 	// HoldFolders keeps only the files of s at and below some locations. The caller then releases what Hold has returned.
 	HoldFolders(s *Snapshot, locations []string) (release func(), err error)
 	// Begin starts a Write for a statement that writes, replaces or moves files. The caller must call End. s is the snapshot that the statement uses.
-	Begin(ctx context.Context, s *Snapshot) (*Write, error)
+	// appends promises that it replaces no files; see OnlyAppends.
+	Begin(ctx context.Context, s *Snapshot, appends bool) (*Write, error)
 	// Owners returns the tables, partitions and databases whose folders are at, above or below the locations of q.
 	Owners(ctx context.Context, q Question) ([]Owner, error)
 	// Identity returns what tells the warehouse from others.

@@ -58,6 +58,8 @@ type Files struct {
 	Predecessors []string
 	// Replacers are the writes whose replaced files in a Canonical folder are all in Replaced.
 	Replacers map[WriteIn]bool
+	// Leases has the write and its Folder.Lease for the files in Replaced that have one.
+	Leases map[string]WriteIn
 }
 
 // WriteIn identifies what one write has done directly in one folder.

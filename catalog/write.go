@@ -54,6 +54,23 @@ func NewWrite(tag string, seen, random uint64) *Write {
 	return &Write{Name: tag + "-" + idMark + digits(seen, versionDigits) + digits(random, randomDigits), Seen: seen}
 }
 
+// appendBit is the first of the random bits. It is set in the ID of a write that only adds files.
+const appendBit = 1 << (5*randomDigits - 1)
+
+// WriteBits returns the random bits for NewWrite, so that OnlyAppends reports appends.
+func WriteBits(random uint64, appends bool) uint64 {
+	if appends {
+		return random | appendBit
+	}
+	return random &^ appendBit
+}
+
+// OnlyAppends reports whether the named write replaces no files. The result is arbitrary for writes up to version 0.2.0.
+func OnlyAppends(write string) bool {
+	name, _ := ParseWrite(write)
+	return name.Number&appendBit != 0
+}
+
 // WriteName is the parsed name of a write.
 type WriteName struct {
 	Tag    string

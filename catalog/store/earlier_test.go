@@ -51,7 +51,7 @@ func TestUpgradeWaitsForEarlierVersion(t *testing.T) {
 
 	next := "old"
 	s.Earlier = func() (node string) { node, next = next, ""; return node }
-	if _, err := s.Begin(t.Context(), snap); !errors.Is(err, catalog.ErrStale) {
+	if _, err := s.Begin(t.Context(), snap, false); !errors.Is(err, catalog.ErrStale) {
 		t.Errorf("a write that has waited keeps its snapshot: %v", err)
 	}
 	if err := s.Apply(t.Context(), nil); err != nil {

@@ -129,6 +129,7 @@ func (s *Store) read(tx *bbolt.Tx, now state) (*catalog.Snapshot, error) {
 	if err := errors.Join(err, more); err != nil {
 		return nil, err
 	}
+	snap.Files.Leases = map[string]catalog.WriteIn{}
 	snap.Files.Replacers = map[catalog.WriteIn]bool{}
 	for _, d := range append(old, hidden...) {
 		s.untidy = s.untidy || !d.Stays
@@ -136,6 +137,9 @@ func (s *Store) read(tx *bbolt.Tx, now state) (*catalog.Snapshot, error) {
 			for _, f := range folder.Files {
 				p := catalog.Canonical(folder.Path + "/" + f.Name)
 				snap.Files.Replaced[p] = f
+				if folder.Lease != "" {
+					snap.Files.Leases[p] = catalog.WriteIn{Write: d.Write, Folder: folder.Lease}
+				}
 				snap.Files.Replacers[catalog.WriteIn{Write: d.Write, Folder: connectors.Parent(p)}] = true
 			}
 		}

@@ -32,7 +32,7 @@ type intent struct {
 }
 
 // Begin starts a write for a statement. seen is the snapshot that the statement uses.
-func (s *Store) Begin(ctx context.Context, seen *catalog.Snapshot) (*catalog.Write, error) {
+func (s *Store) Begin(ctx context.Context, seen *catalog.Snapshot, appends bool) (*catalog.Write, error) {
 	if waited, err := s.awaitUpgrade(ctx); err != nil {
 		return nil, err
 	} else if waited { // the earlier version has not recorded its commits since seen for the check of conflicts
@@ -64,7 +64,7 @@ func (s *Store) Begin(ctx context.Context, seen *catalog.Snapshot) (*catalog.Wri
 		return nil, err
 	}
 	for {
-		w := catalog.NewWrite(tags[len(tags)-1], seen.Version, s.machine.Rand())
+		w := catalog.NewWrite(tags[len(tags)-1], seen.Version, catalog.WriteBits(s.machine.Rand(), appends))
 		ok, err := s.locks.take(lockOf(w.Name))
 		if err != nil {
 			return nil, s.unlocked(err)

@@ -97,8 +97,8 @@ func TestSecondWarehouseSeesWholeWrites(t *testing.T) {
 		second.do(fmt.Sprintf("create external table t (a int) partitioned by (p int) location '%s/t'", shared))
 		first.hold()
 		first.beforeCommit(func() {
-			if warned := second.has("t", "1 2"); !strings.Contains(warned, "has not committed") {
-				t.Errorf("the files that were left out are not reported: %q", warned)
+			if warned := second.has("t", "1 2"); strings.Contains(warned, "not committed") {
+				t.Errorf("a running write is reported: %q", warned)
 			}
 		})
 		first.do("insert overwrite table t partition (p) values (3, 1), (4, 3)")

@@ -27,7 +27,8 @@ func TestLimitNeedsNoWholeListing(t *testing.T) {
 		enginetest.SortedRows(t, conn, sql)
 	}
 	bucket.Before(func(_ http.ResponseWriter, r *http.Request) bool {
-		if from, _ := strconv.Atoi(r.URL.Query().Get("continuation-token")); from < 2000 {
+		listed, _, _ := strings.Cut(r.URL.Query().Get("continuation-token"), ":")
+		if from, _ := strconv.Atoi(listed); from < 2000 {
 			return false
 		}
 		<-r.Context().Done()

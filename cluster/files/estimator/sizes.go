@@ -48,7 +48,7 @@ func (l *Lister) sizeOf(ctx context.Context, scan *logical.Scan) *scanSize {
 		whole.Recursive = true
 		scan = &whole
 	}
-	f, err := splits.Find(ctx, l.stores, src, l.config().For(scan))
+	f, err := splits.Find(ctx, l.stores, src, l.config().For(scan).Unconfirmed())
 	if err != nil {
 		return nil
 	}

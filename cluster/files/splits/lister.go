@@ -7,6 +7,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/winnowdb/winnow/cluster/files/filesource"
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -34,6 +35,7 @@ const partitionsAhead = 128
 type lister struct {
 	src   *winnowpb.ScanSource
 	files *filesource.Source
+	view  *visibility.View // may be nil
 
 	mu    sync.Mutex
 	next  int            // the first partition that nobody has taken
@@ -44,6 +46,10 @@ type lister struct {
 // calls warn, from several goroutines, for files that look like data but are skipped.
 func list(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, cfg Config, warn warning.Func, each eachPart) error {
 	l := &lister{src: src, files: cfg.Source(set, src, warn)}
+	if cfg.Visible != nil {
+		l.view = cfg.Visible.View
+	}
+	each = l.confirming(ctx, each)
 	locations := make([]string, len(src.Partitions))
 	for i, dir := range src.Partitions {
 		locations[i] = dir.Location
@@ -64,6 +70,23 @@ func list(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, cf
 	}
 	g.Go(func() error { return l.handOver(ctx, each) })
 	return g.Wait()
+}
+
+// confirming returns a callback that confirms the listing before it passes on the last part, so that a small table can
+// restart before any of its rows is out.
+func (l *lister) confirming(ctx context.Context, each eachPart) eachPart {
+	left := len(l.src.Partitions)
+	return func(p part) error {
+		if p.last {
+			left--
+		}
+		if left == 0 {
+			if err := l.view.Confirm(ctx); err != nil {
+				return err
+			}
+		}
+		return each(p)
+	}
 }
 
 // work lists partitions until none is left.

@@ -59,6 +59,14 @@ func (c Config) For(scans ...*logical.Scan) Config {
 	return c
 }
 
+// Unconfirmed returns c for a listing that may overlap the writes of other warehouses; see visibility.View.
+func (c Config) Unconfirmed() Config {
+	if f := c.Visible; f != nil {
+		c.Visible = &visibility.Filter{Snapshot: f.Snapshot, Pending: f.Pending}
+	}
+	return c
+}
+
 // DefaultConfig is the configuration of a coordinator that is given no other configuration.
 var DefaultConfig = Config{TargetBytes: settings.SplitBytes.Get(nil), MaxFiles: 512, Listings: 16, Balanced: true}
 

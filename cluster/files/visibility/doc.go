@@ -22,4 +22,21 @@
 // The pending marker is in the table's folder (see Root). Another warehouse that reads only a subfolder, by path or as
 // a table of its own, does not see it, and can read uncommitted files. TestSecondWarehouseSeesWholeWrites and
 // TestOlderCatalog in cluster/instance guard these rules.
+//
+// # Writes during a listing
+//
+// A listing is not atomic, and another warehouse does not wait for it. So all listings of a plan share a View, with one
+// rule: a write that was seen uncommitted is skipped, and if a write that replaces files has ended since the listing
+// began, the statement restarts. Skipping an append is always right, and its name tells it apart
+// (catalog.OnlyAppends).
+//
+// The markers are read when the listing first meets another warehouse, unless it includes them, and again at its end.
+// In between, only a file that may be newer than the last look causes another. For a write that has already committed
+// at the first look, the time of its outcome tells when, or else that of its files. After a restart, and on a local
+// disk, the first look precedes the listing.
+//
+// This misses a write that no look has seen, because it has ended before the first or run between two, if it is an
+// append, or if none of its listed files has a time within the listing. It also misses a commit before the first look
+// if the clock of the store is more than remoteLag behind. Reading a file that has left still restarts the statement.
+// A query that ends before its listing, as with LIMIT, lacks the last look. TestWriteDuringListing guards the rule.
 package visibility

@@ -58,6 +58,12 @@ func (m Marks) Uncommitted() bool {
 // Aborted reports whether the write can no longer commit.
 func (m Marks) Aborted() bool { return m.Has(Void) || m.Uncommitted() && m.Has(Outcome) }
 
+// unattended reports whether the write is undecided, and has no lease by which the next writer would settle it.
+func (m Marks) unattended() bool {
+	leaseMayBeAbove := strings.Contains(path.Base(homeOf(m[Pending].Path)), "=")
+	return m.Uncommitted() && !m.Aborted() && !m.Has(Lease) && !leaseMayBeAbove
+}
+
 // ByWrite sorts the markers among objects. Temporary files are under the write "", with their paths as kinds.
 func ByWrite(objects []connectors.Object) map[string]Marks {
 	all := map[string]Marks{}

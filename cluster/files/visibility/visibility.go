@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
@@ -26,10 +27,14 @@ type Filter struct {
 	Backup bool
 	// Pending is shared by filters that must agree on which writes of other warehouses have committed. It may be nil.
 	Pending *sync.Map
+	// View detects the writes of other warehouses that overlap the listing. It is nil where that does no harm, as in
+	// an estimate, or under a lease, whose claim finds them.
+	View *View
 
-	mu      sync.Mutex
-	pending map[string]func() (map[string]bool, error) // by the folder with the markers
-	told    map[string]bool                            // warnings, by table and kind
+	unconfirmed View // in place of a nil View
+
+	mu   sync.Mutex
+	told map[string]bool // warnings, by table and kind
 }
 
 // Table looks up a table in the snapshot by its qualified name. It returns nil if there is none.
@@ -77,6 +82,13 @@ func (f *Filter) Among(
 	listed iter.Seq2[connectors.Object, error], warn warning.Func, each func([]connectors.Object) error,
 ) error {
 	l := &listing{Filter: f, set: set, table: t, folder: strings.TrimSuffix(location, "/"), warn: warn}
+	l.buriers = map[catalog.WriteIn]bool{}
+	l.watch = l.watchOf(Root(t, l.folder))
+	if f.View != nil && l.watch.local { // it costs no request there, and a whole commit takes only milliseconds
+		if _, err := l.watch.lookOnce(ctx); err != nil {
+			return err
+		}
+	}
 	for _, o := range markers {
 		l.add(o)
 	}
@@ -92,6 +104,19 @@ func (f *Filter) Among(
 		l.add(o)
 	}
 	return l.pass(ctx, each)
+}
+
+// watchOf returns the watch that the listings of root share.
+func (l *listing) watchOf(root string) *watch {
+	if l.View == nil {
+		return l.unconfirmed.watch(l.set, l.Snapshot, root, time.Now())
+	}
+	store, _ := l.set.Store(root) // the listing reports the error
+	_, isCached := store.(connectors.Pager)
+	if mayHaveBegun := isCached || l.table != nil && l.table.IsPartitioned(); mayHaveBegun {
+		return l.View.watch(l.set, l.Snapshot, root, l.View.begun)
+	}
+	return l.View.watch(l.set, l.Snapshot, root, time.Now())
 }
 
 // listError adds the location to an error from a listing. It returns a diag.Error unchanged, because that already names its path and its message must
@@ -131,11 +156,15 @@ func (l *listing) add(o connectors.Object) {
 
 // pass filters the files found since its last call, and passes the visible ones to the callback.
 func (l *listing) pass(ctx context.Context, each func([]connectors.Object) error) error {
+	l.passed = time.Now()
+	if err := l.watch.advance(l.folder, l.markers); err != nil {
+		return err
+	}
 	files, err := l.filter(ctx, l.found, l.tombstones)
 	if err != nil {
 		return err
 	}
-	l.found, l.tombstones = nil, nil
+	l.found, l.tombstones, l.markers = nil, nil, nil
 	return each(files)
 }
 
@@ -175,19 +204,23 @@ type listing struct {
 	table  *catalog.Table
 	folder string
 	warn   warning.Func
+	watch  *watch
 
 	found, tombstones []connectors.Object // since the last part was passed on
 	waitsFor          string              // the markers that can hide them have paths before this one
 	replaced          map[target]bool
 	markers           []connectors.Object
-	counted           map[string]bool // by write; each is decided once, so that its files count together
+	passed            time.Time                // when the last part was complete
+	buriers           map[catalog.WriteIn]bool // the writes with tombstones
+	counted           map[string]bool          // by write; each is decided once, so that its files count together
 }
 
 // bury notes the targets of the tombstones that are in effect.
 func (l *listing) bury(ctx context.Context, tombstones []connectors.Object) error {
 	var effective []connectors.Object
 	for _, o := range tombstones {
-		counts, err := l.counts(ctx, WriterOf(o.Path), o.Path)
+		l.buriers[writeIn(o.Path)] = true
+		counts, err := l.counts(ctx, WriterOf(o.Path), o)
 		if err != nil {
 			return err
 		}
@@ -233,7 +266,7 @@ func (l *listing) filter(ctx context.Context, files, tombstones []connectors.Obj
 				"repeated: delete it, or other programs read its rows twice", o.Path).InFile(o.Path))
 			continue
 		}
-		counts, err := l.counts(ctx, catalog.WriteOf(o.Path), o.Path)
+		counts, err := l.counts(ctx, catalog.WriteOf(o.Path), o)
 		if known := l.files(); counts && known != nil && len(known.Replaced) > 0 {
 			if was, ok := known.Replaced[catalog.Canonical(o.Path)]; ok {
 				counts, err = l.succeeds(ctx, was, o)
@@ -249,8 +282,22 @@ func (l *listing) filter(ctx context.Context, files, tombstones []connectors.Obj
 	return out, nil
 }
 
-// succeeds reports whether o is a new file at the path of a replaced one.
+// isRestored reports whether another warehouse has undone the write that has replaced the file at p, after this
+// catalog had committed it. Only then does a file outlast its tombstones, so the usual case needs no request.
+func (l *listing) isRestored(ctx context.Context, p string) (bool, error) {
+	lease, ok := l.files().Leases[catalog.Canonical(p)]
+	if !ok || l.buriers[catalog.WriteIn{Write: lease.Write, Folder: connectors.Parent(p)}] {
+		return false, nil
+	}
+	marks, err := l.watchOf(lease.Folder).lookOnce(ctx)
+	return marks[lease.Write].Aborted(), err
+}
+
+// succeeds reports whether o counts although it is at the path of a replaced file.
 func (l *listing) succeeds(ctx context.Context, was catalog.File, o connectors.Object) (bool, error) {
+	if restored, err := l.isRestored(ctx, o.Path); restored || err != nil {
+		return restored, err
+	}
 	if same, err := l.Same(ctx, l.set, was, o); same || err != nil {
 		return false, err
 	}
@@ -262,21 +309,24 @@ func (l *listing) succeeds(ctx context.Context, was catalog.File, o connectors.O
 	return !continued, err
 }
 
-// counts reports whether the files and tombstones of a write are in effect. p is the path of one of them.
-func (l *listing) counts(ctx context.Context, write, p string) (bool, error) {
+// counts reports whether the files and tombstones of a write are in effect. o is one of them.
+func (l *listing) counts(ctx context.Context, write string, o connectors.Object) (bool, error) {
 	if write == "" {
 		return true, nil
 	}
-	if counts, ok := l.counted[write]; ok {
+	counts, decided := l.counted[write]
+	if decided && !l.watch.isNew(o) {
 		return counts, nil
 	}
-	commit, err := l.files().Commit(write, p)
+	commit, err := l.files().Commit(write, o.Path)
 	if err != nil {
 		return false, err
 	}
-	counts := commit.State == catalog.Committed
-	if commit.State == catalog.Foreign || commit.State == catalog.Unknown {
-		if counts, err = l.other(ctx, write, p, commit.State == catalog.Unknown); err != nil {
+	if !decided {
+		counts = commit.State == catalog.Committed
+	}
+	if ofOther(commit) {
+		if counts, err = l.other(ctx, write, o, commit.State == catalog.Unknown); err != nil {
 			return false, err
 		}
 	}
@@ -289,29 +339,20 @@ func (l *listing) counts(ctx context.Context, write, p string) (bool, error) {
 
 // other implements listing.counts for a write that is not recorded in the catalog. The argument unknown is true if the write's name nevertheless
 // contains this catalog's tag, as happens when a newer version or a copy of the catalog made the write.
-func (l *listing) other(ctx context.Context, write, p string, unknown bool) (bool, error) {
+func (l *listing) other(ctx context.Context, write string, o connectors.Object, unknown bool) (bool, error) {
 	what := l.folder
 	if l.table != nil {
 		what = l.table.FullName()
 	}
 	if name, _ := catalog.ParseWrite(write); name.ID != "" {
-		pending, err := l.isPending(ctx, write)
-		if l.Pending != nil && err == nil {
-			first, _ := l.Pending.LoadOrStore(write, pending)
-			pending = first.(bool)
-		}
-		if pending {
-			l.tell(what+" pending", warning.UncommittedFiles.Newf(
-				"files of %s are skipped because another warehouse has not committed them yet, such as %s", what, p))
-		}
-		if pending || err != nil {
+		if skipped, err := l.skips(ctx, write, o, what); skipped || err != nil {
 			return false, err
 		}
 	}
 	if !unknown {
 		return true, nil
 	}
-	older := catalog.OlderError(fmt.Sprintf("%s contains files written by a newer state or a copy of this catalog, such as %s", what, p))
+	older := catalog.OlderError(fmt.Sprintf("%s contains files written by a newer state or a copy of this catalog, such as %s", what, o.Path))
 	if t := l.table; l.Backup || t != nil && t.Kind == catalog.Managed && t.Catalog == "" {
 		return false, older // its partitions and columns may have changed with them
 	}
@@ -332,27 +373,26 @@ func (l *listing) tell(kind string, w warning.Warning) {
 	}
 }
 
-// isPending reports whether a write has a pending marker in the listed folder or in the table's folder. The markers in the table's folder are listed
-// only once per statement.
-func (l *listing) isPending(ctx context.Context, write string) (bool, error) {
-	root := Root(l.table, l.folder)
-	store, _ := l.set.Store(root) // it has listed the folder
-	_, omitsEntries := store.(connectors.DirMaker)
-	if here := ByWrite(l.markers)[write].Uncommitted(); here || root == l.folder && !omitsEntries {
-		return here, nil
-	}
-	l.mu.Lock()
-	if l.pending == nil {
-		l.pending = map[string]func() (map[string]bool, error){}
-	}
-	if l.pending[root] == nil {
-		l.pending[root] = sync.OnceValues(func() (map[string]bool, error) { return pendingIn(ctx, l.set, root) })
-	}
-	list := l.pending[root]
-	l.mu.Unlock()
-	pending, err := list()
-	if diag.KindOf(err) == diag.Denied { // the user may read only the partition
+// skips reports whether a write of another warehouse is left out. o is one of its files in the table called what.
+func (l *listing) skips(ctx context.Context, name string, o connectors.Object, what string) (bool, error) {
+	if singleFile := o.Path == l.watch.root; singleFile {
 		return false, nil
 	}
-	return pending[write], err
+	write, err := l.watch.meet(ctx, name, o, l.passed)
+	if err != nil {
+		return false, err
+	}
+	if write.overlaps && l.View != nil { // at once, while the statement can still restart
+		return false, l.watch.changed()
+	}
+	if write.marks.unattended() {
+		l.tell(what+" pending", warning.UncommittedFiles.Newf("files of %s are skipped because another warehouse has "+
+			"not committed them, such as %s: if its job has ended, run a statement in that warehouse, or overwrite them",
+			what, o.Path))
+	}
+	if l.Pending == nil {
+		return write.skipped, nil
+	}
+	first, _ := l.Pending.LoadOrStore(name, write.skipped)
+	return first.(bool), nil
 }

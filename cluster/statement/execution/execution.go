@@ -139,6 +139,8 @@ type Statement struct {
 	spooled    *budget.Budget // of its spools; nil before the first
 	planMemory *budget.Budget // what the last plan itself takes
 
+	view *visibility.View // of the last plan, also in an earlier attempt
+
 	aborted       error // see Abort
 	restarts      int   // see MayRestart
 	delivered     bool  // the client has got a row

@@ -42,6 +42,11 @@ func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(opti
 	}
 	s.planned = true
 	if !s.isPart {
+		view, err := visibility.NewView(ctx, s.executor.Set, s.snap, s.view)
+		if err != nil {
+			return nil, err
+		}
+		s.view = view
 		s.stores = s.folders.ForQueries(listing.Once(ctx, s.executor.Set))
 		s.planMemory.Close()
 		s.planMemory = budget.FromContext(ctx).Part(0)
@@ -119,9 +124,13 @@ func (s *Statement) PlanAndAdmit(ctx context.Context, n logical.Node) (*planner.
 }
 
 // Splits returns the configuration that the statement uses to divide files into splits.
-func (s *Statement) Splits() splits.Config { return s.SplitsIn(s.snap) }
+func (s *Statement) Splits() splits.Config {
+	cfg := s.SplitsIn(s.snap)
+	cfg.Visible.View = s.view
+	return cfg
+}
 
-// SplitsIn is like Splits, but uses snap to decide which files are visible.
+// SplitsIn is like Splits, for listings outside the plan. snap decides which files are visible.
 func (s *Statement) SplitsIn(snap *catalog.Snapshot) splits.Config {
 	cfg := s.executor.Splits
 	if bytes, ok := settings.SplitBytes.Lookup(s.Session.Settings); ok {
@@ -140,7 +149,7 @@ func (s *Statement) SplitsIn(snap *catalog.Snapshot) splits.Config {
 
 // Inspect returns an doctor.Table for t, which holds everything that is needed to read the table's files.
 func (s *Statement) Inspect(t *catalog.Table) doctor.Table {
-	return doctor.Table{Table: t, Set: s.executor.Set, Source: s.Source, Splits: s.Splits(), Disk: s.cache()}
+	return doctor.Table{Table: t, Set: s.executor.Set, Source: s.Source, Splits: s.SplitsIn(s.snap), Disk: s.cache()}
 }
 
 // Estimates returns an estimate of what each scan of p would read. p must be the statement's most recent plan. Estimates lists files but does not open

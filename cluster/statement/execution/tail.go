@@ -153,6 +153,7 @@ func (t *tail) begin(ctx context.Context) (err error) {
 
 // list lists the files of each scan of the plan, which starts a new polling round.
 func (t *tail) list(ctx context.Context) error {
+	t.s.view = nil // it follows files as they come, and cannot restart
 	t.scans = nil
 	plans := optimize.Partitions(t.planned.Logical)
 	nodes, nth := wire.ScanNodes(t.planned.Plan.Stages...), map[string]int{}

@@ -60,6 +60,7 @@ type transaction struct {
 	keepsRows   bool            // all readers of the replaced files find their rows in the new ones
 	tables      bool            // it writes to tables
 	unrecorded  bool            // it is an export, and the warehouse is read-only
+	appends     bool            // it is known from the start to replace no files
 	tried       bool            // the catalog was asked to commit
 }
 
@@ -101,7 +102,7 @@ func (t *transaction) openExport(ctx context.Context, folder string) error {
 	if kind := diag.KindOf(err); kind != diag.Denied && kind != diag.Config {
 		return err
 	}
-	t.write, t.unrecorded = catalog.NewWrite(unrecordedTag, 0, rand.Uint64()), true
+	t.write, t.unrecorded = catalog.NewWrite(unrecordedTag, 0, catalog.WriteBits(rand.Uint64(), false)), true
 	return nil
 }
 
@@ -113,7 +114,7 @@ func (t *transaction) beginWrite(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	w, err := t.s.Source.Begin(ctx, snap)
+	w, err := t.s.Source.Begin(ctx, snap, t.appends)
 	if err == nil && t.unrecorded {
 		return errors.Join(diag.Errorf(diag.Conflict, "the warehouse was read-only when the statement began"), t.s.Source.End(ctx, w, false, true))
 	}

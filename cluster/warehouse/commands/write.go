@@ -42,6 +42,7 @@ func (s *Statement) insertAll(ctx context.Context, st ast.Statement) error {
 	}
 	tx := s.begin()
 	defer tx.end()
+	tx.appends = s.pins == nil
 	var plans []logical.Node
 	for _, t := range targets {
 		plans = append(plans, t.Plan)

@@ -41,7 +41,8 @@ type Store struct {
 	sample connectors.Page      // the first page of a folder with several pages; it shows how full folders are
 	of     string               // the folder of sample
 
-	levels map[string]subfolders // by parent
+	levels  map[string]subfolders // by parent
+	markers sync.Map              // []connectors.Object, by folder; see Markers
 }
 
 // tree holds all objects below a folder. It is complete once ready is closed.
@@ -239,7 +240,11 @@ func (s *Store) level(ctx context.Context, dir string) ([]connectors.Object, err
 		go listLevel() // ends with the listing, or with ctx
 	}
 	if fits || !sampled {
-		if page, err := s.first(ctx, dir, ""); err == nil && page.Last {
+		page, err := s.first(ctx, dir, "")
+		if markers := below(page.Objects, dir+connectors.WritingFolder+"/"); len(markers) > 0 {
+			s.markers.LoadOrStore(dir, slices.Clone(markers))
+		}
+		if err == nil && page.Last {
 			charge(s.ctx, page.Objects)
 			s.mu.Lock()
 			defer s.mu.Unlock()
@@ -259,6 +264,13 @@ func (s *Store) level(ctx context.Context, dir string) ([]connectors.Object, err
 	a := <-folders
 	s.noteLevel(dir, a.objects)
 	return a.objects, a.err
+}
+
+// Markers returns what ListDir has happened to see in the connectors.WritingFolder of dir. It makes no request.
+func (s *Store) Markers(dir string) []connectors.Object {
+	seen, _ := s.markers.Load(connectors.WithSlash(dir))
+	markers, _ := seen.([]connectors.Object)
+	return markers
 }
 
 // sorted returns the objects of a listing, sorted by path.

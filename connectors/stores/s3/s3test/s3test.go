@@ -16,6 +16,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 	"sync"
@@ -340,7 +341,10 @@ func (f *Server) list(w http.ResponseWriter, q url.Values, restores bool) {
 		all = append(all, entry{f.Order(key), key})
 	}
 	slices.SortFunc(all, func(a, b entry) int { return cmp.Compare(a.name, b.name) })
-	from, _ := strconv.Atoi(q.Get("continuation-token"))
+	// A token has the number of keys so far, for tests to read, and the last of them, since keys come and go.
+	_, escaped, _ := strings.Cut(q.Get("continuation-token"), ":")
+	last, _ := url.QueryUnescape(escaped)
+	from := sort.Search(len(all), func(i int) bool { return all[i].name > last })
 	size := f.PageSize
 	if n, err := strconv.Atoi(q.Get("max-keys")); err == nil {
 		size = min(size, n)
@@ -361,7 +365,8 @@ func (f *Server) list(w http.ResponseWriter, q url.Values, restores bool) {
 			url.QueryEscape(e.key), len(o.data), o.etag, o.time.Format(time.RFC3339), more)
 	}
 	if from+size < len(all) {
-		fmt.Fprintf(w, "<IsTruncated>true</IsTruncated><NextContinuationToken>%d</NextContinuationToken>", from+size)
+		fmt.Fprintf(w, "<IsTruncated>true</IsTruncated><NextContinuationToken>%d:%s</NextContinuationToken>",
+			from+size, url.QueryEscape(all[max(0, from+size-1)].name))
 	} else {
 		fmt.Fprint(w, "<IsTruncated>false</IsTruncated>")
 	}
