@@ -45,7 +45,7 @@ func (t *transaction) carry(ctx context.Context, table *catalog.Table, files map
 		}
 		to := name
 		if taken || byWinnow(name) {
-			to = path.Join(path.Dir(name), fmt.Sprintf("%s-%s%06d-%s", prefix, carriedMark, i, stem(name)))
+			to = path.Join(path.Dir(name), fmt.Sprintf("%s-%s%06d-%s", prefixFor(name, prefix), carriedMark, i, stem(name)))
 		}
 		f := written{path: cmp.Or(staging, folder) + "/" + to, final: folder + "/" + to}
 		t.add([]written{f})

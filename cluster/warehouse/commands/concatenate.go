@@ -29,6 +29,18 @@ func hasForeignRows(file string) bool {
 	return strings.HasSuffix(target, foreignMark)
 }
 
+// prefixFor adapts the prefix of a write to a copy of file. That of a merged file keeps its start and its foreignMark.
+func prefixFor(file, prefix string) string {
+	start, write, _ := catalog.SplitName(file)
+	if start != "" {
+		prefix = start + catalog.MergedMark + strings.TrimPrefix(prefix, catalog.FilePrefix)
+	}
+	if write != "" && hasForeignRows(file) {
+		prefix += foreignMark
+	}
+	return prefix
+}
+
 // mergePlan is what the partitions that one plan merges have in common.
 type mergePlan struct {
 	location string

@@ -152,7 +152,7 @@ func (t *transaction) discardTable(ctx context.Context, table *catalog.Table, da
 	if err != nil {
 		return err
 	}
-	if i := slices.IndexFunc(c.visible, func(f connectors.Object) bool { return !byWinnow(f.Path) }); i >= 0 {
+	if i := slices.IndexFunc(c.visible, isForeign); i >= 0 {
 		t.s.Warn(warning.SharedFolder.Newf("%s is not external, so files of other programs go to the trash with it, "+
 			"such as %s: UNDROP TABLE restores them", table.FullName(), c.visible[i].Path))
 	}

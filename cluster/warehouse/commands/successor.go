@@ -21,6 +21,9 @@ func byWinnow(file string) bool {
 	return write.ID != ""
 }
 
+// isForeign reports whether a file has rows of another program.
+func isForeign(f connectors.Object) bool { return !byWinnow(f.Path) || hasForeignRows(f.Path) }
+
 // unstamped matches the files that warehouses write for their managed tables.
 func unstamped() output { return output{stamps: []string{""}} }
 
@@ -49,7 +52,7 @@ func (s *Statement) earlierFiles(
 		if err != nil {
 			return nil, err
 		}
-		if own && wrote || sameName && ofRun {
+		if own && wrote && !hasForeignRows(f.Path) || sameName && ofRun {
 			earlier = append(earlier, f)
 		}
 	}
@@ -162,7 +165,7 @@ func (t *transaction) clearEarlier(ctx context.Context, table *catalog.Table, ow
 		return err
 	}
 	if returns { // the original may have written more since
-		c.visible = slices.DeleteFunc(c.visible, func(f connectors.Object) bool { return !byWinnow(f.Path) })
+		c.visible = slices.DeleteFunc(c.visible, isForeign)
 	} else if c.visible, err = s.earlierFiles(ctx, table, c.visible, dropped != nil); err != nil {
 		return err
 	}
