@@ -96,7 +96,7 @@ func (t *transaction) join(ctx context.Context, table *catalog.Table, folder str
 
 // joinTable is join for a statement that has yet to find out which partitions it changes.
 func (t *transaction) joinTable(ctx context.Context, table *catalog.Table) error {
-	if err := writable(table); err != nil {
+	if err := writable(table); err != nil || table.Handler != "" { // a spreadsheet has no folder
 		return err
 	}
 	return t.join(ctx, table, tableFolder(table))
