@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/cluster/inference/sample"
 	"github.com/winnowdb/winnow/connectors"
@@ -22,14 +21,8 @@ import (
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
-// Finding describes a problem with a table. Mend is the SQL statement that fixes it, or "" if there is none.
+// Finding describes a problem with a table. Mend is the SQL that fixes it, or "" if there is none.
 type Finding struct{ What, Mend string }
-
-// Doctor warns about a table that has at least smallFiles files with an average size below smallBytes, because reading each file costs a request.
-const (
-	smallFiles = 100
-	smallBytes = 1 << 20
-)
 
 // Doctor checks t and its files. It stops looking for parse errors after MaxFaults of them. If t has a time column, it reads all files regardless.
 func (t Table) Doctor(ctx context.Context) ([]Finding, error) {
@@ -66,8 +59,10 @@ func (t Table) Doctor(ctx context.Context) ([]Finding, error) {
 	if readable, err := d.footers(ctx, files); !readable {
 		return d.found, err
 	}
-	err = d.times(ctx, files)
-	d.sizes(files) // last, because its statement reads the table as the other statements have defined it
+	if err := d.times(ctx, files); err != nil {
+		return d.found, err
+	}
+	err = d.sizes(ctx, files) // last, because its statement reads the table as the other statements have defined it
 	return d.found, err
 }
 
@@ -147,35 +142,6 @@ func dayOf(name string) (time.Time, bool) {
 	}
 	day, err := time.Parse("2006-1-2", parts["year"]+"-"+parts["month"]+"-"+parts["day"])
 	return day, err == nil
-}
-
-// sizes reports large numbers of small files.
-func (d *doctor) sizes(files []File) {
-	sum, folders, foreign := int64(0), map[string]bool{}, false
-	for _, f := range files {
-		sum += f.Size
-		folders[connectors.Parent(f.Path)] = true
-		foreign = foreign || catalog.WriteOf(f.Path) == ""
-	}
-	average := sum / int64(len(files))
-	if len(files) < smallFiles || average >= smallBytes {
-		return
-	}
-	mend, consent := "alter table "+d.name+" concatenate", ""
-	switch shareFolders := len(files) >= 2*len(folders); {
-	case !shareFolders || !d.t.canConcatenate():
-		mend = "create table " + ast.QuoteName(d.t.Name+"_packed") + " as select * from " + d.name
-	case foreign && !d.t.OwnsFolder():
-		consent = "; to replace those of other programs, first run: set winnow.force.overwrite=true"
-	}
-	d.find(mend, "there are %d files of %d bytes on average: a few large files are faster to read%s",
-		len(files), average, consent)
-}
-
-// canConcatenate reports whether CONCATENATE merges files of the format of t.
-func (t Table) canConcatenate() bool {
-	format := serde.Columnar(t.Format.Reader())
-	return !t.Format.Links() && (format == nil || format.Output != nil)
 }
 
 // format reports where the table's delimiter, header or encoding differs from g, the definition inferred from its files.

@@ -37,7 +37,7 @@ const (
 type Table struct {
 	*catalog.Table
 	Set    *connectors.Set
-	Source catalog.Source
+	Source catalog.Warehouse
 	Splits splits.Config
 	Disk   *diskcache.Cache // has the index of the times in its files; may be nil
 }

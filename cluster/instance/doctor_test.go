@@ -86,20 +86,31 @@ func TestDoctorFormat(t *testing.T) {
 	}
 }
 
+// TestDoctorSmallFiles runs the advice as it is printed.
 func TestDoctorSmallFiles(t *testing.T) {
-	p := processIn(t, t.TempDir())
-	for table, c := range map[string]struct{ path, advice string }{
-		"together": {"k=1/%d", "set winnow.force.overwrite=true\nalter table default.together concatenate"},
-		"apart":    {"k=%d/a", "faster to read\ncreate table apart_packed"},
+	const headed = "; create external table other (a int) @ tblproperties ('skip.header.line.count'='1')"
+	for name, c := range map[string]struct{ path, definition, advice string }{
+		"together": {"k=1/%d", "partitioned by (k int) @", "concatenate"},
+		"apart":    {"k=%d/a", "partitioned by (k int) @", "t_packed"},
+		"dated":    {"app-20%02d-01-01.log", "@", "t_packed"},
+		"bucketed": {"%d", "clustered by (a) into 100 buckets @", "t_packed"},
+		"footers":  {"%d", "@ tblproperties ('skip.footer.line.count'='1')", "t_packed"},
+		"shared":   {"%d", "@" + headed, "t_packed"},
 	} {
-		dir := t.TempDir()
-		for i := range 100 {
-			enginetest.Write(t, dir, txtar.File{Name: fmt.Sprintf(c.path, i), Data: []byte("1\n")})
-		}
-		p.do("create external table " + table + " (a int) partitioned by (k int) location '" + dir + "'")
-		found, err := p.conn.Browser().Doctor(t.Context(), table)
-		if err != nil || len(found) != 1 || !strings.Contains(found[0].What+"\n"+found[0].Mend, c.advice) {
-			t.Errorf("%s: got %v, %v; want %q", table, found, err, c.advice)
-		}
+		t.Run(name, func(t *testing.T) {
+			p, dir := processIn(t, t.TempDir()), t.TempDir()
+			for i := range 100 {
+				enginetest.Write(t, dir, txtar.File{Name: fmt.Sprintf(c.path, i), Data: []byte("1\n2\n")})
+			}
+			p.do("create external table t (a int) " + strings.ReplaceAll(c.definition, "@", "location '"+dir+"'"))
+			found, err := p.conn.Browser().Doctor(t.Context(), "t")
+			if err != nil || len(found) != 1 || !strings.Contains(found[0].Mend, c.advice) {
+				t.Fatalf("got %v, %v; want %q", found, err, c.advice)
+			}
+			p.do("set winnow.merge.min.age=0;" + found[0].Mend)
+			if c.advice == "concatenate" {
+				p.has("(select count(distinct input__file__name) a from t) files", "1")
+			}
+		})
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/projection"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/values/datatype"
@@ -157,6 +158,31 @@ func (e *Env) Partitions(ctx context.Context, t *catalog.Table, specs ...ast.Par
 		conds = append(conds, c)
 	}
 	return e.matching(ctx, t, conds)
+}
+
+// Selected is like Partitions, but spec also supplies the values of injected columns, as the filter of a query does.
+func (e *Env) Selected(ctx context.Context, t *catalog.Table, spec ast.PartSpec) ([]catalog.PartitionSpec, error) {
+	injected := projection.Injected(t)
+	for _, column := range t.Partition {
+		if !slices.Contains(injected, column.Name) {
+			continue
+		}
+		at := slices.IndexFunc(spec.Items, func(item ast.PartItem) bool {
+			return strings.EqualFold(item.Key.Name, column.Name) && item.Op == ast.OpEq && item.Value != nil
+		})
+		if at < 0 {
+			return nil, diag.Errorf(diag.Denied, "the injected partition column %s needs a value", column.Name).
+				WithHint("add PARTITION (%s = …)", column.Name)
+		}
+		alone := t.Clone()
+		alone.Partition = []catalog.Column{column}
+		values, err := e.Values(alone, &ast.PartSpec{Items: spec.Items[at : at+1]})
+		if err != nil {
+			return nil, err
+		}
+		t = projection.Inject(t, column.Name, []string{values[0].Text})
+	}
+	return e.Partitions(ctx, t, spec)
 }
 
 // Where returns the partitions of t for which a condition over the partition columns is true. A nil condition matches all partitions.

@@ -1,6 +1,7 @@
 package smallfiles
 
 import (
+	"context"
 	"fmt"
 	"iter"
 	"path"
@@ -26,8 +27,19 @@ type reader struct {
 	layout   *layout.Layout
 }
 
-// NewReaders returns the Readers among owners. recursive is as in catalog.Owner.Reader.
-func NewReaders(owners []catalog.Owner, recursive bool) *Readers {
+// FindReaders returns the Readers of some folders of t. recursive is as in catalog.Owner.Reader.
+func FindReaders(
+	ctx context.Context, source catalog.Warehouse, t *catalog.Table, folders []string, recursive bool,
+) (*Readers, error) {
+	owners, err := source.Owners(ctx, catalog.Question{Locations: folders, Depth: catalog.Attached, Partial: true})
+	if err != nil {
+		return nil, err
+	}
+	own := catalog.At(folders...).Filter(new(catalog.Resolver), t.Owners()) // in case its catalog cannot be listed
+	return newReaders(append(owners, own...), recursive), nil
+}
+
+func newReaders(owners []catalog.Owner, recursive bool) *Readers {
 	all := &Readers{byFolder: map[string][]*reader{}, resolved: map[string]string{}}
 	for _, o := range owners {
 		if !o.Live() {
@@ -60,12 +72,14 @@ func (all *Readers) of(file string) iter.Seq2[*reader, string] {
 	}
 }
 
-// Of returns the tables and partitions that read a file.
-func (all *Readers) Of(file string) (owners []catalog.Owner) {
-	for r := range all.of(file) {
-		owners = append(owners, r.Owner)
+// Harmed returns another table or partition whose rows could change if t merges g, or nil.
+func (all *Readers) Harmed(t *catalog.Table, g Group) *catalog.Owner {
+	for r := range all.of(g.Files[0].Path) {
+		if !r.Is(t) && !findsSameRecords(t, r.Table) {
+			return &r.Owner
+		}
 	}
-	return owners
+	return nil
 }
 
 // meaning is equal for files that have the same readers, and the same periods in their layouts.

@@ -80,7 +80,13 @@ func (g *Group) findName(meaning func(string) string) bool {
 		}
 	}
 	inWord := func(r rune) bool { return !strings.ContainsRune("-_.", r) }
-	starts := []string{strings.TrimRightFunc(start, inWord), strings.TrimSuffix(stem, "-") + "-"}
+	starts := []string{strings.TrimRightFunc(start, inWord)}
+	whole := strings.TrimSuffix(stem, "-") + "-"
+	for i, r := range whole { // the date can need more words
+		if i >= len(starts[0]) && !inWord(r) {
+			starts = append(starts, whole[:i+1])
+		}
+	}
 	for _, end := range []string{g.End, strings.TrimLeftFunc(end, inWord)} {
 		at := slices.IndexFunc(starts, func(start string) bool {
 			merged := connectors.Parent(first) + "/" + start + exampleMiddle + end

@@ -91,6 +91,9 @@ func (s *Statement) concatenate(ctx context.Context, st *ast.AlterTable) (Outcom
 		tx.end()
 		return Outcome{Text: "no files to merge"}, s.Apply(ctx) // a scheduled run is still recorded
 	}
+	if err := s.checkMerged(ctx, parts); err != nil {
+		return Outcome{}, err
+	}
 	tx.change(catalog.Into{Table: t})
 	err = tx.commit(ctx)
 	return Outcome{Text: fmt.Sprintf("merged %d files into %d", len(sources), len(s.Files))}, err
@@ -176,7 +179,7 @@ func splitsOf(parts []*mergedPartition) (splits []*winnowpb.Split) {
 	return splits
 }
 
-// replaceMerged adds the removal of the files of p to tx. If one has changed, the statement starts again.
+// replaceMerged adds the removal of the files of p to tx.
 func (s *Statement) replaceMerged(
 	ctx context.Context, tx *transaction, t *catalog.Table, p *mergedPartition, foreign bool,
 ) error {
@@ -187,19 +190,32 @@ func (s *Statement) replaceMerged(
 	if err != nil {
 		return err
 	}
-	if err := s.checkClosed(p.files); err != nil {
-		return err
-	}
-	now, err := s.Trash.FilesBelow(ctx, p.folder)
-	if err != nil {
-		return err
-	}
-	for i, was := range p.files {
-		if !sameVersion(was, now[files[i].Name]) {
-			return changedError(was.Path)
-		}
-	}
 	isExternal := !owns(t, p.folder) || t.Catalog != ""
 	tx.overwritten[p.folder] = true
 	return tx.replace(ctx, t, catalog.Folder{Path: p.folder, Files: files, Copy: isExternal && !foreign})
+}
+
+// checkMerged makes the statement start again if one of the merged files has changed.
+func (s *Statement) checkMerged(ctx context.Context, parts []*mergedPartition) error {
+	folders := visibility.Folders{}
+	for _, p := range parts {
+		if err := s.checkClosed(p.files); err != nil {
+			return err
+		}
+		for _, o := range p.files {
+			folders.Add(o.Path)
+		}
+	}
+	now, err := folders.Files(ctx, s.Trash.Set)
+	if err != nil {
+		return err
+	}
+	for _, p := range parts {
+		for _, was := range p.files {
+			if !sameVersion(was, now[was.Path]) {
+				return changedError(was.Path)
+			}
+		}
+	}
+	return nil
 }

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -8,17 +9,13 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/discover"
-	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/cluster/files/smallfiles"
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/exec/format/serde"
-	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
-	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -44,11 +41,11 @@ func (s *Statement) mergeable(
 	if err != nil {
 		return nil, err
 	}
-	q := catalog.Question{Depth: catalog.Attached, Partial: true}
+	var folders []string
 	for _, p := range parts {
-		q.Locations = append(q.Locations, p.folder)
+		folders = append(folders, p.folder)
 	}
-	if err := s.WillRead(ctx, q.Locations...); err != nil {
+	if err := s.WillRead(ctx, folders...); err != nil {
 		return nil, err
 	}
 	if err := tx.open(ctx); err != nil {
@@ -63,12 +60,10 @@ func (s *Statement) mergeable(
 			return nil, err
 		}
 	}
-	owners, err := s.Source.Owners(ctx, q)
+	readers, err := smallfiles.FindReaders(ctx, s.Source, t, folders, bind.Recursive(s.env.Bind, &catalog.Table{}))
 	if err != nil {
 		return nil, err
 	}
-	own := catalog.At(q.Locations...).Filter(new(catalog.Resolver), t.Owners()) // in case its catalog cannot be listed
-	readers := smallfiles.NewReaders(append(owners, own...), bind.Recursive(s.env.Bind, &catalog.Table{}))
 	for _, p := range parts {
 		s.leave(p, "it has several names or partitions", func(o connectors.Object) bool { return names[s.identity(o)] > 1 })
 		if err := s.group(p, readers); err != nil {
@@ -88,13 +83,11 @@ func (s *Statement) partitionsToMerge(
 	switch {
 	case st.Partition != nil && !t.IsPartitioned():
 		err = diag.At(st.Partition.Span(), diag.Type, "table %s is not partitioned", t.FullName())
-	case st.Partition != nil:
-		specs, err = s.env.Partitions(ctx, t, *st.Partition)
-		if err == nil && len(specs) == 0 {
+	case t.IsPartitioned():
+		specs, err = s.env.Selected(ctx, t, *cmp.Or(st.Partition, &ast.PartSpec{}))
+		if err == nil && len(specs) == 0 && st.Partition != nil {
 			err = diag.At(st.Partition.Span(), diag.Unknown, "no partition of %s matches the PARTITION clause", t.FullName())
 		}
-	case t.IsPartitioned():
-		specs, err = s.env.Partitions(ctx, t)
 	}
 	if err != nil {
 		return nil, err
@@ -119,38 +112,11 @@ func checkMergeable(t *catalog.Table, name string) error {
 	if t.Refused != nil {
 		return t.Refused
 	}
-	if why := whyNotMergeable(t); why != "" {
+	if why := smallfiles.WhyNotMergeable(t); why != "" {
 		return diag.Errorf(diag.Unsupported, "cannot concatenate %s: %s", name, why).
 			WithHint("CREATE TABLE … AS SELECT copies its columns to large files")
 	}
 	return nil
-}
-
-func whyNotMergeable(t *catalog.Table) string {
-	props := t.Properties()
-	charset, _ := textfile.LookupCharset(props[property.Encoding.Key])
-	format, err := serde.Lookup(t.Format.Reader())
-	switch {
-	case t.Handler != "":
-		return "its rows are stored by the handler " + t.Handler
-	case tableformat.Of(t) != tableformat.Plain:
-		return "it is " + tableformat.Of(t).ATable()
-	case t.Bucketing.Buckets > 0:
-		return "it is bucketed"
-	case t.Format.Links():
-		return "it is a symlink table"
-	case err != nil:
-		return err.Error()
-	case format.Columnar != nil && format.Columnar.Piece == nil:
-		return "winnow cannot merge " + format.Columnar.Title + " files"
-	case format.HasDocuments():
-		return "each file of the format " + format.Name + " is one document"
-	case property.Footer.Get(props) > 0:
-		return "its files have footer lines"
-	case charset.IsUTF16():
-		return "its files are UTF-16"
-	}
-	return ""
 }
 
 // listSmall sets the files of p to those that are small and finished. It counts all listed files in names.
@@ -212,26 +178,11 @@ func (s *Statement) group(p *mergedPartition, readers *smallfiles.Readers) error
 	p.groups, p.files = groups, nil
 	for _, g := range groups {
 		p.files = append(p.files, g.Files...)
-		for _, other := range readers.Of(g.Files[0].Path) {
-			if !other.Is(p.table) && !findsSameRecords(p.table, other.Table) {
-				return diag.Errorf(diag.Unsupported, "cannot concatenate %s: %s reads the files in %s differently, "+
-					"so its rows could change", p.table.FullName(), s.ownerName(other), p.folder).
-					WithHint("give both tables the same header lines and record format, or drop one of them")
-			}
+		if other := readers.Harmed(p.table, g); other != nil {
+			return diag.Errorf(diag.Unsupported, "cannot concatenate %s: %s reads the files in %s differently, "+
+				"so its rows could change", p.table.FullName(), s.ownerName(*other), p.folder).
+				WithHint("give both tables the same header lines and record format, or drop one of them")
 		}
 	}
 	return nil
-}
-
-// findsSameRecords reports whether a merge that keeps the records of t also keeps those of another table.
-func findsSameRecords(t, other *catalog.Table) bool {
-	mine, theirs := t.Properties(), other.Properties()
-	differ := func(key string) bool { return mine[key] != theirs[key] }
-	detectsHeader := func(props map[string]string) bool {
-		return slices.Contains(property.Detect.Get(props), property.DetectHeader)
-	}
-	sameHeader := property.Header.Get(mine) == property.Header.Get(theirs) && detectsHeader(mine) == detectsHeader(theirs)
-	joinsOtherLines := theirs[property.RecordStart.Key] != "" && differ(property.RecordStart.Key)
-	isMergeable := whyNotMergeable(other) == ""
-	return isMergeable && sameHeader && !joinsOtherLines && !differ(property.RecordDelimiter.Key)
 }

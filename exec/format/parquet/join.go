@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v15/parquet/metadata"
 
 	"github.com/winnowdb/winnow/exec/format/columnar"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
 // Files are merged by copying their row groups, so that no value depends on how winnow decodes it.
@@ -20,7 +21,8 @@ const mostJoinedChunks = 50_000
 type piece struct {
 	pages []byte // all between the magic and the footer
 	meta  *metadata.FileMetaData
-	empty []byte // the footer without rows. Besides the schema, the writer and its keys decide what times mean.
+	empty []byte // the footer without rows
+	kind  []byte // Besides the schema, the writer and its keys decide what times mean.
 }
 
 // inMemory implements columnar.Source.
@@ -52,12 +54,31 @@ func newPiece(path string, file []byte) (columnar.Piece, error) {
 			}
 		}
 		f.meta.NumRows = 0
-		p.empty, err = f.meta.Serialize(context.Background())
+		if p.empty, err = f.meta.Serialize(context.Background()); err != nil {
+			return err
+		}
+		forgetRowNumbers(f.meta.KeyValueMetadata())
+		p.kind, err = f.meta.Serialize(context.Background())
 		return err
 	})
 }
 
-func (p *piece) Kind() string { return string(p.empty) }
+var rangeBound = lazyregexp.New(`"(start|stop)": ?\d+`)
+
+// forgetRowNumbers removes the range with which pandas numbers the rows of each file. It numbers those of a merged file
+// anew, since the range no longer fits.
+func forgetRowNumbers(keys metadata.KeyValueMetadata) {
+	frame := keys.FindValue("pandas")
+	if frame == nil {
+		return
+	}
+	*frame = rangeBound().ReplaceAllString(*frame, "")
+	if encodedCopy := keys.FindValue("ARROW:schema"); encodedCopy != nil {
+		*encodedCopy = ""
+	}
+}
+
+func (p *piece) Kind() string { return string(p.kind) }
 
 func (p *piece) NewJoiner(w io.Writer) (columnar.Joiner, error) {
 	meta, err := metadata.NewFileMetaData(p.empty, nil)
