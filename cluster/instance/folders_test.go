@@ -33,15 +33,30 @@ func TestLocationInWarehouseFollowsIt(t *testing.T) {
 }
 
 func TestWarningOfLeftovers(t *testing.T) {
+	const partitioned = "create table t (a int) partitioned by (k int) location '$/t';"
+	const outside = partitioned + "alter table t add partition (k = 1) location '$/x'; insert into t values (1, 1);"
 	for _, c := range []struct {
 		before, sql string
 		warns       bool
 	}{
+		{"create external table e (a int) location '$/x'; insert into e values (1); drop table e; create table t (a int)", "alter table t set location '$/x'", true},
 		{"create temporary table t (a int) location '$/x'; insert into t values (1); drop table t", "create temporary table t (a int) location '$/x'", true},
+		{outside + "alter table t drop partition (k = 1)", "alter table t add partition (k = 1) location '$/x'", true},
+		{outside + "alter table t drop partition (k = 1); alter table t add partition (k = 2)", "alter table t partition (k = 2) set location '$/x'", true},
+		{partitioned + "insert into t values (1, 1); alter table t set location '$/u'; alter table t drop partition (k = 1); alter table t set location '$/t'",
+			"insert into t values (2, 1)", true},
+		{partitioned + "insert into t values (1, 1); alter table t set location '$/u'; alter table t drop partition (k = 1); alter table t set location '$/t'",
+			"msck repair table t", true},
 		{"create table t location '$/x' as select 1 a", "create table u (a int) location '$/x'", true},
-		{"create table t location '$/x' as select 1 a", "create table if not exists u (a int) location '$/x'", true},
-		{"create table t location '$/x' as select 1 a", "create external table e (a int) location '$/x'", false},
+		{"create temporary table t (a int) partitioned by (k int); insert into t values (1, 1)", "insert into t values (2, 1)", false},
+		{outside + "create table u like t", "alter table u exchange partition (k = 1) with table t", false},
+		{outside + "select 1", "alter table t partition (k = 1) rename to partition (k = 2)", false},
+		{outside + "select 1", "insert into t values (2, 1), (3, 2)", false},
+		{outside + "alter table t drop partition (k = 1)", "create external table e (a int) location '$/x'", false},
+		{partitioned + "insert into t values (1, 1); alter table t drop partition (k = 1)", "insert into t values (2, 1)", false},
 		{"create table t location '$/x' as select 1 a; drop table t", "create table t location '$/x' as select 2 a", false},
+		{"create table t location '$/x' as select 1 a", "create table if not exists u (a int) location '$/x'", true},
+		{"create table t (a int) location '$/x'; alter table t rename to u", "create table t (a int) location '$/x'", true},
 	} {
 		onEachStore(t, func(t *testing.T, shared string) {
 			p := processIn(t, t.TempDir())

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
@@ -89,9 +90,6 @@ func rebuildNightly(t *testing.T, database, folder, script string) {
 		} else if needsNewWarehouse := strings.HasPrefix(script, "create table t"); needsNewWarehouse {
 			return
 		}
-		if night == 2 { // as 0.1.0 left it
-			p.check(p.Set.Remove(t.Context(), folder+"/.winnow-owner"))
-		}
 		n := fmt.Sprint(night)
 		p.deliver(database+"/in/"+n, n+"\n")
 		for sql := range strings.SplitSeq(strings.NewReplacer("$", database, "N", n).Replace(script), ";") {
@@ -111,6 +109,78 @@ func TestJobAppendsInItsFolder(t *testing.T) {
 		}
 		jobAt(t, shared).holds(shared+"/t", "0 1 2")
 	})
+}
+
+func TestCreateOverAnEarlierRun(t *testing.T) {
+	const (
+		ctas     = "create table t as select 1 a"
+		external = "create external table if not exists t location '$/t' as select "
+		declare  = "create table if not exists t (a int)"
+		numbered = "is stored in"
+	)
+	for _, c := range []struct{ earlier, before, create, warning, rows, folder string }{
+		{ctas, "", "create table t (a int)", numbered, "2", "1"},
+		{ctas, "", "create table if not exists t as select 0 a where false", numbered, "2", "1"},
+		{ctas, "drop table if exists t", "create table if not exists t as select 0 a", "", "0 2", "0 2"},
+		{ctas, "create table t (a int); drop table t", "create table t (a int)", "", "2", "2"},
+		{external + "1 a", "", external + "0 a", "IF NOT EXISTS", "0 2", "0 2"},
+		{"", "", "create table t as select 0 a", numbered, "0 2", "1"},
+		{"", "", declare, "now belong", "1 2", "1 2"},
+		{"", "drop table if exists t", declare, "go to the trash", "2", "2"},
+	} {
+		onEachStore(t, func(t *testing.T, shared string) {
+			p, at := jobAt(t, shared), strings.NewReplacer("$", shared).Replace
+			if c.earlier == "" {
+				p.deliver(shared+"/t/"+fileOfFirstRelease, "1\n")
+			} else {
+				jobAt(t, shared).do(at(c.earlier))
+			}
+			if c.before != "" {
+				p.do(c.before)
+			}
+			p.tells(at(c.create), c.warning)
+			p.do("insert into t values (2)")
+			p.has("t", c.rows)
+			p.holds(shared+"/t", c.folder)
+		})
+	}
+}
+
+const fileOfFirstRelease = "part-yri7zb-2-0-0-0-0-00000"
+
+func TestTruncatePartitionsOfFirstRelease(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		p, create := jobAt(t, shared), "create table if not exists t (a int) partitioned by (k int)"
+		p.deliver(shared+"/t/k=1/"+fileOfFirstRelease, "1\n")
+		p.do(create + "; truncate table t; insert into t values (2, 1)")
+		p = jobAt(t, shared)
+		p.tells(create, "")
+		p.tells("insert into t values (3, 1)", "")
+		p.holds(shared+"/t", "2 3")
+	})
+}
+
+func TestEmptyRenamedTableKeepsItsFolder(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		p := jobAt(t, shared)
+		p.do("create table t (a int); alter table t rename to u")
+		jobAt(t, shared).do("create table t as select 1 a")
+		p.has("u", "")
+		p.do("drop table u; create table t as select 2 a")
+		p.holds(shared+"/t", "2")
+	})
+}
+
+func TestVacuumRemovesExpiredNotes(t *testing.T) {
+	p := processIn(t, t.TempDir())
+	p.check(p.Coord.Trash().NoteAbsent("", "old", time.Now().AddDate(0, 0, -2)))
+	p.check(p.Coord.Trash().NoteAbsent("", "new", time.Now()))
+	p.vacuum()
+	for name, want := range map[string]bool{"old": false, "new": true} {
+		if got := p.Coord.Trash().NotedAbsent("", name, time.Now().AddDate(0, 0, -2)); got != want {
+			t.Errorf("the note %s exists: %v", name, got)
+		}
+	}
 }
 
 func TestCreateSparesWhatIsNotItsOwn(t *testing.T) {

@@ -42,6 +42,9 @@ func (t *transaction) commit(ctx context.Context) (err error) {
 	if err := t.checkCase(ctx); err != nil {
 		return err
 	}
+	if err := t.checkLeftovers(ctx); err != nil {
+		return err
+	}
 	if err := t.checkOwnership(ctx); err != nil {
 		return err
 	}

@@ -159,6 +159,7 @@ func (s *Statement) fill(ctx context.Context, tx *transaction, t *catalog.Table,
 	var changed []catalog.PartitionSpec
 	for _, to := range destinations {
 		changed = append(append(changed, to.PartitionSpec), to.Existing...)
+		tx.begun[folderOf(to.PartitionSpec)] = len(to.Existing) == 0
 	}
 	tx.outdate(t, changed...)
 	if !overwrite {

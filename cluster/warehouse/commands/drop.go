@@ -47,7 +47,15 @@ func (s *Statement) dropTable(ctx context.Context, name ast.QName, ifExists, imp
 	if err := s.drop(ctx, catalog.DropTable{At: s.Session.Now, Database: t.Database, Name: t.Name}, "", t); err != nil {
 		return err
 	}
+	if s.managedOutside(t) && s.inNumberedFolder(t) { // its earlier runs are in the default folder
+		return s.noteAbsent(t.FullName())
+	}
 	return s.Trash.RemoveTemporary(ctx, t)
+}
+
+func (s *Statement) inNumberedFolder(t *catalog.Table) bool {
+	named := catalog.NamedFolder(s.env.Bind.Snapshot.Database(t.Database).Location, t.Name)
+	return strings.TrimRight(t.Location, "0123456789") == named+"-"
 }
 
 func (s *Statement) dropDatabase(ctx context.Context, st *ast.DropDatabase) error {
@@ -100,8 +108,12 @@ func (t *transaction) dropAll(ctx context.Context, change catalog.Change, databa
 	if err := t.commit(ctx); err != nil {
 		return err
 	}
-	for _, table := range emptied { // a successor has not had those runs
-		if err := t.s.Set.Remove(ctx, tableFolder(table)+"/"+visibility.RunsFolder); diag.KindOf(err) != diag.Denied {
+	for _, table := range emptied { // a successor has not had those runs, and may have another name
+		err := t.s.Set.Remove(ctx, tableFolder(table)+"/"+visibility.RunsFolder)
+		if table.Catalog == "" {
+			err = errors.Join(err, ownership.Label(ctx, t.s.Set, tableFolder(table), ""))
+		}
+		if diag.KindOf(err) != diag.Denied {
 			t.s.warnCleanUp(err)
 		}
 	}

@@ -55,7 +55,12 @@ func (t *transaction) makeFolder(ctx context.Context, table *catalog.Table) erro
 // useDefaultFolder is useFolder for a table that can also take another folder.
 func (t *transaction) useDefaultFolder(ctx context.Context, table *catalog.Table, st *ast.CreateTable) error {
 	s, named := t.s, table.Location
-	switch keeps, err := s.keepsFolder(ctx, table); {
+	rebuilds, err := s.rebuilds(ctx, table, st)
+	if err != nil {
+		return err
+	}
+	continues := st.IfNotExists && st.As == nil
+	switch keeps, err := s.keepsFolder(ctx, table, rebuilds || continues || s.notedAbsent(table)); {
 	case err != nil:
 		return err
 	case keeps:
@@ -64,7 +69,7 @@ func (t *transaction) useDefaultFolder(ctx context.Context, table *catalog.Table
 		}
 		return t.useFolder(ctx, table, st)
 	}
-	err := t.chooseFolder(ctx, table, st.As != nil)
+	err = t.chooseFolder(ctx, table, st.As != nil)
 	if st.Location != "" && table.Location != named {
 		s.Warn(warning.SharedFolder.New(named + " is already in use, so " + table.FullName() + " starts empty in " +
 			table.Location + ": an external table can read the existing files"))
@@ -177,17 +182,28 @@ func (t *transaction) useFolder(ctx context.Context, table *catalog.Table, st *a
 		return err
 	}
 	filled := st.As != nil
-	if o, taken := managedAt(owners, table.Location); taken && filled {
+	o, taken := managedAt(owners, table.Location)
+	if taken && filled {
 		return diag.Errorf(diag.Exists, "cannot create the table: %s is the folder of %s", table.Location, s.ownerName(o)).
 			WithHint("choose another location, or omit LOCATION")
 	}
-	if err := t.clearEarlier(ctx, table, owners, filled || st.OrReplace); err != nil {
+	rebuilds, err := s.rebuilds(ctx, table, st)
+	if err != nil {
 		return err
 	}
-	if !filled {
-		return t.noteAdopted(ctx, table, st.IfNotExists)
+	if err := t.clearEarlier(ctx, table, owners, rebuilds); err != nil {
+		return err
 	}
-	if err := t.requireEmpty(ctx, table); err != nil {
+	if taken && table.OwnsFolder() {
+		t.adopts = true
+		s.Warn(warning.SharedFolder.Newf("%s is also the folder of %s: each table gets the rows of the other",
+			table.Location, s.ownerName(o)).InFile(tableFolder(table)))
+		return nil
+	}
+	if !filled {
+		return t.checkNewTable(ctx, table, st.IfNotExists)
+	}
+	if err := t.requireEmpty(ctx, table, st.IfNotExists); err != nil {
 		return err
 	}
 	return t.reserve(ctx, table)
@@ -212,7 +228,7 @@ func (t *transaction) reserve(ctx context.Context, table *catalog.Table) error {
 }
 
 // requireEmpty returns an error if a table that is created from a query would have other rows too.
-func (t *transaction) requireEmpty(ctx context.Context, table *catalog.Table) error {
+func (t *transaction) requireEmpty(ctx context.Context, table *catalog.Table, ifNotExists bool) error {
 	s, folder := t.s, tableFolder(table)
 	deep := table.IsPartitioned() || bind.Recursive(s.env.Bind, table)
 	replaced := t.replacedPaths()
@@ -231,6 +247,9 @@ func (t *transaction) requireEmpty(ctx context.Context, table *catalog.Table) er
 		} else if !earlier {
 			return diag.Errorf(diag.Exists, "%s already contains files, whose rows would appear in the new table beside those of the query", table.Location).
 				WithHint("choose an empty location, or create the table without a query and use INSERT INTO or INSERT OVERWRITE")
+		}
+		if ifNotExists && table.Catalog == "" && !s.notedAbsent(table) {
+			s.warnReplacedRuns(table, "the statement has IF NOT EXISTS")
 		}
 	}
 	return t.startAfresh(ctx, table, c)

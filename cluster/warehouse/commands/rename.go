@@ -60,7 +60,7 @@ func (s *Statement) succeedsByRename(ctx context.Context, old, next *catalog.Tab
 	if vacated := dropped || s.notedAbsent(next) || s.hasEmptiedFolder(ctx, next); !vacated {
 		return false, nil
 	}
-	if keeps, err := s.keepsFolder(ctx, next); !keeps || err != nil {
+	if keeps, err := s.keepsFolder(ctx, next, true); !keeps || err != nil {
 		return false, err
 	}
 	return s.mayEmpty(ctx, old, "")

@@ -2,12 +2,14 @@ package commands
 
 import (
 	"context"
+	"regexp"
 	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -15,10 +17,13 @@ import (
 // A managed table keeps its folder when it is created again, also by a job whose new warehouse knows nothing of the
 // earlier table. This file finds the files of that table, which are never those of another program.
 
-// byWinnow reports whether a file has the ID of a write in its name.
+// numberedWrite matches the files of 0.1.0, whose writes had numbers. A number alone could be part of Spark's UUID.
+var numberedWrite = regexp.MustCompile(`(^|/)part-[a-z0-9]{6}(-\d+){5}-\d{5}[^/]*$`)
+
+// byWinnow reports whether a file has the name that a write gave it.
 func byWinnow(file string) bool {
 	write, _ := catalog.ParseWrite(catalog.WriteOf(file))
-	return write.ID != ""
+	return write.ID != "" || write.Tag != "" && numberedWrite.MatchString(file)
 }
 
 // isForeign reports whether a file has rows of another program.
@@ -34,10 +39,11 @@ func (s *Statement) earlierFiles(
 	if len(files) == 0 {
 		return nil, nil
 	}
-	sameName, err := ownership.MayBeOf(ctx, s.Set, tableFolder(t), t.FullName())
+	label, err := s.matchLabel(ctx, t)
 	if err != nil {
 		return nil, err
 	}
+	sameName := label != ownership.OtherName
 	if sameName { // a table of another warehouse may be inside it
 		if sameName, err = s.Trash.Removable(ctx, t); err != nil {
 			return nil, err
@@ -73,6 +79,20 @@ func (s *Statement) label(ctx context.Context, t *catalog.Table) {
 	}
 }
 
+func (s *Statement) matchLabel(ctx context.Context, t *catalog.Table) (ownership.Match, error) {
+	return ownership.MatchLabel(ctx, s.Set, tableFolder(t), t.FullName())
+}
+
+// rebuilds reports whether st replaces the rows of earlier runs even without a DROP. Unless it says so, they must be
+// known to be those of t.
+func (s *Statement) rebuilds(ctx context.Context, t *catalog.Table, st *ast.CreateTable) (bool, error) {
+	if bareQuery := st.As != nil && !st.IfNotExists && !st.OrReplace; !bareQuery || !s.managedOutside(t) {
+		return st.OrReplace, nil
+	}
+	label, err := s.matchLabel(ctx, t)
+	return label == ownership.SameName, err
+}
+
 func (s *Statement) noteAbsent(name string) error {
 	return s.Trash.NoteAbsent(s.Session.User, name, s.Session.Now)
 }
@@ -103,8 +123,8 @@ func droppedAt(owners []catalog.Owner, location string) *catalog.Table {
 }
 
 // keepsFolder reports whether the default folder of the new table t is outside the warehouse, and has nothing but an
-// earlier table that t may succeed.
-func (s *Statement) keepsFolder(ctx context.Context, t *catalog.Table) (bool, error) {
+// earlier table that t may succeed. That of another warehouse counts only if expectsRuns is set.
+func (s *Statement) keepsFolder(ctx context.Context, t *catalog.Table, expectsRuns bool) (bool, error) {
 	if !s.managedOutside(t) {
 		return false, nil
 	}
@@ -119,10 +139,15 @@ func (s *Statement) keepsFolder(ctx context.Context, t *catalog.Table) (bool, er
 		}
 	} else if !catalog.Vacant(owners, new(catalog.Resolver).Folder(t.Location)) {
 		return false, nil
+	} else if label, err := s.matchLabel(ctx, t); label == ownership.OtherName || err != nil { // it was renamed
+		return false, err
 	}
 	files, err := s.filesQuietly(ctx, t)
 	if err != nil {
 		return false, err
+	}
+	if dropped == nil && !expectsRuns {
+		return len(files) == 0, nil
 	}
 	if r := s.env.Bind.Rights; s.limited() && (dropped == nil || !r.Owns(dropped)) { // the rows may be another user's
 		return len(files) == 0 && dropped == nil, nil
@@ -156,7 +181,7 @@ func (t *transaction) clearEarlier(ctx context.Context, table *catalog.Table, ow
 	}
 	returns, err := s.returnsToOriginal(ctx, table)
 	// Without files of winnow, a table that is only declared may be over a read-only archive.
-	afresh := s.managedOutside(table) && (rebuilds || s.notedAbsent(table) && s.hasWrites(ctx, table))
+	afresh := s.managedOutside(table) && (rebuilds || s.notedAbsent(table) && t.hasEarlierWrites(ctx, tableFolder(table)))
 	if clears := dropped != nil || returns || afresh; !clears || err != nil {
 		return err
 	}
@@ -183,7 +208,19 @@ func (t *transaction) clearEarlier(ctx context.Context, table *catalog.Table, ow
 		dropped.Location = table.Location // it may be spelled differently
 		return t.removeTable(ctx, dropped, old.Files, nil)
 	}
+	if ofRuns := dropped == nil && !returns && len(old.Files) > 0; ofRuns {
+		if label, err := s.matchLabel(ctx, table); err != nil {
+			return err
+		} else if label == ownership.Unlabeled {
+			s.warnReplacedRuns(table, "the folder does not say which table they were written for")
+		}
+	}
 	return t.replace(ctx, table, old)
+}
+
+func (s *Statement) warnReplacedRuns(t *catalog.Table, although string) {
+	s.Warn(warning.SharedFolder.Newf("%s replaces the files that another warehouse wrote in %s, although %s: "+
+		"they go to the trash", t.FullName(), t.Location, although))
 }
 
 // holdDropped keeps the folders of dropped tables that contain a new table from moving to the trash.
@@ -210,47 +247,4 @@ func (s *Statement) returnsToOriginal(ctx context.Context, t *catalog.Table) (bo
 		return false, err
 	}
 	return s.inTrash(ctx, t)
-}
-
-// probedFiles is one page of a listing.
-const probedFiles = 1000
-
-// hasWrites reports whether winnow wrote one of the first files in the folder of t. A table can be created in a folder
-// that cannot be listed, so errors are left to its queries.
-func (s *Statement) hasWrites(ctx context.Context, t *catalog.Table) bool {
-	store, err := s.Set.Store(t.Location)
-	if err != nil {
-		return false
-	}
-	seen := 0
-	for o, err := range store.List(ctx, tableFolder(t)+"/") {
-		seen++
-		if err != nil || seen > probedFiles {
-			break
-		}
-		if byWinnow(o.Path) {
-			return true
-		}
-	}
-	return false
-}
-
-// noteAdopted warns if a new managed table gets rows that winnow wrote before. With IF NOT EXISTS, those of its own
-// earlier runs are expected.
-func (t *transaction) noteAdopted(ctx context.Context, table *catalog.Table, ifNotExists bool) error {
-	if !table.OwnsFolder() || !t.s.hasWrites(ctx, table) {
-		return nil
-	}
-	files, err := t.s.filesQuietly(ctx, table)
-	replaced, folder := t.replacedPaths(), tableFolder(table)
-	t.adopts = slices.ContainsFunc(files, func(f connectors.Object) bool { return byWinnow(f.Path) && !replaced[f.Path] })
-	if !t.adopts || err != nil {
-		return err
-	}
-	sameName, err := ownership.MayBeOf(ctx, t.s.Set, folder, table.FullName())
-	if expected := ifNotExists && sameName && !t.s.notedAbsent(table); !expected {
-		t.s.Warn(warning.SharedFolder.New(folder + " contains files that winnow wrote for another table or partition: " +
-			"their rows now belong to this one").InFile(folder))
-	}
-	return err
 }

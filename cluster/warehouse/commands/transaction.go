@@ -35,8 +35,9 @@ type transaction struct {
 	changes []catalog.Change
 	runs    []string // the run markers that the commit creates
 
-	unpublished *catalog.Table // a table of an attached catalog that does not read the new files yet
-	adopts      bool           // a new table gets the files of an earlier one
+	unpublished *catalog.Table  // a table of an attached catalog that does not read the new files yet
+	begun       map[string]bool // folders of partitions that get their first rows
+	adopts      bool            // a new table gets the files of another one
 	outdated    []catalog.DropStatistics
 	nearby      []catalog.Owner // see warnBorrowers
 	searched    bool            // for nearby
@@ -75,7 +76,7 @@ func (s *Statement) begin() *transaction {
 	return &transaction{
 		s: s, roots: map[string]*root{}, overwritten: map[string]bool{}, exports: map[string]bool{}, plain: map[string]bool{},
 		leases: map[string]*lease.Lease{}, denied: map[string]bool{},
-		seized: map[string]contents{},
+		seized: map[string]contents{}, begun: map[string]bool{},
 	}
 }
 

@@ -22,6 +22,10 @@ func (s *Statement) undrop(ctx context.Context, st *ast.UndropTable) error {
 	}
 	full := strings.ToLower(db) + "." + strings.ToLower(st.Name.Name())
 	last, err := s.lastDropped(ctx, st, full)
+	if err == nil && last.Dropped != nil && last.Waits() { // the markers of a killed DROP keep its files in place
+		s.warnCleanUp(s.Source.Tidy(ctx, s.Trash))
+		last, err = s.lastDropped(ctx, st, full)
+	}
 	if err != nil {
 		return err
 	}

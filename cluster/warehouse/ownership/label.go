@@ -35,11 +35,11 @@ func labels(ctx context.Context, set *connectors.Set, folder string) (names []st
 	return names, err
 }
 
-// Label records the name of the table in a folder.
+// Label records the name of the table in a folder, or that it has none if table is "".
 func Label(ctx context.Context, set *connectors.Set, folder, table string) error {
 	old, err := labels(ctx, set, folder)
 	label, within := labelOf(table), folder+"/"+Folder+"/"
-	if err == nil && !slices.Contains(old, label) {
+	if err == nil && table != "" && !slices.Contains(old, label) {
 		err = visibility.PutEntry(ctx, set, within+label)
 	}
 	for _, name := range old {
@@ -50,8 +50,24 @@ func Label(ctx context.Context, set *connectors.Set, folder, table string) error
 	return err
 }
 
-// MayBeOf reports whether a folder has the label of the table, or none, as earlier versions left it.
-func MayBeOf(ctx context.Context, set *connectors.Set, folder, table string) (bool, error) {
+// Match is how the label of a folder relates to the name of a table.
+type Match int
+
+// Earlier versions left all folders Unlabeled.
+const (
+	Unlabeled Match = iota
+	SameName
+	OtherName
+)
+
+// MatchLabel compares the label of a folder with the name of a table.
+func MatchLabel(ctx context.Context, set *connectors.Set, folder, table string) (Match, error) {
 	names, err := labels(ctx, set, folder)
-	return len(names) == 0 || slices.Contains(names, labelOf(table)), err
+	switch {
+	case len(names) == 0:
+		return Unlabeled, err
+	case slices.Contains(names, labelOf(table)):
+		return SameName, err
+	}
+	return OtherName, err
 }

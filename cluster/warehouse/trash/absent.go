@@ -17,9 +17,11 @@ import (
 // absentFor is how long a note counts. A later CREATE is no part of the same job.
 const absentFor = 24 * time.Hour
 
+const absentPrefix = ".absent-"
+
 func (t *Trash) absentPath(user, name string) string {
 	sum := sha256.Sum256([]byte(user + "\x00" + strings.ToLower(name)))
-	return fmt.Sprintf("%s/.absent-%x", t.root(), sum[:8])
+	return fmt.Sprintf("%s/%s%x", t.root(), absentPrefix, sum[:8])
 }
 
 // NoteAbsent notes that a user has dropped a table or database which the catalog does not have.
@@ -39,6 +41,18 @@ func (t *Trash) NoteAbsent(user, name string, now time.Time) error {
 func (t *Trash) NotedAbsent(user, name string, now time.Time) bool {
 	info, err := os.Stat(t.absentPath(user, name))
 	return err == nil && now.Sub(info.ModTime()) < absentFor
+}
+
+// forgetExpired removes the notes that no CREATE has used.
+func (t *Trash) forgetExpired(now time.Time) error {
+	notes, err := fs.Glob(os.DirFS(t.root()), absentPrefix+"*")
+	for _, name := range notes {
+		note := t.root() + "/" + name
+		if info, gone := os.Stat(note); gone == nil && now.Sub(info.ModTime()) >= absentFor {
+			err = errors.Join(err, os.RemoveAll(note))
+		}
+	}
+	return err
 }
 
 // ForgetAbsent removes the note of NoteAbsent, if there is one.

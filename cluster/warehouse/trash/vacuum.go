@@ -43,7 +43,7 @@ func (t *Trash) List(ctx context.Context) ([]Entry, error) {
 	} else if snap.Files != nil && snap.Files.Older { // the trash may have the only copy of rows that it expects in tables
 		return nil, catalog.OlderError("nothing was deleted, because the catalog is older than the files of the warehouse")
 	}
-	errs := []error{t.tidyAll(ctx)}
+	errs := []error{t.tidyAll(ctx), t.forgetExpired(time.Now())}
 	all, err := t.Source.Discarded(ctx)
 	if err != nil {
 		return nil, err
