@@ -47,7 +47,6 @@ func TestWarningOfLeftovers(t *testing.T) {
 			"insert into t values (2, 1)", true},
 		{partitioned + "insert into t values (1, 1); alter table t set location '$/u'; alter table t drop partition (k = 1); alter table t set location '$/t'",
 			"msck repair table t", true},
-		{"create table t location '$/x' as select 1 a", "create table u (a int) location '$/x'", true},
 		{"create temporary table t (a int) partitioned by (k int); insert into t values (1, 1)", "insert into t values (2, 1)", false},
 		{outside + "create table u like t", "alter table u exchange partition (k = 1) with table t", false},
 		{outside + "select 1", "alter table t partition (k = 1) rename to partition (k = 2)", false},
@@ -55,8 +54,6 @@ func TestWarningOfLeftovers(t *testing.T) {
 		{outside + "alter table t drop partition (k = 1)", "create external table e (a int) location '$/x'", false},
 		{partitioned + "insert into t values (1, 1); alter table t drop partition (k = 1)", "insert into t values (2, 1)", false},
 		{"create table t location '$/x' as select 1 a; drop table t", "create table t location '$/x' as select 2 a", false},
-		{"create table t location '$/x' as select 1 a", "create table if not exists u (a int) location '$/x'", true},
-		{"create table t (a int) location '$/x'; alter table t rename to u", "create table t (a int) location '$/x'", true},
 	} {
 		onEachStore(t, func(t *testing.T, shared string) {
 			p := processIn(t, t.TempDir())
@@ -77,6 +74,16 @@ func TestRecreatedTableUnderAnExternalOne(t *testing.T) {
 			p.has("m", row)
 			p.has("e", row)
 		}
+	})
+}
+
+func TestWarningOfTwoTablesInOneFolder(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		p, create := jobAt(t, shared), "create table if not exists t (a int) location '"+shared+"/x'"
+		p.do(create + "; alter table t rename to u")
+		p.tells(create, "also the folder of table d.u")
+		p.do("insert into u values (1)")
+		jobAt(t, shared).tells(create, "now belong")
 	})
 }
 

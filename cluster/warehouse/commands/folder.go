@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
@@ -171,7 +172,8 @@ func (t *transaction) free(ctx context.Context, table *catalog.Table) (bool, err
 			return false, err
 		}
 	}
-	return true, nil
+	label, err := s.matchLabel(ctx, table) // another warehouse may have renamed an empty table
+	return label != ownership.OtherName, err
 }
 
 // useFolder prepares the folder of a table whose location is fixed.
