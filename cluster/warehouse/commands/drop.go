@@ -108,9 +108,10 @@ func (t *transaction) dropAll(ctx context.Context, change catalog.Change, databa
 	if err := t.commit(ctx); err != nil {
 		return err
 	}
-	for _, table := range emptied { // a successor has not had those runs, and may have another name
+	for _, table := range emptied { // a successor has not had those runs
 		err := t.s.Set.Remove(ctx, tableFolder(table)+"/"+visibility.RunsFolder)
-		if table.Catalog == "" {
+		namedOtherwise := table.Catalog == "" && !strings.HasSuffix(tableFolder(table), "/"+table.Name)
+		if namedOtherwise { // the table of that name can have the folder again
 			err = errors.Join(err, ownership.Label(ctx, t.s.Set, tableFolder(table), ""))
 		}
 		if diag.KindOf(err) != diag.Denied {
