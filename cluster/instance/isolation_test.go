@@ -1,7 +1,10 @@
 package instance_test
 
 import (
+	"context"
+	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -13,6 +16,8 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/stores/local"
 	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -236,6 +241,120 @@ func TestOverwriteSweepsAKilledRunWithoutALease(t *testing.T) {
 		}
 		next.tells("insert overwrite table t values (3, 1)", "")
 		if got := next.lines(shared + "/t"); got != "3" {
+			t.Errorf("the folder has %q", got)
+		}
+	})
+}
+
+// TestUndoneCommitHidesNothing interrupts an overwrite between the commit of its catalog and its outcome.
+func TestUndoneCommitHidesNothing(t *testing.T) {
+	for _, repeats := range []bool{false, true} {
+		bucket := enginetest.StartBucket(t)
+		first, next := jobWith(t, "s3://b/t"), jobWith(t, "s3://b/t")
+		next.outlasts(first)
+		first.do("insert into t values (1, 1)")
+		release := first.hold()
+		var restored atomic.Bool
+		bucket.Before(func(w http.ResponseWriter, r *http.Request) bool {
+			refused := !restored.Load() && strings.HasSuffix(r.URL.Path, string(visibility.Outcome))
+			if refused {
+				s3test.Fail(w, http.StatusForbidden, "AccessDenied")
+			}
+			return refused
+		})
+		first.fails("insert overwrite table t values (2, 1)", "could not be recorded")
+		restored.Store(true)
+		next.do("insert into t values (3, 1)")
+		want := "1 3"
+		if repeats {
+			first.do("insert overwrite table t values (2, 1)")
+			want = "2"
+		}
+		first.has("t", want)
+		next.has("t", want)
+		release()
+	}
+}
+
+// TestStraysAreSwept gives a write the markers of a killed one that the lease of its successor does not meet.
+func TestStraysAreSwept(t *testing.T) {
+	const overwrite = "insert overwrite table t partition (p = 1) values (3)"
+	for _, c := range []struct {
+		kind, home string
+		markers    []visibility.Kind
+		next       string
+	}{
+		{"external", "/p=1", []visibility.Kind{visibility.Lease, visibility.Pending}, overwrite},
+		{"external", "/p=1", []visibility.Kind{visibility.Pending}, overwrite},
+		{"", "", []visibility.Kind{visibility.Pending}, overwrite},
+		{"", "", []visibility.Kind{visibility.Void}, overwrite},
+		{"external", "", []visibility.Kind{visibility.Void}, "insert into t values (3, 1)"},
+	} {
+		onEachStore(t, func(t *testing.T, shared string) {
+			folder := shared + "/t"
+			create := "create " + c.kind + " table t (a int) partitioned by (p int) location '" + folder + "';"
+			killed, next := processIn(t, t.TempDir()), processIn(t, t.TempDir())
+			next.outlasts(killed)
+			killed.do(create + "insert into t values (1, 1)")
+			write := catalog.WriteOf(killed.paths(folder + "/p=1")[0])
+			for _, kind := range c.markers {
+				mark := func(ctx context.Context, set *connectors.Set, p string) error { return visibility.Mark(ctx, set, p) }
+				if kind == visibility.Void {
+					mark = visibility.PutEntry
+				}
+				if err := mark(t.Context(), killed.Set, kind.Path(folder+c.home, write)); err != nil {
+					t.Fatal(err)
+				}
+			}
+			next.do(create + c.next)
+			if c.next != overwrite {
+				next.vacuum()
+			}
+			if warned, got := next.has("t", "3"), next.lines(folder); got != "3" || warned != "" {
+				t.Errorf("%v: the folder has %q; %s", c, got, warned)
+			}
+		})
+	}
+}
+
+// fullDisk is a store that has room only for empty files.
+type fullDisk struct{ *local.Store }
+
+func (d fullDisk) Create(ctx context.Context, path string) (io.WriteCloser, error) {
+	w, err := d.Store.Create(ctx, path)
+	return fullFile{w}, err
+}
+
+type fullFile struct{ io.WriteCloser }
+
+func (f fullFile) Write([]byte) (int, error) {
+	return 0, errors.Join(diag.Errorf(diag.Limit, "no space left"), f.WriteCloser.(connectors.Aborter).Abort())
+}
+
+func TestDeleteOnAFullDisk(t *testing.T) {
+	p := jobWith(t, t.TempDir()+"/t")
+	p.do("insert into t values (1, 1), (2, 2)")
+	p.Set.Stores[""] = fullDisk{local.New(p.Machine)}
+	p.do("delete from t where p = 1")
+	p.has("t", "2")
+}
+
+func TestCopiesDoTheSameRunAtOnce(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		slow := jobWith(t, shared+"/t")
+		slow.do("create scheduled query q cron '0 0 * * *' disabled as insert into t values (1, 1)")
+		quick := slow.copied()
+		run := func(p process) {
+			day := time.Date(2024, 3, 1, 0, 0, 0, 0, time.UTC)
+			_, notQueued := p.Reports.Backfill(t.Context(), "q", day, day, false)
+			_, _, err := p.Reports.RunDue(t.Context())
+			if err := errors.Join(notQueued, err); err != nil {
+				t.Error(err)
+			}
+		}
+		slow.onceAt("write.rows", func() { run(quick) })
+		run(slow)
+		if got := quick.lines(shared + "/t"); got != "1" {
 			t.Errorf("the folder has %q", got)
 		}
 	})

@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/cluster/files/pinned"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
+	"github.com/winnowdb/winnow/cluster/warehouse/trash"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -59,8 +60,15 @@ func (o output) has(file string) bool {
 
 // ofEarlierRun reports whether an unrelated warehouse wrote the file at p for o.
 func (s *Statement) ofEarlierRun(o output, p string) (bool, error) {
+	if !o.has(p) {
+		return false, nil
+	}
+	return s.ofUnrelated(p)
+}
+
+func (s *Statement) ofUnrelated(p string) (bool, error) {
 	write, _ := catalog.ParseWrite(catalog.WriteOf(p))
-	if !o.has(p) || write.Tag == s.tag || write.Tag == unrecordedTag {
+	if write.Tag == s.tag || write.Tag == unrecordedTag {
 		return false, nil
 	}
 	commit, err := s.env.Bind.Snapshot.Files.Commit(catalog.WriteOf(p), p)
@@ -89,7 +97,7 @@ type contents struct {
 
 	visible []connectors.Object
 	indexes map[string]connectors.Object // by the path of the indexed file
-	strays  []string                     // earlier runs that have left tombstones, or files that only winnow skips
+	strays  map[string]trash.Stray       // by write
 	busy    bool                         // it has invisible files that are not those of earlier runs
 }
 
@@ -107,6 +115,7 @@ func (s *Statement) listContents(
 	ctx context.Context, pins *pinned.Folders, o output, folder string, deep bool,
 ) (contents, error) {
 	c := contents{of: o, folder: folder, deep: deep, indexes: map[string]connectors.Object{}}
+	c.strays = map[string]trash.Stray{}
 	store, err := s.Set.Store(folder)
 	if err != nil {
 		return c, err
@@ -155,13 +164,17 @@ func (s *Statement) listContents(
 		if settled || !staged && visibility.Hidden(name) {
 			continue
 		}
-		switch earlier, err := s.ofEarlierRun(o, f.Path); {
-		case err != nil:
+		unrelated, err := s.ofUnrelated(f.Path)
+		if err != nil {
 			return c, err
-		case !earlier:
-			c.busy = true
-		case !slices.Contains(c.strays, catalog.WriteOf(f.Path)):
-			c.strays = append(c.strays, catalog.WriteOf(f.Path))
+		}
+		earlier := unrelated && o.has(f.Path)
+		c.busy = c.busy || !earlier
+		write, parent := catalog.WriteOf(f.Path), connectors.Parent(f.Path)
+		ofManaged := o.stamps == nil && parent == folder // a subfolder may be another table
+		if earlier || unrelated && ofManaged {
+			unfinished := earlier && (staged || hasTombstones[write]) || c.strays[write].Unfinished
+			c.strays[write] = trash.Stray{Write: write, Folder: parent, Unfinished: unfinished}
 		}
 	}
 	if !deep {
@@ -183,10 +196,15 @@ func (c contents) visibleIndexes() (indexes []connectors.Object) {
 
 // sweep cleans up after the strays of c, and returns its indexes for the transaction to replace.
 func (t *transaction) sweep(ctx context.Context, c contents) ([]catalog.File, error) {
-	strays := slices.DeleteFunc(slices.Clone(c.strays), func(write string) bool { return slices.Contains(t.swept, write) })
-	if len(strays) > 0 && t.homeOf(c.of.table, c.folder) != "" { // taking the lease has checked for a fence
-		t.swept = append(t.swept, strays...)
-		err := t.s.Trash.Sweep(ctx, visibility.Root(c.of.table, c.folder), strays)
+	if len(c.strays) > 0 && t.homeOf(c.of.table, c.folder) != "" { // taking the lease has checked for a fence
+		var strays []trash.Stray
+		for write, stray := range c.strays {
+			if !slices.Contains(t.swept, write) {
+				t.swept = append(t.swept, write)
+				strays = append(strays, stray)
+			}
+		}
+		err := t.s.Trash.Sweep(ctx, visibility.Root(c.of.table, c.folder), strays, t.s.Warn)
 		if errors.Is(err, connectors.ErrChanged) {
 			return nil, err
 		}

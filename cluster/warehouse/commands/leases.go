@@ -139,6 +139,9 @@ func (t *transaction) claim(ctx context.Context, files []string) error {
 		c.Taken[catalog.WriteOf(p)]++
 	}
 	c.Replaced = slices.AppendSeq(slices.Clip(c.Replaced), maps.Keys(subfolders))
+	for _, marker := range t.runs { // a copy of the warehouse may be doing the same run
+		c.Replaced = append(c.Replaced, connectors.Parent(marker)+"/"+t.s.Scheduled.Key)
+	}
 	for _, l := range t.sortedLeases() {
 		if err := l.Claim(ctx, c); err != nil {
 			return t.explainLoss(ctx, err)

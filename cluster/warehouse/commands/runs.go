@@ -29,6 +29,9 @@ func (t *transaction) enterRun(ctx context.Context, table *catalog.Table) (known
 		return false, err
 	}
 	root := strings.TrimSuffix(table.Location, "/")
+	if err := t.join(ctx, table, root); err != nil {
+		return false, err
+	}
 	markers, err := visibility.Runs(ctx, t.s.Set, snap, root)
 	if err != nil {
 		return false, t.unlessDenied(err, root)
@@ -38,9 +41,6 @@ func (t *transaction) enterRun(ctx context.Context, table *catalog.Table) (known
 		return known, err
 	}
 	t.removeMerged(ctx, markers)
-	if err := t.open(ctx); err != nil {
-		return false, err
-	}
 	t.runs = append(t.runs, visibility.RunMarker(root, t.write.Name, run.Merged(ids).ID))
 	return false, t.pend(ctx, table, root)
 }

@@ -85,7 +85,7 @@ func (l *Lease) Claim(ctx context.Context, c Claim) error {
 	if err != nil {
 		return err
 	}
-	if err := k.put(ctx, l.path(visibility.Claim), content); err != nil {
+	if err := k.note(ctx, l.path(visibility.Claim), content); err != nil {
 		return err
 	}
 	c = c.absolute(l.Home)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"sync"
 	"time"
 
 	"github.com/winnowdb/winnow/cluster/files/visibility"
@@ -65,14 +66,14 @@ func (k *Keeper) pause(ctx context.Context) error {
 	}
 }
 
-// SettleDead undoes or finishes the dead writes of other warehouses in home.
-func (k *Keeper) SettleDead(ctx context.Context, home string, warn warning.Func) error {
+// SettleDead undoes or finishes the dead writes of other warehouses in home. It returns the remaining markers.
+func (k *Keeper) SettleDead(ctx context.Context, home string, warn warning.Func) (map[string]visibility.Marks, error) {
 	list := func() (map[string]visibility.Marks, error) { return visibility.MarksIn(ctx, k.set, home) }
 	all, err := list()
-	if err == nil {
-		_, err = k.settleDead(ctx, home, all, warn, list)
+	if err != nil {
+		return nil, err
 	}
-	return err
+	return k.settleDead(ctx, home, all, warn, list)
 }
 
 // settleDead waits until each of the listed writes has ended, is alive or is settled. It returns the last listing.
@@ -113,7 +114,7 @@ func (k *Keeper) ofOthers(
 		if !wanted(write) {
 			continue
 		}
-		own, err := k.warehouse.Knows(ctx, home, write)
+		own, err := k.knows(ctx, home, write)
 		if err != nil {
 			return nil, err
 		}
@@ -122,6 +123,25 @@ func (k *Keeper) ofOthers(
 		}
 	}
 	return others, nil
+}
+
+// knows remembers the answers of Warehouse.Knows for a beat, since each write of a busy server asks about all others.
+func (k *Keeper) knows(ctx context.Context, home, write string) (bool, error) {
+	k.mu.Lock()
+	if time.Since(k.ownSince) > k.Beat {
+		k.own, k.ownSince = &sync.Map{}, time.Now()
+	}
+	own := k.own
+	k.mu.Unlock()
+	key := [2]string{home, write}
+	if _, known := own.Load(key); known {
+		return true, nil
+	}
+	known, err := k.warehouse.Knows(ctx, home, write)
+	if known && err == nil {
+		own.Store(key, true)
+	}
+	return known, err
 }
 
 // settle only warns of an error, because the markers keep the rows right for winnow.

@@ -37,8 +37,10 @@ type Keeper struct {
 	held      sync.Map // *Lease, by the path of its marker
 	probed    sync.Map // the buckets that were checked for conditional writes
 
-	mu   sync.Mutex
-	seen map[string]*sighting // by the path of the lease
+	mu       sync.Mutex
+	seen     map[string]*sighting // by the path of the lease
+	own      *sync.Map            // see knows
+	ownSince time.Time
 }
 
 // NewKeeper returns a Keeper. It has no goroutine while it holds no lease.
@@ -64,6 +66,16 @@ func (k *Keeper) put(ctx context.Context, marker string, content []byte) (err er
 		if !errors.Is(err, fs.ErrNotExist) { // another writer has removed the empty folder, or the temporary file
 			break
 		}
+	}
+	return err
+}
+
+// note is put for a lease or a claim. On a full disk they are empty, so that statements can still remove files. Others
+// then wait for silence, and assume a conflict.
+func (k *Keeper) note(ctx context.Context, marker string, content []byte) error {
+	err := k.put(ctx, marker, content)
+	if diag.KindOf(err) == diag.Limit {
+		return k.put(ctx, marker, nil)
 	}
 	return err
 }

@@ -39,7 +39,7 @@ type Lease struct {
 // Take creates the first markers of a write in home.
 func (k *Keeper) Take(ctx context.Context, home, write string, warn warning.Func) (*Lease, error) {
 	l := &Lease{Home: home, keeper: k, write: write, warn: warn}
-	if err := k.put(ctx, l.path(visibility.Lease), l.content()); err != nil {
+	if err := k.note(ctx, l.path(visibility.Lease), l.content()); err != nil {
 		return nil, err
 	}
 	return l, k.put(ctx, l.path(visibility.Pending), nil)
@@ -91,7 +91,7 @@ func (l *Lease) renew(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second+l.keeper.Beat) // a hanging request must leave time for another
 	defer cancel()
 	l.renewals++
-	_ = l.keeper.put(ctx, l.path(visibility.Lease), l.content()) // at worst the write expires, which it then reports
+	_ = l.keeper.note(ctx, l.path(visibility.Lease), l.content()) // at worst the write expires, which it then reports
 	l.timer.Reset(l.keeper.Beat)
 }
 

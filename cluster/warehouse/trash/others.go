@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // This file cleans up after the writes of other warehouses. Their data files go to the trash like replaced ones, where
@@ -136,30 +138,66 @@ func (t *Trash) retire(ctx context.Context, home, write string, files, tombstone
 	return err
 }
 
-// Sweep cleans up after those of the writes to root that have no lease: writes of earlier versions, and aborted ones
-// whose files came late. The error is connectors.ErrChanged if one commits meanwhile.
-func (t *Trash) Sweep(ctx context.Context, root string, writes []string) error {
-	atHome, err := visibility.MarksIn(ctx, t.Set, lease.Home(root))
-	if err != nil {
-		return err
-	}
-	atRoot, err := visibility.MarksIn(ctx, t.Set, root)
-	for _, write := range writes {
-		switch m := atRoot[write]; {
-		case err != nil:
+// Stray is a write of another warehouse that has left tombstones, or files that only winnow skips.
+type Stray struct {
+	Write      string
+	Folder     string // of one of its files
+	Unfinished bool   // it has left tombstones or temporary files
+}
+
+// Sweep cleans up after the strays that a lease for root does not meet: writes of earlier versions, aborted ones whose
+// files came late, and those with credentials for a partition. The error is connectors.ErrChanged if one commits
+// meanwhile.
+func (t *Trash) Sweep(ctx context.Context, root string, strays []Stray, warn warning.Func) error {
+	listed := listedMarks{}
+	for _, stray := range strays {
+		home, err := t.homeOfStray(ctx, root, stray, listed)
+		if err != nil {
 			return err
-		case m.Has(visibility.Lease), atHome[write].Has(visibility.Lease):
+		}
+		switch m := listed[home][stray.Write]; {
+		case m.Has(visibility.Lease):
+			if inPartition := len(home) > len(root); inPartition && !m.Has(visibility.Done) {
+				_, err = t.Leases.SettleDead(ctx, home, warn)
+			}
 		case m.Uncommitted() && !m.Aborted():
-			err = t.overtake(ctx, root, write)
-		default:
-			err = t.Leases.Settle(ctx, root, write)
+			err = t.overtake(ctx, root, home, stray.Write)
+		case m.Aborted(), stray.Unfinished:
+			err = t.Leases.Settle(ctx, home, stray.Write)
+		}
+		if err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
+}
+
+// listedMarks has the markers by folder and write.
+type listedMarks map[string]map[string]visibility.Marks
+
+// homeOfStray returns the uppermost folder with markers of a write, or else root.
+func (t *Trash) homeOfStray(ctx context.Context, root string, stray Stray, listed listedMarks) (_ string, err error) {
+	var folders []string
+	for f := stray.Folder; len(f) > len(root); f = connectors.Parent(f) {
+		folders = append(folders, f)
+	}
+	for _, home := range slices.Backward(append(folders, root, lease.Home(root))) {
+		if listed[home] == nil {
+			listed[home], err = visibility.MarksIn(ctx, t.Set, home)
+			beyondCredentials := len(home) < len(root) && diag.KindOf(err) == diag.Denied
+			if err != nil && !beyondCredentials {
+				return "", err
+			}
+		}
+		if m := listed[home][stray.Write]; m.Has(visibility.Lease) || m.Uncommitted() {
+			return home, nil
+		}
+	}
+	return root, nil
 }
 
 // overtake aborts a write of version 0.2.0, which looks for ownership.Abort shortly before it commits.
-func (t *Trash) overtake(ctx context.Context, root, write string) error {
+func (t *Trash) overtake(ctx context.Context, root, home, write string) error {
 	if err := ownership.Abort(ctx, t.Set, root, write); err != nil {
 		return err
 	}
@@ -168,12 +206,12 @@ func (t *Trash) overtake(ctx context.Context, root, write string) error {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
-	now, err := visibility.MarksIn(ctx, t.Set, root)
+	now, err := visibility.MarksIn(ctx, t.Set, home)
 	if err != nil {
 		return err
 	}
 	if m := now[write]; !m.Uncommitted() || m.Has(visibility.Lease) {
 		return fmt.Errorf("%s: %w", root, connectors.ErrChanged)
 	}
-	return t.Leases.Settle(ctx, root, write)
+	return t.Leases.Settle(ctx, home, write)
 }

@@ -77,7 +77,9 @@ func (s *search) run(ctx context.Context) error {
 	if warn == nil {
 		warn = warning.Discard
 	}
-	if err := s.Leases.SettleDead(ctx, lease.Home(s.root), warn); err != nil && diag.KindOf(err) != diag.Denied {
+	home := lease.Home(s.root)
+	marks, err := s.Leases.SettleDead(ctx, home, warn)
+	if err != nil && diag.KindOf(err) != diag.Denied {
 		return err
 	}
 	store, err := s.Set.Store(s.root)
@@ -91,11 +93,22 @@ func (s *search) run(ctx context.Context) error {
 	if err := s.eachInBins(ctx, bins, s.inBin); err != nil {
 		return err
 	}
+	late := map[string]bool{} // aborted writes whose files have arrived after the clean-up
 	for o, err := range store.List(ctx, s.root+"/") {
 		if err != nil {
 			return err
 		}
-		s.inRoot(o)
+		write := visibility.WriterOf(o.Path)
+		if marks[write].Aborted() && visibility.Wrote(write, o.Path) && !Contains(o.Path[len(s.root):]) {
+			late[write] = true
+		} else {
+			s.inRoot(o)
+		}
+	}
+	for write := range late {
+		if err := s.Leases.Settle(ctx, home, write); err != nil {
+			return err
+		}
 	}
 	return s.followTombstones(ctx)
 }

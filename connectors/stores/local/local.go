@@ -211,6 +211,9 @@ func (s *Store) RemoveDir(ctx context.Context, path string) error {
 		return nil
 	}
 	entries, err := os.ReadDir(file)
+	if errors.Is(err, fs.ErrNotExist) { // a concurrent write has removed it
+		return nil
+	}
 	if err != nil || len(entries) > 0 {
 		return fault(err)
 	}
