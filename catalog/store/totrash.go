@@ -116,23 +116,15 @@ func (s *Store) tidyReplaced(ctx context.Context, k catalog.Keeper) error {
 	return err
 }
 
-// Undoer is a catalog.Keeper whose writes can be aborted by other warehouses after this catalog has committed them.
-type Undoer interface {
-	// Undone reports whether the files of d count again, so that Discard moves none of them.
-	Undone(d *catalog.Discarded) bool
-}
-
 func (s *Store) discardIfFree(ctx context.Context, k catalog.Keeper, d *catalog.Discarded) error {
-	undoer, ok := k.(Undoer)
-	urgent := ok && undoer.Undone(d) // the record hides rows
-	if due, err := s.due(d); !due && !urgent {
+	if due, err := s.due(d); !due {
 		return err
 	}
 	if alone, err := s.locks.take(entryByte(d)); !alone {
 		return unlessReadOnly(err)
 	}
 	defer s.locks.drop(entryByte(d))
-	if !urgent && k.Postpone(d) {
+	if k.Postpone(d) {
 		return nil
 	}
 	return s.discardLocked(ctx, k, d)

@@ -23,11 +23,6 @@ func (s *Statement) Snapshot(ctx context.Context) (*catalog.Snapshot, error) {
 		return s.snap, nil
 	}
 	snap, release, err := s.Source.Hold(ctx)
-	if err == nil && s.executor.trash.Undecided(snap) {
-		release()
-		s.executor.trash.Tidy(ctx) // a statement that writes reports an error
-		snap, release, err = s.Source.Hold(ctx)
-	}
 	if err != nil {
 		return nil, err
 	}

@@ -64,39 +64,7 @@ func (t *Trash) undo(ctx context.Context, home string, w *catalog.Write) error {
 	if fenced, err := t.fenced(ctx, home); fenced || err != nil {
 		return err
 	}
-	if err := t.Leases.Settle(ctx, home, w.Name); err != nil {
-		return err
-	}
-	t.undone.Store(visibility.Lease.Path(home, w.Name), true)
-	return nil
-}
-
-// Undone implements store.Undoer.
-func (t *Trash) Undone(d *catalog.Discarded) (undone bool) {
-	for _, f := range d.Folders {
-		if len(f.Files) == 0 {
-			continue
-		}
-		if _, undone = t.undone.Load(visibility.Lease.Path(f.Lease, d.Write)); !undone {
-			break
-		}
-	}
-	return undone
-}
-
-// Undecided reports whether a snapshot counts a write that another warehouse may have aborted. Tidy finds that out if
-// the write was interrupted.
-func (t *Trash) Undecided(snap *catalog.Snapshot) bool {
-	if snap.Files == nil {
-		return false
-	}
-	writes, err := t.Source.Unfinished(snap)
-	for name, folders := range writes {
-		if len(homesOf(&catalog.Write{Name: name}, folders)) > 0 {
-			return true
-		}
-	}
-	return err != nil
+	return t.Leases.Settle(ctx, home, w.Name)
 }
 
 // homesOf returns the folders in which a write has leases, given all paths that it has entered.

@@ -11,7 +11,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"sync"
 	"syscall"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -35,13 +34,11 @@ type Trash struct {
 
 	Background *Background  // nil: Tidy waits for copies
 	Warn       warning.Func // for List; may be nil
-
-	undone *sync.Map // the leases of the writes that Decide has found aborted, by path
 }
 
 // New returns the trash of a warehouse.
 func New(set *connectors.Set, warehouse string, source catalog.Warehouse) *Trash {
-	t := &Trash{Set: set, Warehouse: warehouse, Source: source, Background: NewBackground(), undone: &sync.Map{}}
+	t := &Trash{Set: set, Warehouse: warehouse, Source: source, Background: NewBackground()}
 	t.Leases = lease.NewKeeper(set, t)
 	return t
 }
