@@ -57,6 +57,7 @@ func TestOnlyEmptyRunsAreSkipped(t *testing.T) {
 	for i, c := range []struct{ sql, rows string }{
 		{"load data inpath '@/rows' into table t partition (k=1)", "1"},
 		{"load data inpath '@/header' overwrite into table t partition (k=1)", "1"},
+		{"load data inpath '@/*.csv' overwrite into table t partition (k=1)", "1"},
 		{"insert overwrite table t partition (k=1) select 5 where false", "1"},
 		{"msck repair table t", "1 2"},
 		{"load data inpath '@/rows' into table t partition (k=3)", "1 1 2"},

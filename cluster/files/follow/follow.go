@@ -48,6 +48,7 @@ type Table struct {
 	source   *filesource.Source // of the last listing
 	round    int
 	files    []*file // of the last listing
+	polled   []*file // of the last Poll
 	remote   bool    // it had files in an object store
 	versions map[version]*known
 	latest   map[identity]*known
@@ -177,6 +178,8 @@ func (t *Table) see(k *known, f *file) {
 
 // Poll emits the new records, oldest first. It reads the listed files, and also the files that are still held open although they are no longer listed.
 func (t *Table) Poll(ctx context.Context, emit Emit) error {
+	t.skipMerged()
+	t.polled = t.files
 	var changed []*file
 	for _, f := range slices.Concat(t.heldFiles(), t.files) {
 		if k := t.versions[f.version()]; k != nil {

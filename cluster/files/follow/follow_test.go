@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/local"
@@ -93,6 +94,7 @@ func gzipped(text []byte) []byte {
 // TestScripts runs steps of the form "verb name text". want is the records that have come by then.
 func TestScripts(t *testing.T) {
 	entries := map[string]string{"record.start": `\d`}
+	merged := catalog.MergedMark + catalog.NewWrite("tag", 1, 1).Name + "-0"
 	for name, c := range map[string]struct {
 		properties map[string]string
 		steps      []string
@@ -112,6 +114,14 @@ func TestScripts(t *testing.T) {
 		"compressed when cold": {steps: []string{
 			"add a 1\n", "add b 2\n", "skip", "cool", "gzip a.gz 1\n", "want", "gzip b.gz 2\n3\n", "want 3",
 		}},
+		"merged": {steps: []string{
+			"add a 1\n", "skip", "add b 2\n", "want 2",
+			"add " + merged + " 1\n2\n", "move a .a", "move b .b", "add c 3\n", "want 3",
+		}},
+		"merged during a stop": {steps: []string{
+			"add b 2\n", "want 2", "wait 1h", "add " + merged + " 1\n2\n", "move b .b", "want 1|2",
+		}},
+		"merged elsewhere": {steps: []string{"add a 1\n", "want 1", "add " + merged + " 2\n3\n", "want 2|3"}},
 		"holes": {steps: []string{
 			"add a \x00\x00\x00\x001\n", "skip", "add a 2\n", "want 2", "gzip a.1.gz \x00\x00\x00\x001\n2\n3\n", "empty a", "want 3",
 		}},

@@ -14,10 +14,16 @@ const (
 	// because their tasks wait for a small part of their time.
 	overlapBytes       = 64 << 20
 	overlapColumnBytes = 16 << 20
+	// The further tasks of a merge share mergeOverlapBytes. Each takes mergeBytes, and its input and output.
+	mergeOverlapBytes = 256 << 20
+	mergeBytes        = 16 << 20
 )
 
 // overlapOf returns how many further tasks a scan can afford. They must all be needed, and hold little while they wait.
 func (q *Query) overlapOf(s *stageState, scan *winnowpb.Scan) int {
+	if s.Root.GetWrite().GetConcatenate() {
+		return q.overlapOfMerge(0)
+	}
 	mayStop := s.Limited || scan.Limit > 0
 	holdsMuch := s.Root.GetWrite() != nil || q.leastTaskBytes(s) > 0 || callsOutside(s.Root)
 	if mayStop || holdsMuch {
@@ -27,6 +33,15 @@ func (q *Query) overlapOf(s *stageState, scan *winnowpb.Scan) int {
 		return leastOverlap
 	}
 	return int(q.cfg.MemoryBytes / (overlapBytes + overlapColumnBytes*int64(len(scan.Columns))))
+}
+
+// overlapOfMerge is overlapOf for tasks of CONCATENATE with an input of that size. Small ones do little but wait.
+func (q *Query) overlapOfMerge(input int64) int {
+	room := int64(mergeOverlapBytes)
+	if q.cfg.MemoryBytes > 0 {
+		room = min(room, q.cfg.MemoryBytes/2)
+	}
+	return int(room / (mergeBytes + 2*input))
 }
 
 func (q *queue) setOverlap(s *stageState, tasks int) {

@@ -148,7 +148,10 @@ func (m *taskMaker) queue(ctx context.Context, it *taskState) {
 	bytes := splits.StoredBytes(it.splits...)
 	m.q.note(func(p *Progress) { p.BytesTotal += bytes })
 	node := wire.ScanNode(m.stage.Stage, m.src)
-	if m.overlap > 0 && scan.PlansReads(m.q.cfg.Set, node.GetScan(), it.splits[0]) {
+	if m.stage.Root.GetWrite().GetConcatenate() {
+		m.overlap = min(m.overlap, m.q.overlapOfMerge(bytes))
+		m.q.q.setOverlap(m.stage, m.overlap)
+	} else if m.overlap > 0 && scan.PlansReads(m.q.cfg.Set, node.GetScan(), it.splits[0]) {
 		m.q.q.setOverlap(m.stage, m.overlap)
 	}
 	if m.ahead {

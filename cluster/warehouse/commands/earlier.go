@@ -114,16 +114,23 @@ func (s *Statement) pinnedContents(ctx context.Context, o output, folder string,
 func (s *Statement) listContents(
 	ctx context.Context, pins *pinned.Folders, o output, folder string, deep bool,
 ) (contents, error) {
-	c := contents{of: o, folder: folder, deep: deep, indexes: map[string]connectors.Object{}}
-	c.strays = map[string]trash.Stray{}
 	store, err := s.Set.Store(folder)
 	if err != nil {
-		return c, err
+		return contents{}, err
 	}
 	filter := &visibility.Filter{Snapshot: s.env.Bind.Snapshot}
 	if pins != nil {
 		store, filter.Pending = pins.ForReplacing(store, folder), &pins.Pending
 	}
+	return s.contentsIn(ctx, store, filter, o, folder, deep)
+}
+
+// contentsIn is contentsOf with a store and a filter that several listings can share.
+func (s *Statement) contentsIn(
+	ctx context.Context, store connectors.Store, filter *visibility.Filter, o output, folder string, deep bool,
+) (contents, error) {
+	c := contents{of: o, folder: folder, deep: deep, indexes: map[string]connectors.Object{}}
+	c.strays = map[string]trash.Stray{}
 	var written []connectors.Object
 	hasTombstones := map[string]bool{}
 	watch := s.watch(folder, (*tableformat.Found).Unchanged)
@@ -147,7 +154,7 @@ func (s *Statement) listContents(
 		}
 	}
 	visible := map[string]bool{}
-	err = filter.Among(ctx, s.Set, o.table, folder+"/", nil, listing, warn, func(files []connectors.Object) error {
+	err := filter.Among(ctx, s.Set, o.table, folder+"/", nil, listing, warn, func(files []connectors.Object) error {
 		for _, f := range files {
 			visible[f.Path] = true
 		}

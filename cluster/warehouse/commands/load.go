@@ -3,6 +3,7 @@ package commands
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"path"
 	"slices"
@@ -154,9 +155,23 @@ func (s *Statement) loadable(ctx context.Context, st *ast.Load) ([]connectors.Ob
 		}
 	}
 	if len(files) == 0 {
-		return nil, diag.At(st.Span(), diag.NotFound, "no files found at %s", st.Path)
+		return nil, s.nothingToLoad(st)
 	}
 	return files, watch.Check(ctx, files)
+}
+
+// nothingToLoad returns the error for a path without files. A scheduled run is then empty, and may be skipped instead.
+func (s *Statement) nothingToLoad(st *ast.Load) error {
+	missing := diag.At(st.Span(), diag.NotFound, "no files found at %s", st.Path)
+	if s.Scheduled == nil {
+		return missing
+	}
+	s.onlyRows = true
+	verdict := s.Scheduled.Check()
+	if _, fails := errors.AsType[*diag.Error](verdict); fails || verdict == nil {
+		return missing
+	}
+	return verdict
 }
 
 // counting returns the paths of the visible files at or below location, excluding replaced files and files of uncommitted writes.

@@ -11,9 +11,12 @@ import (
 	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/cluster/files/smallfiles"
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/stores/listing"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -23,6 +26,9 @@ import (
 
 // mergeTaskBytes is the input of a task. It is large, because the last file that a task writes may be small.
 const mergeTaskBytes = 1 << 30
+
+// listedTogether limits the partitions whose whole listings are in memory.
+const listedTogether = 512
 
 // mergedPartition is a partition, or a table without any, and its small files.
 type mergedPartition struct {
@@ -51,12 +57,14 @@ func (s *Statement) mergeable(
 	if err := tx.open(ctx); err != nil {
 		return nil, err
 	}
-	names := map[any]int{} // how often each file was listed
 	for _, p := range parts {
 		if err := tx.pend(ctx, t, p.folder); err != nil {
 			return nil, err
 		}
-		if err := s.listSmall(ctx, p, names); err != nil {
+	}
+	names := map[any]int{} // how often each file was listed
+	for some := range slices.Chunk(parts, listedTogether) {
+		if err := s.listTogether(ctx, some, names); err != nil {
 			return nil, err
 		}
 	}
@@ -119,12 +127,44 @@ func checkMergeable(t *catalog.Table, name string) error {
 	return nil
 }
 
+// listTogether calls listSmall for partitions. In an object store, they share their requests.
+func (s *Statement) listTogether(ctx context.Context, parts []*mergedPartition, names map[any]int) error {
+	memory := budget.FromContext(ctx).Part(0)
+	defer memory.Close()
+	ctx, cancel := context.WithCancel(ctx) // ends the listings
+	defer cancel()
+	set := listing.Once(budget.NewContext(ctx, memory), s.Set)
+	byScheme := map[string][]string{}
+	for _, p := range parts {
+		scheme := connectors.Scheme(p.folder)
+		byScheme[scheme] = append(byScheme[scheme], p.folder)
+	}
+	for scheme, folders := range byScheme {
+		if many, ok := set.Stores[scheme].(connectors.Gatherer); ok {
+			many.Gather(folders)
+		}
+	}
+	filter := &visibility.Filter{Snapshot: s.env.Bind.Snapshot}
+	for _, p := range parts {
+		store, err := set.Store(p.folder)
+		if err != nil {
+			return err
+		}
+		if err := s.listSmall(ctx, store, filter, p, names); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // listSmall sets the files of p to those that are small and finished. It counts all listed files in names.
-func (s *Statement) listSmall(ctx context.Context, p *mergedPartition, names map[any]int) error {
+func (s *Statement) listSmall(
+	ctx context.Context, store connectors.Store, filter *visibility.Filter, p *mergedPartition, names map[any]int,
+) error {
 	request := filesource.Request{Table: p.table, Recursive: bind.Recursive(s.env.Bind, p.table)}
 	source := filesource.New(s.Set, nil, request, s.Warn)
 	selector, ofTable := source.Selector(p.Location), discover.Selector(p.table)
-	c, err := s.contentsOf(ctx, outputOf(p.table), p.folder, source.Recursive || selector.HasPattern())
+	c, err := s.contentsIn(ctx, store, filter, outputOf(p.table), p.folder, source.Recursive || selector.HasPattern())
 	if err != nil {
 		return err
 	}

@@ -35,6 +35,9 @@ type reader struct {
 	node    *winnowpb.Node
 	newScan NewScan
 	key     []byte
+
+	// searchFrom is the first column in which a time counts amid other text. Usually that is the raw record.
+	searchFrom int
 }
 
 func newReader(env *op.Env, of *winnowpb.Scan, newScan NewScan) *reader {
@@ -58,6 +61,9 @@ func newReader(env *op.Env, of *winnowpb.Scan, newScan NewScan) *reader {
 		node.Schema = append(node.Schema, &winnowpb.Field{Name: "$raw", Type: "string"})
 	}
 	r := &reader{env: *env, node: node, newScan: newScan}
+	if !strings.Contains(spec.Properties[property.EventTime.Key], "regex") {
+		r.searchFrom = len(of.DataColumns)
+	}
 	r.env.Cache, r.env.Slots = nil, nil
 	return r
 }
@@ -90,22 +96,26 @@ func (r *reader) digest(
 
 func (r *reader) hash(columns []arrow.Array, row int, found yearless) uint64 {
 	r.key = r.key[:0]
-	for _, column := range columns {
+	for i, column := range columns {
 		r.key = vec.AppendKey(r.key, column, row)
 		if texts, ok := column.(*array.String); ok && found != nil && texts.IsValid(row) {
-			found.add(r.key[len(r.key)-len(texts.Value(row)):]) // the key ends with the bytes of the value
+			text := r.key[len(r.key)-len(texts.Value(row)):] // the key ends with the bytes of the value
+			if i >= r.searchFrom {
+				from, to := logtime.Find(text)
+				text = text[from:to]
+			}
+			found.add(text)
 		}
 	}
 	return xxh3.Hash(r.key)
 }
 
-// yearless holds the hours of times that get their year from their file. Any text counts, since other tables may read
-// the file too.
+// yearless holds the hours of times that get their year from their file. Any column and the first time of a record
+// count, since other tables may read the file too.
 type yearless map[int64]bool
 
 func (y yearless) add(text []byte) {
-	from, to := logtime.Find(text)
-	if stamp, ok := logtime.Parse(text[from:to]); ok && stamp.NoYear {
+	if stamp, ok := logtime.Parse(text); ok && stamp.NoYear {
 		y[stamp.Sec-stamp.Sec%3600] = true
 	}
 }

@@ -15,7 +15,7 @@ func TestTimesKeepTheirYears(t *testing.T) {
 		changes bool
 	}{{"/logs/a", 11, false}, {"/logs/a", 12, true}, {"/logs/2024-03-01/a", 30, false}} {
 		times := yearless{}
-		times.add([]byte("Mar  1 10:00:00 host program: text"))
+		times.add([]byte("Mar  1 10:00:00"))
 		merged := connectors.Object{Path: c.path, ModTime: written.AddDate(0, c.months, 0)}
 		if got := times.differIn(connectors.Object{Path: c.path, ModTime: written}, merged); got != c.changes {
 			t.Errorf("%+v: got %t", c, got)

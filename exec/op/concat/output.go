@@ -6,6 +6,7 @@ import (
 	"io"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/format/columnar"
@@ -75,7 +76,9 @@ func (c *concat) finish(ctx context.Context, out *output) (err error) {
 	first := connectors.Parent(out.final) + "/" + out.sources[0]
 	if len(out.sources) == 1 {
 		isRemainder := slices.ContainsFunc(c.done, func(o *output) bool { return o.kind == out.kind })
-		if !out.full && !isRemainder {
+		mark, _, _ := strings.Cut(c.spec.Name, "-")
+		wasMerged := strings.Contains(out.sources[0], mark+"-")
+		if !out.full && !isRemainder && !wasMerged {
 			c.leave(first, "no other file has its header, line ends, codec and schema")
 		}
 		c.open = slices.DeleteFunc(c.open, isOut)
@@ -106,12 +109,32 @@ func (c *concat) finish(ctx context.Context, out *output) (err error) {
 }
 
 func (c *concat) readBack(ctx context.Context, out *output) (digest, error) {
-	for o, err := range c.store.List(ctx, out.path) {
-		if err != nil {
-			return digest{}, err
-		}
-		return c.reader.digest(ctx, c.store, o, nil)
+	var stored *connectors.Object
+	var err error
+	out.slot.Without(func() { stored, err = find(ctx, c.store, out.path) })
+	if err != nil {
+		return digest{}, err
+	}
+	if stored != nil {
+		return c.reader.digest(ctx, c.store, *stored, nil)
 	}
 	return digest{}, diag.Errorf(diag.Conflict, "the merged file %s was removed before its commit", out.path).
 		WithHint("nothing was changed: run the statement again")
+}
+
+// find is like connectors.Find, but saves an object store the request for a folder of that name.
+func find(ctx context.Context, store connectors.Store, file string) (*connectors.Object, error) {
+	names, listsNames := store.(connectors.NameLister)
+	if _, hasFolders := store.(connectors.DirMaker); hasFolders || !listsNames {
+		return connectors.Find(ctx, store, file)
+	}
+	for page, err := range names.ListNames(ctx, file, "") {
+		if err != nil {
+			return nil, err
+		}
+		if at := slices.IndexFunc(page.Objects, func(o connectors.Object) bool { return o.Path == file }); at >= 0 {
+			return &page.Objects[at], nil
+		}
+	}
+	return nil, nil
 }
