@@ -170,6 +170,19 @@ func TestQueryBesideEndlessAppends(t *testing.T) {
 	}
 }
 
+// With a store whose clock is ahead, each listing finds files of a finished overwrite that seem to be new.
+func TestQueryWithAClockThatIsAhead(t *testing.T) {
+	for kind, create := range busyTables {
+		b, p := startBusyBucket(t), processIn(t, t.TempDir())
+		stamp := func(int) { b.take("t", writeName(1, false), time.Now(), newFiles) }
+		stamp(0)
+		p.do(fmt.Sprintf(create, "t"))
+		if got, _ := b.query(p, stamp); got != "5 6" {
+			t.Errorf("%s: got %q", kind, got)
+		}
+	}
+}
+
 func TestRequestsForMarkers(t *testing.T) {
 	for steps, want := range map[string]int{
 		"+p=1/a:1 +p=2/a:2": 0,

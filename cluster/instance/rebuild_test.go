@@ -65,9 +65,11 @@ func TestWaysToRebuildATable(t *testing.T) {
 		"overwrite partition": parts + "insert overwrite table t values (N, 1)",
 		"load":                plain + "load data inpath '$/in/N' overwrite into table t",
 		"rename":              "create table n partitioned by (k) as select N a, N k;" + drop + "alter table n rename to t",
-		"external overwrite":  external + "insert overwrite table t values (N)",
-		"external delete":     external + "delete from t; insert into t values (N)",
-		"external replace":    "create or replace external table t location '$/t' as select N a",
+		"swap": "drop table if exists o; create table n as select N a; create table if not exists t (a int);" +
+			"alter table t rename to o; alter table n rename to t; drop table o",
+		"external overwrite": external + "insert overwrite table t values (N)",
+		"external delete":    external + "delete from t; insert into t values (N)",
+		"external replace":   "create or replace external table t location '$/t' as select N a",
 	} {
 		t.Run(name, func(t *testing.T) {
 			onEachStore(t, func(t *testing.T, shared string) {
@@ -98,6 +100,31 @@ func rebuildNightly(t *testing.T, database, folder, script string) {
 		p.has("t", n)
 		p.holds(folder, n)
 	}
+}
+
+func TestTwoJobsRenameOneTable(t *testing.T) {
+	const publish = "drop table if exists t; alter table n rename to t"
+	onEachStore(t, func(t *testing.T, shared string) {
+		first, second := jobAt(t, shared), jobAt(t, shared)
+		first.do("create table n as select 1 a")
+		second.do("create table n as select 2 a; drop table if exists t")
+		first.do(publish)
+		second.fails("alter table n rename to t", "already renamed")
+		second.holds(shared+"/t", "2")
+		second.do("drop table n; create table n (a int);" + publish)
+		second.holds(shared+"/t", "")
+	})
+}
+
+func TestRenameFromANumberedFolder(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		for _, n := range []string{"1", "2"} {
+			p := jobAt(t, shared)
+			p.deliver(shared+"/n/stray", "9\n")
+			p.do("create table n as select " + n + " a; drop table if exists t; alter table n rename to t")
+			p.holds(shared+"/t", n)
+		}
+	})
 }
 
 func TestJobAppendsInItsFolder(t *testing.T) {

@@ -29,12 +29,16 @@ func NewView(ctx context.Context, set *connectors.Set, snap *catalog.Snapshot, e
 	for _, old := range earlier.all() {
 		old.mu.Lock()
 		failed, wary, homes := old.torn || old.prepared, old.wary, maps.Clone(old.homes)
+		known := slices.Collect(maps.Keys(old.writes))
 		old.mu.Unlock()
 		if !failed {
 			continue
 		}
 		w := v.watch(set, snap, old.root, time.Now())
 		w.prepared, w.wary, w.homes = true, wary, homes
+		for _, name := range known {
+			w.write(name).earlier = true
+		}
 		if err := w.look(ctx); err != nil {
 			return nil, err
 		}

@@ -49,6 +49,7 @@ type otherWrite struct {
 	marks    Marks // the first that were seen, or nil
 	met      bool  // a file or tombstone was listed, so skipped is final
 	skipped  bool
+	earlier  bool // it was known before the restart, so it has markers or has ended, whatever the times of its files
 	overlaps bool // it may have replaced files during the listing
 }
 
@@ -206,7 +207,7 @@ func (w *watch) meet(ctx context.Context, name string, o connectors.Object, list
 			return otherWrite{}, w.changed()
 		}
 	}
-	if write.marks == nil && w.isNew(o) && !catalog.OnlyAppends(name) {
+	if write.marks == nil && !write.earlier && w.isNew(o) && !catalog.OnlyAppends(name) {
 		write.overlaps = true
 	}
 	write.met = true

@@ -103,6 +103,7 @@ func (t *transaction) commit(ctx context.Context) (err error) {
 
 // finish completes what the catalog has committed. An error means that other warehouses may not count the write.
 func (t *transaction) finish(ctx context.Context) (err error) {
+	t.relabel(ctx)
 	w, settled := t.write, true
 	if w != nil {
 		t.sign(ctx)

@@ -190,6 +190,9 @@ func (s *Statement) createOwn(
 		err = tx.settle(ctx, create.Table, st)
 	}
 	tx.change(create)
+	if !tx.adopts && !create.Table.Temporary {
+		tx.labeled = create.Table
+	}
 	if err == nil {
 		err = write(tx)
 	}
@@ -198,9 +201,6 @@ func (s *Statement) createOwn(
 	}
 	if err != nil || create.Table.Temporary {
 		return err
-	}
-	if !tx.adopts {
-		s.label(ctx, create.Table)
 	}
 	s.warnCleanUp(s.Trash.ForgetAbsent(s.Session.User, create.Table.FullName()))
 	return nil

@@ -54,8 +54,7 @@ func (s *Statement) dropTable(ctx context.Context, name ast.QName, ifExists, imp
 }
 
 func (s *Statement) inNumberedFolder(t *catalog.Table) bool {
-	named := catalog.NamedFolder(s.env.Bind.Snapshot.Database(t.Database).Location, t.Name)
-	return strings.TrimRight(t.Location, "0123456789") == named+"-"
+	return strings.TrimRight(t.Location, "0123456789") == s.defaultFolder(t)+"-"
 }
 
 func (s *Statement) dropDatabase(ctx context.Context, st *ast.DropDatabase) error {

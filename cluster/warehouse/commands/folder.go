@@ -98,7 +98,11 @@ func (s *Statement) limited() bool { return s.env.Bind.Rights != nil && !s.env.B
 // namesDefaultFolder reports whether t is a managed table whose location is its default folder. The output of SHOW CREATE TABLE specifies such a
 // location explicitly.
 func (s *Statement) namesDefaultFolder(t *catalog.Table) bool {
-	return t.Kind == catalog.Managed && t.Location == catalog.NamedFolder(s.env.Bind.Snapshot.Database(t.Database).Location, t.Name)
+	return t.Kind == catalog.Managed && t.Location == s.defaultFolder(t)
+}
+
+func (s *Statement) defaultFolder(t *catalog.Table) string {
+	return catalog.NamedFolder(s.env.Bind.Snapshot.Database(t.Database).Location, t.Name)
 }
 
 // chooseFolder assigns a table its default folder. If that folder contains files or belongs to another table, it adds a numeric suffix. filled is true
@@ -188,6 +192,14 @@ func (t *transaction) useFolder(ctx context.Context, table *catalog.Table, st *a
 	if taken && filled {
 		return diag.Errorf(diag.Exists, "cannot create the table: %s is the folder of %s", table.Location, s.ownerName(o)).
 			WithHint("choose another location, or omit LOCATION")
+	}
+	if err := t.holdDropped(ctx, table, owners); err != nil {
+		return err
+	}
+	if filled && s.managedOutside(table) { // first, because this can wait for another run to commit
+		if _, err := t.seize(ctx, table); err != nil {
+			return err
+		}
 	}
 	rebuilds, err := s.rebuilds(ctx, table, st)
 	if err != nil {

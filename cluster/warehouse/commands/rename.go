@@ -5,15 +5,22 @@ import (
 	"os"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // rename runs ALTER TABLE … RENAME TO. If the table is in its default folder, c.New has that of its new name.
 func (s *Statement) rename(ctx context.Context, c catalog.ReplaceTable) error {
 	tx := s.begin()
 	defer tx.end()
+	numbered := s.managedOutside(c.Old) && s.inNumberedFolder(c.Old)
+	if numbered {
+		c.New.Location = s.defaultFolder(c.New)
+	}
 	if c.New.Location != c.Old.Location {
-		if err := tx.follow(ctx, c.Old, c.New); err != nil {
+		stays := numbered || s.warnReader(ctx, c.Old, "")
+		if err := tx.follow(ctx, c.Old, c.New, stays); err != nil {
 			return err
 		}
 	}
@@ -22,6 +29,9 @@ func (s *Statement) rename(ctx context.Context, c catalog.ReplaceTable) error {
 		return err
 	}
 	s.warnCleanUp(s.Trash.ForgetAbsent(s.Session.User, c.New.FullName()))
+	if tx.labeled != nil {
+		return nil
+	}
 	snap, err := s.Snapshot(ctx) // the folder may have moved, and does not move while this is held
 	if err == nil {
 		s.label(ctx, snap.Table(c.New.Database, c.New.Name))
@@ -31,8 +41,8 @@ func (s *Statement) rename(ctx context.Context, c catalog.ReplaceTable) error {
 }
 
 // follow lets the files of a renamed table follow it to the location of next, or else resets that location.
-func (t *transaction) follow(ctx context.Context, old, next *catalog.Table) error {
-	stays := t.s.warnReader(ctx, old, "")
+// If stays is set, the folder itself is not renamed.
+func (t *transaction) follow(ctx context.Context, old, next *catalog.Table, stays bool) error {
 	switch succeeds, err := t.s.succeedsByRename(ctx, old, next); {
 	case err != nil:
 		return err
@@ -47,7 +57,7 @@ func (t *transaction) follow(ctx context.Context, old, next *catalog.Table) erro
 	return nil
 }
 
-// succeedsByRename reports whether old takes the name of a dropped table and can have its folder, which other engines
+// succeedsByRename reports whether old takes the name of an earlier table and can have its folder, which other engines
 // read. No other rename is worth a copy of each file.
 func (s *Statement) succeedsByRename(ctx context.Context, old, next *catalog.Table) (bool, error) {
 	if !s.managedOutside(old) || !s.managedOutside(next) {
@@ -66,11 +76,13 @@ func (s *Statement) succeedsByRename(ctx context.Context, old, next *catalog.Tab
 	return s.mayEmpty(ctx, old, "")
 }
 
-// hasEmptiedFolder reports whether an earlier table has left a local folder without rows at the location of t. Its
+// hasEmptiedFolder reports whether an earlier table has left a folder without rows at the location of t. On a disk, its
 // markers keep another folder from being renamed to it.
 func (s *Statement) hasEmptiedFolder(ctx context.Context, t *catalog.Table) bool {
 	if _, err := os.Stat(catalog.Canonical(t.Location)); err != nil {
-		return false
+		if label, err := s.matchLabel(ctx, t); label != ownership.SameName || err != nil {
+			return false
+		}
 	}
 	files, err := s.filesQuietly(ctx, t)
 	return len(files) == 0 && err == nil
@@ -82,6 +94,9 @@ func (t *transaction) moveFiles(ctx context.Context, old, next *catalog.Table) e
 	if err != nil {
 		return err
 	}
+	if err := t.holdDropped(ctx, next, owners); err != nil {
+		return err
+	}
 	if err := t.clearEarlier(ctx, next, owners, true); err != nil {
 		return err
 	}
@@ -91,6 +106,11 @@ func (t *transaction) moveFiles(ctx context.Context, old, next *catalog.Table) e
 	c, err := t.seize(ctx, old)
 	if err != nil {
 		return err
+	}
+	if len(c.visible) == 0 {
+		if err := t.s.refuseMoved(ctx, old); err != nil {
+			return err
+		}
 	}
 	objects := append(c.visible, c.visibleIndexes()...)
 	files, err := t.s.records(ctx, c.folder, objects)
@@ -107,6 +127,17 @@ func (t *transaction) moveFiles(ctx context.Context, old, next *catalog.Table) e
 	to := next.Location
 	next.Location = old.Location // Moved adjusts a template from there
 	next.Moved(to, "")
-	t.succeeded = old
+	t.succeeded, t.labeled, t.movedFrom = old, next, c.folder
 	return t.replace(ctx, old, catalog.Folder{Path: c.folder, Files: files, Gone: true})
+}
+
+// refuseMoved returns an error if t is empty because a concurrent job, which shares its folder, has renamed it first.
+// A second rename would replace those rows with none.
+func (s *Statement) refuseMoved(ctx context.Context, t *catalog.Table) error {
+	moved, err := ownership.Moved(ctx, s.Set, tableFolder(t))
+	if !moved || err != nil {
+		return err
+	}
+	return diag.Errorf(diag.Conflict, "write conflict: another warehouse has already renamed %s", t.FullName()).
+		WithHint("drop and create the table again before you rename it")
 }

@@ -79,6 +79,14 @@ func (s *Statement) label(ctx context.Context, t *catalog.Table) {
 	}
 }
 
+// relabel must run before other warehouses count the commit, so that they never see its files with the old labels.
+func (t *transaction) relabel(ctx context.Context) {
+	t.s.label(ctx, t.labeled)
+	if t.movedFrom != "" {
+		t.s.warnCleanUp(ownership.LabelMoved(ctx, t.s.Set, t.movedFrom))
+	}
+}
+
 func (s *Statement) matchLabel(ctx context.Context, t *catalog.Table) (ownership.Match, error) {
 	return ownership.MatchLabel(ctx, s.Set, tableFolder(t), t.FullName())
 }
@@ -168,9 +176,6 @@ func (t *transaction) clearEarlier(ctx context.Context, table *catalog.Table, ow
 	if table.Temporary {
 		return nil
 	}
-	if err := t.holdDropped(ctx, table, owners); err != nil {
-		return err
-	}
 	s, dropped := t.s, droppedAt(owners, table.Location)
 	if table.Kind != catalog.Managed {
 		if dropped != nil {
@@ -227,7 +232,7 @@ func (s *Statement) warnReplacedRuns(t *catalog.Table, although string) {
 func (t *transaction) holdDropped(ctx context.Context, table *catalog.Table, owners []catalog.Owner) error {
 	folder := new(catalog.Resolver).Folder(table.Location)
 	for _, o := range owners {
-		if o.Kind != catalog.OfDropped || !connectors.Below(folder, o.Folder) {
+		if table.Temporary || o.Kind != catalog.OfDropped || !connectors.Below(folder, o.Folder) {
 			continue
 		}
 		if t.s.Trash.Outside(o.Table) { // a catalog that misses the new table would delete its files

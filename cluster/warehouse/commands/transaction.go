@@ -57,6 +57,8 @@ type transaction struct {
 	overwritten map[string]bool // folders in which new files take the place of replaced ones
 	plain       map[string]bool // folders that checkPlain has accepted
 	exports     map[string]bool // those of them that are written by path
+	labeled     *catalog.Table  // the table whose name the commit records in its folder
+	movedFrom   string          // the folder that a renamed table leaves
 	succeeded   *catalog.Table  // an external table whose files all give way to those of the table that replaces it
 	keepsRows   bool            // all readers of the replaced files find their rows in the new ones
 	tables      bool            // it writes to tables

@@ -17,6 +17,9 @@ import (
 // warehouse tell its earlier output from a table that has been renamed.
 const labelPrefix = "table-"
 
+// movedLabel says that a rename has taken the table's files to another folder. The next Label removes it.
+const movedLabel = labelPrefix + "moved"
+
 func labelOf(table string) string {
 	sum := sha256.Sum256([]byte(table))
 	return fmt.Sprintf("%s%x", labelPrefix, sum[:6])
@@ -50,6 +53,17 @@ func Label(ctx context.Context, set *connectors.Set, folder, table string) error
 	return err
 }
 
+// LabelMoved records that the table has left a folder.
+func LabelMoved(ctx context.Context, set *connectors.Set, folder string) error {
+	return visibility.PutEntry(ctx, set, folder+"/"+Folder+"/"+movedLabel)
+}
+
+// Moved reports whether LabelMoved was called after the last Label.
+func Moved(ctx context.Context, set *connectors.Set, folder string) (bool, error) {
+	names, err := labels(ctx, set, folder)
+	return slices.Contains(names, movedLabel), err
+}
+
 // Match is how the label of a folder relates to the name of a table.
 type Match int
 
@@ -63,6 +77,7 @@ const (
 // MatchLabel compares the label of a folder with the name of a table.
 func MatchLabel(ctx context.Context, set *connectors.Set, folder, table string) (Match, error) {
 	names, err := labels(ctx, set, folder)
+	names = slices.DeleteFunc(names, func(name string) bool { return name == movedLabel })
 	switch {
 	case len(names) == 0:
 		return Unlabeled, err
