@@ -359,3 +359,26 @@ func TestCopiesDoTheSameRunAtOnce(t *testing.T) {
 		}
 	})
 }
+
+// TestWriterOutwaitsAFailingRival withdraws a conflicting claim with the lowest name once the writer has read it.
+func TestWriterOutwaitsAFailingRival(t *testing.T) {
+	const rival = "000000-w000000000000000"
+	bucket, p := enginetest.StartBucket(t), jobWith(t, "s3://b/t")
+	p.Coord.Trash().Leases.Silence = time.Minute
+	p.onceAt("write.rows", func() {
+		for _, kind := range []visibility.Kind{visibility.Lease, visibility.Pending, visibility.Claim} {
+			bucket.Put(kind.Path("t", rival), []byte("?"))
+		}
+	})
+	var withdrawn atomic.Bool
+	bucket.Before(func(_ http.ResponseWriter, r *http.Request) bool {
+		if r.URL.Path == visibility.Lease.Path("/b/t", rival) {
+			withdrawn.Store(p.Set.RemoveFiles(t.Context(), visibility.Claim.Path("s3://b/t", rival)) == nil)
+		}
+		return false
+	})
+	p.do("insert into t values (1, 1)")
+	if !withdrawn.Load() {
+		t.Error("the writer has not met the claim")
+	}
+}

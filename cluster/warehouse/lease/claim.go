@@ -90,8 +90,12 @@ func (l *Lease) Claim(ctx context.Context, c Claim) error {
 	}
 	c = c.absolute(l.Home)
 	for begun := time.Now(); ; {
-		wait, err := l.validate(ctx, c)
-		if !wait || time.Since(begun) > 2*k.Silence {
+		patience, err := l.validate(ctx, c)
+		if err == nil {
+			return nil
+		}
+		if time.Since(begun) >= patience {
+			_ = k.Withdraw(ctx, l.Home, l.write) // nobody need wait for its clean-up, which reports an error of this
 			return err
 		}
 		if err := k.pause(ctx); err != nil {
@@ -100,11 +104,11 @@ func (l *Lease) Claim(ctx context.Context, c Claim) error {
 	}
 }
 
-// validate compares c with the concurrent writes. wait reports that the error may pass.
-func (l *Lease) validate(ctx context.Context, c Claim) (wait bool, err error) {
+// validate compares c with the concurrent writes. patience is how long the error is worth waiting out.
+func (l *Lease) validate(ctx context.Context, c Claim) (patience time.Duration, err error) {
 	all, err := l.look(ctx)
 	if err != nil {
-		return false, err
+		return 0, err
 	}
 	rivals, err := l.keeper.ofOthers(ctx, l.Home, all, func(write string) bool {
 		earlier := l.atJoin[write].Has(visibility.Claim) && !l.atJoin[write].Unpublished()
@@ -112,31 +116,34 @@ func (l *Lease) validate(ctx context.Context, c Claim) (wait bool, err error) {
 		return !earlier && (claimed || c.Taken[write] > 0 && all[write].Uncommitted())
 	})
 	if err != nil {
-		return false, err
+		return 0, err
 	}
 	claims, err := l.claimsOf(ctx, rivals)
-	if err != nil {
-		return errors.Is(err, connectors.ErrChanged), err // one was withdrawn
+	if withdrawn := errors.Is(err, connectors.ErrChanged); withdrawn {
+		return l.keeper.Silence, err
+	} else if err != nil {
+		return 0, err
 	}
+	patience = 2 * l.keeper.Silence
 	for write, m := range rivals {
 		conflict := c.Conflict(claims[write].Access)
 		listedTooSoon := c.Taken[write] > 0 && m.Uncommitted() || c.splits(write, claims[write])
 		switch {
 		case conflict == nil && listedTooSoon:
-			return false, fmt.Errorf("%s: %w", l.Home, connectors.ErrChanged)
+			return 0, fmt.Errorf("%s: %w", l.Home, connectors.ErrChanged)
 		case conflict == nil:
 			continue
 		case !m.Uncommitted():
-			return false, conflict
+			return 0, conflict
 		}
 		err = diag.Errorf(diag.Conflict, "write conflict: another warehouse is committing to %s", l.Home).WithHint(runAgain)
 		if !leased(m) || l.keeper.healthOf(ctx, m) == dead {
 			l.keeper.settle(ctx, l.Home, write, l.warn)
-		} else if write < l.write {
-			return false, err
+		} else if write < l.write { // this one yields, unless the other is just about to fail
+			patience = l.keeper.Silence / 10
 		}
 	}
-	return err != nil, err
+	return patience, err
 }
 
 const readsAtOnce = 16

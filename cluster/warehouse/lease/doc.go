@@ -10,7 +10,7 @@
 //  2. Lease.Join settles dead writes, and notes the finished ones. Only then may the write list the folder.
 //  3. With its files in place, Lease.Claim stores what it has read and changed, and then reads the claims of all other
 //     writes. Of two that conflict, at least one sees the other. It fails if the other has committed. If neither has,
-//     the write with the lower name waits and the other fails.
+//     they wait, and the write with the higher name gives up first.
 //  4. Its catalog commits.
 //  5. Keeper.Commit creates the outcome by a conditional write. This is the commit point for other warehouses.
 //  6. It removes the pending marker, moves the replaced files, and calls Keeper.Release. The claim stays until the
