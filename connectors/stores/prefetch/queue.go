@@ -165,7 +165,7 @@ func (q *Queue) next() *part {
 		return nil
 	}
 	p := s.parts[s.next]
-	if q.held > 0 && q.held+p.n > memory || !q.admit(p, false) {
+	if q.held > 0 && q.held+p.weight() > memory || !q.admit(p, false) {
 		return nil
 	}
 	return p
@@ -239,7 +239,7 @@ func (q *Queue) begin(p *part) {
 func (q *Queue) hold(p *part) {
 	p.begun = true
 	p.of.unread++
-	q.held += p.n
+	q.held += p.weight()
 	p.buf = q.buffer(p.n)
 }
 
@@ -308,6 +308,9 @@ func (q *Queue) release(p *part) {
 	}
 }
 
+// weight is what p counts against memory. A tiny part takes far more than its bytes.
+func (p *part) weight() int64 { return max(p.n, 1<<sizeClass(1)) }
+
 // sizeClass returns the base-2 logarithm of the buffer size for n bytes. The smallest buffer is 4 kB.
 func sizeClass(n int64) int { return max(12, bits.Len64(uint64(n-1))) }
 
@@ -332,7 +335,7 @@ func (q *Queue) recycle(p *part) {
 	q.spare += cap(p.buf)
 	p.memory.Release()
 	p.buf = nil
-	if q.held -= p.n; q.held == 0 && len(q.known) == 0 {
+	if q.held -= p.weight(); q.held == 0 && len(q.known) == 0 {
 		q.free, q.spare = [32][][]byte{}, 0
 	}
 }

@@ -35,6 +35,9 @@ import (
 // mostOpen limits the outputs that are written at the same time, since each has the buffers of an upload.
 const mostOpen = 16
 
+// filesAhead limits the files that are announced to the store at once, since each takes memory there.
+const filesAhead = 4096
+
 type concat struct {
 	op.Unary
 	spec   *winnowpb.Write
@@ -111,22 +114,33 @@ func (c *concat) merge(ctx context.Context) (err error) {
 		c.memory.Idle = c.Env.Slot.Without
 	}
 	defer c.memory.Release()
-	files := make([]connectors.Range, len(c.split.Files))
-	for i, f := range c.split.Files {
-		o := connectors.Object{Path: f.Path, Size: f.Size, ETag: f.Etag, ModTime: time.Unix(0, f.ModTimeUnixNanos)}
-		files[i] = connectors.Range{Object: o, Len: o.Size}
-	}
-	if ahead, ok := c.store.(connectors.Expecter); ok {
-		ahead.Expect(ctx, files, false)
-	}
-	for i := 0; i < len(files) && err == nil; i++ {
-		err = c.add(ctx, files[i].Object)
+	for some := range slices.Chunk(c.split.Files, filesAhead) {
+		if err = c.addAll(ctx, some); err != nil {
+			break
+		}
 	}
 	for len(c.open) > 0 && err == nil {
 		err = c.finish(ctx, c.open[0])
 	}
 	for _, out := range c.open {
 		err = errors.Join(err, out.abort())
+	}
+	return err
+}
+
+func (c *concat) addAll(ctx context.Context, ranges []*winnowpb.FileRange) (err error) {
+	files := make([]connectors.Range, len(ranges))
+	for i, f := range ranges {
+		o := connectors.Object{Path: f.Path, Size: f.Size, ETag: f.Etag, ModTime: time.Unix(0, f.ModTimeUnixNanos)}
+		files[i] = connectors.Range{Object: o, Len: o.Size}
+	}
+	if ahead, ok := c.store.(connectors.Expecter); ok {
+		announced, forget := context.WithCancel(ctx)
+		defer forget()
+		ahead.Expect(announced, files, false)
+	}
+	for i := 0; i < len(files) && err == nil; i++ {
+		err = c.add(ctx, files[i].Object)
 	}
 	return err
 }
