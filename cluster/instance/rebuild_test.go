@@ -127,6 +127,30 @@ func TestRenameFromANumberedFolder(t *testing.T) {
 	})
 }
 
+func TestRenameToAUsedName(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		jobAt(t, shared).do("create table t as select 1 a")
+		p := jobAt(t, shared)
+		p.do("create table n as select 2 a")
+		p.tells("alter table n rename to t", "")
+		p.holds(shared+"/t", "2")
+
+		p.deliver(shared+"/unlabeled/"+fileOfFirstRelease, "3\n")
+		p.do("alter table t rename to unlabeled")
+		p.has("unlabeled", "2")
+		p.holds(shared+"/unlabeled", "3")
+	})
+}
+
+func TestRenameWarnsOfATakenFolder(t *testing.T) {
+	enginetest.StartBucket(t)
+	p := jobAt(t, "s3://b/d")
+	p.do("create table t as select 1 a; create table n as select 2 a")
+	p.tells("alter table t rename to o", "")
+	p.tells("alter table n rename to t", "is stored in s3://b/d/n")
+	p.holds("s3://b/d/t", "1")
+}
+
 func TestJobAppendsInItsFolder(t *testing.T) {
 	onEachStore(t, func(t *testing.T, shared string) {
 		for night := range 3 {

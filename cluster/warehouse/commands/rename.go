@@ -43,49 +43,59 @@ func (s *Statement) rename(ctx context.Context, c catalog.ReplaceTable) error {
 // follow lets the files of a renamed table follow it to the location of next, or else resets that location.
 // If stays is set, the folder itself is not renamed.
 func (t *transaction) follow(ctx context.Context, old, next *catalog.Table, stays bool) error {
-	switch succeeds, err := t.s.succeedsByRename(ctx, old, next); {
-	case err != nil:
+	s, to := t.s, catalog.Canonical(next.Location)
+	reuses, err := s.reusesName(ctx, old, next)
+	if err != nil {
 		return err
-	case succeeds:
-		return t.moveFiles(ctx, old, next)
 	}
-	to := catalog.Canonical(next.Location)
-	if !stays && connectors.Scheme(old.Location) == "" && connectors.Scheme(to) == "" {
-		next.Wanted = to // it is moved when no statement reads it any more
+	if reuses {
+		switch movable, err := s.mayMoveFiles(ctx, old, next); {
+		case err != nil:
+			return err
+		case movable:
+			return t.moveFiles(ctx, old, next)
+		}
 	}
 	next.Location = old.Location
+	if !stays && connectors.Scheme(old.Location) == "" && connectors.Scheme(to) == "" {
+		next.Wanted = to // it is moved when no statement reads it any more
+	} else if reuses {
+		s.warnNumbered(next, to)
+	}
 	return nil
 }
 
-// succeedsByRename reports whether old takes the name of an earlier table and can have its folder, which other engines
-// read. No other rename is worth a copy of each file.
-func (s *Statement) succeedsByRename(ctx context.Context, old, next *catalog.Table) (bool, error) {
+// reusesName reports whether a table outside the warehouse takes a name that was used before, whose folder other
+// engines may read. No other rename is worth a copy of each file.
+func (s *Statement) reusesName(ctx context.Context, old, next *catalog.Table) (bool, error) {
 	if !s.managedOutside(old) || !s.managedOutside(next) {
 		return false, nil
 	}
-	dropped, err := s.inTrash(ctx, next)
+	if s.notedAbsent(next) || s.hasFolder(ctx, next) {
+		return true, nil
+	}
+	return s.inTrash(ctx, next)
+}
+
+// hasFolder reports whether the folder of t exists. In an object store, its label stands for it.
+func (s *Statement) hasFolder(ctx context.Context, t *catalog.Table) bool {
+	if _, err := os.Stat(catalog.Canonical(t.Location)); err == nil {
+		return true
+	}
+	label, err := s.matchLabel(ctx, t)
+	return err == nil && label != ownership.Unlabeled
+}
+
+// mayMoveFiles reports whether CREATE TABLE … AS would get the folder of next, and DROP would empty that of old.
+func (s *Statement) mayMoveFiles(ctx context.Context, old, next *catalog.Table) (bool, error) {
+	label, err := s.matchLabel(ctx, next)
 	if err != nil {
 		return false, err
 	}
-	if vacated := dropped || s.notedAbsent(next) || s.hasEmptiedFolder(ctx, next); !vacated {
-		return false, nil
-	}
-	if keeps, err := s.keepsFolder(ctx, next, true); !keeps || err != nil {
+	if keeps, err := s.keepsFolder(ctx, next, label == ownership.SameName || s.notedAbsent(next)); !keeps || err != nil {
 		return false, err
 	}
 	return s.mayEmpty(ctx, old, "")
-}
-
-// hasEmptiedFolder reports whether an earlier table has left a folder without rows at the location of t. On a disk, its
-// markers keep another folder from being renamed to it.
-func (s *Statement) hasEmptiedFolder(ctx context.Context, t *catalog.Table) bool {
-	if _, err := os.Stat(catalog.Canonical(t.Location)); err != nil {
-		if label, err := s.matchLabel(ctx, t); label != ownership.SameName || err != nil {
-			return false
-		}
-	}
-	files, err := s.filesQuietly(ctx, t)
-	return len(files) == 0 && err == nil
 }
 
 // moveFiles makes the files of old the only ones in the folder of next.
