@@ -382,3 +382,22 @@ func TestWriterOutwaitsAFailingRival(t *testing.T) {
 		t.Error("the writer has not met the claim")
 	}
 }
+
+func TestUndoneAppendStartsAgain(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		frozen, next := jobWith(t, shared+"/t"), jobWith(t, shared+"/t")
+		next.outlasts(frozen)
+		var done atomic.Bool
+		frozen.Machine.Fault = func(point string) error {
+			isData := func(p string) bool { return catalog.WriteOf(p) != "" }
+			if strings.HasSuffix(point, ".list") && slices.ContainsFunc(next.paths(shared), isData) && !done.Swap(true) {
+				next.do("insert into t values (2, 1)")
+			}
+			return nil
+		}
+		frozen.do("insert into t values (1, 1)")
+		if got := next.lines(shared + "/t"); got != "1 2" {
+			t.Errorf("the folder has %q", got)
+		}
+	})
+}

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -81,6 +82,7 @@ type Statement struct {
 
 	env   *ddl.Env // set by Run
 	read  []string // folders that its queries read; see NoteRead
+	lost  error    // the cause of a failure; see transaction.loss
 	saved []saved  // rows of a scheduled run that the commit delivers
 
 	onlyRows bool // Rows counts all that it does; see Empty
@@ -110,7 +112,12 @@ func (s *Statement) Run(ctx context.Context, st ast.Statement) (out Outcome, err
 			}
 		}
 	}
-	s.saved = nil
+	s.saved, s.lost = nil, nil
+	defer func() {
+		if err != nil && ctx.Err() == nil {
+			err = cmp.Or(s.lost, err)
+		}
+	}()
 	if s.mayRewrite(st) {
 		s.pins = s.PinFolders()
 	}

@@ -322,6 +322,7 @@ func (t *transaction) end() {
 			return
 		}
 	}
+	t.s.lost = cmp.Or(t.s.lost, t.loss(ctx))
 	t.s.warnCleanUp(t.removeFiles(ctx))
 	if t.write = nil; !t.unrecorded {
 		t.s.warnCleanUp(t.s.Source.End(ctx, w, false, true))

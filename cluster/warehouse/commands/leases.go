@@ -159,11 +159,22 @@ func (t *transaction) explainLoss(ctx context.Context, err error) error {
 	if fence := t.s.Trash.Fence(ctx, slices.Collect(maps.Keys(t.roots))...); fence != nil {
 		return fence
 	}
-	onlyAppends := t.s.pins == nil && len(t.replaced())+len(t.write.Access.Moved) == 0
-	if onlyAppends {
+	if t.appends {
 		return diag.Errorf(diag.Changed, "%w", lease.ErrExpired).WithHint("run the statement again")
 	}
 	return err
+}
+
+// loss returns an error if another warehouse has undone the failed write in a file system. That removes the staging
+// folder, so the write fails at whatever step it is.
+func (t *transaction) loss(ctx context.Context) error {
+	for _, l := range t.leases {
+		store, _ := t.s.Set.Store(l.Home) // it has the lease
+		if moves(store) && l.HasExpired(ctx) {
+			return t.explainLoss(ctx, lease.Expired(l.Home))
+		}
+	}
+	return nil
 }
 
 // commitLeases commits the write for other warehouses, and removes its pending markers. settled is false if a later

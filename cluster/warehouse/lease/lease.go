@@ -82,6 +82,12 @@ func (l *Lease) look(ctx context.Context) (map[string]visibility.Marks, error) {
 	return all, nil
 }
 
+// HasExpired reports whether the write is known to have lost its lease.
+func (l *Lease) HasExpired(ctx context.Context) bool {
+	_, err := l.look(ctx)
+	return errors.Is(err, ErrExpired)
+}
+
 func (l *Lease) renew(ctx context.Context) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
