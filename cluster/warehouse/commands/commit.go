@@ -321,8 +321,9 @@ func (t *transaction) end() {
 			t.s.warnCleanUp(t.finish(ctx))
 			return
 		}
+	} else {
+		t.s.lost = cmp.Or(t.s.lost, t.loss(ctx))
 	}
-	t.s.lost = cmp.Or(t.s.lost, t.loss(ctx))
 	t.s.warnCleanUp(t.removeFiles(ctx))
 	if t.write = nil; !t.unrecorded {
 		t.s.warnCleanUp(t.s.Source.End(ctx, w, false, true))

@@ -98,7 +98,7 @@ func TestFew(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	q.Expect(ctx, limit, all, true)
-	if got := q.left(); got != "100 announced, 20 bytes, 0 active" {
+	if got := q.left(); got != "100 announced, 8192 bytes, 0 active" { // two of the smallest buffers
 		t.Error(got)
 	}
 	cancel()
