@@ -33,7 +33,7 @@ func TestLoadedAgain(t *testing.T) {
 				p := processIn(t, t.TempDir())
 				file, row, _ := strings.Cut(s.deliver, "=")
 				p.deliver(inbox+"/"+file, row+"\n")
-				p.do("set winnow.strict=true; create external table t (a int) partitioned by (k int) " +
+				p.do("create external table t (a int) partitioned by (k int) " +
 					"row format delimited fields terminated by ',' location '" + shared + "/" + name + "'")
 				want := ""
 				if s.again != "" {

@@ -7,17 +7,17 @@ import (
 	"hash/crc32"
 	"io"
 	"maps"
-	"path"
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/filesource"
+	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
 	"github.com/winnowdb/winnow/cluster/warehouse/trash"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
-	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -26,7 +26,8 @@ import (
 // so every warehouse sees it, and it disappears with the rows. A copy has the name of its source, and a file of
 // converted rows has fingerprints of some of its sources.
 //
-// The check is advice. It passes over what it cannot list or read, because a load does not need those permissions.
+// Strict mode refuses to append a source that has stayed in place since its load. The check passes over what it cannot
+// list or read, because a load does not need those permissions.
 
 // A fingerprint is a label, which saves reading most files, and a checksum. Both are decimal, so that they pass for a
 // part of the number of the target in a file name.
@@ -37,8 +38,6 @@ const (
 
 	checkedBytes = 4 << 20 // at each end of a file
 )
-
-var fingerprintsInName = lazyregexp.New(fmt.Sprintf(`-0((?:\d{%d})+)[-t]`, fingerprintDigits))
 
 // originalName returns the end of the name of a copy of o. Its extension can name the compression.
 func originalName(o connectors.Object) string {
@@ -89,14 +88,41 @@ type loadedFiles struct {
 	byLabel map[string][]convertedFile
 }
 
-type convertedFile struct{ path, sourceChecksum string }
+type convertedFile struct {
+	connectors.Object
+	sourceChecksum string
+}
 
-// loadedIn lists the given folders of t.
-func (s *Statement) loadedIn(ctx context.Context, t *catalog.Table, folders ...string) loadedFiles {
+// foldersRead returns the folders that have the rows of t. That of a dropped partition can still have files.
+func (s *Statement) foldersRead(ctx context.Context, t *catalog.Table) (folders []string) {
+	if !t.IsPartitioned() || t.PathPartitioned() {
+		return []string{tableFolder(t)}
+	}
+	parts, err := s.env.Partitions(catalog.ForNames(ctx), t)
+	if err != nil {
+		return nil
+	}
+	for _, p := range parts {
+		folders = append(folders, folderOf(p))
+	}
+	return folders
+}
+
+// loadedIn lists the given folders of t. If they are several, one listing serves all those in the table's folder.
+func (s *Statement) loadedIn(ctx context.Context, t *catalog.Table, folders map[string]bool) loadedFiles {
+	roots := map[string]bool{}
+	for folder := range folders {
+		if len(folders) > 1 && connectors.Below(folder, tableFolder(t)) {
+			folder = tableFolder(t)
+		}
+		roots[folder] = true
+	}
 	l := loadedFiles{map[int64][]connectors.Object{}, map[string][]convertedFile{}}
-	for _, folder := range folders {
-		for _, o := range s.filesAt(ctx, t, folder, t.IsPartitioned()) {
-			l.add(o)
+	for root := range roots {
+		for _, o := range s.filesAt(ctx, t, root, t.IsPartitioned()) {
+			if folders[root] || folders[connectors.Parent(o.Path)] {
+				l.add(o)
+			}
 		}
 	}
 	return l
@@ -104,27 +130,23 @@ func (s *Statement) loadedIn(ctx context.Context, t *catalog.Table, folders ...s
 
 func (l loadedFiles) add(o connectors.Object) {
 	l.bySize[o.Size] = append(l.bySize[o.Size], o)
-	match := fingerprintsInName().FindStringSubmatch(path.Base(o.Path))
-	if match == nil {
-		return
-	}
-	for rest := match[1]; rest != ""; rest = rest[fingerprintDigits:] {
+	for rest := ownership.MarksOf(o.Path).Fingerprints; rest != ""; rest = rest[fingerprintDigits:] {
 		label := rest[:labelDigits]
-		l.byLabel[label] = append(l.byLabel[label], convertedFile{o.Path, rest[labelDigits:fingerprintDigits]})
+		l.byLabel[label] = append(l.byLabel[label], convertedFile{o, rest[labelDigits:fingerprintDigits]})
 	}
 }
 
-// hasRowsOf reports whether a file in one of the chosen folders has the rows of source.
+// hasRowsOf reports whether one of the chosen files has the rows of source.
 func (s *Statement) hasRowsOf(
-	ctx context.Context, l loadedFiles, source connectors.Object, chosen func(folder string) bool,
+	ctx context.Context, l loadedFiles, source connectors.Object, chosen func(connectors.Object) bool,
 ) bool {
 	sum := sync.OnceValue(func() string { return s.checksum(ctx, source) })
 	suffix := "-" + originalName(source)
 	isCopy := func(o connectors.Object) bool {
-		mayBe := strings.HasSuffix(o.Path, suffix) && chosen(connectors.Parent(o.Path))
+		mayBe := strings.HasSuffix(o.Path, suffix) && chosen(o)
 		return mayBe && sum() != "" && sum() == s.checksum(ctx, o)
 	}
-	isConverted := func(f convertedFile) bool { return chosen(connectors.Parent(f.path)) && sum() == f.sourceChecksum }
+	isConverted := func(f convertedFile) bool { return chosen(f.Object) && sum() == f.sourceChecksum }
 	return slices.ContainsFunc(l.byLabel[labelOf(source)], isConverted) ||
 		slices.ContainsFunc(l.bySize[source.Size], isCopy)
 }
@@ -139,27 +161,47 @@ func (t *transaction) warnLoadedAgain(
 		return
 	}
 	filled := t.filledFolders()
-	folders := slices.Sorted(maps.Keys(filled))
+	folders := maps.Clone(filled)
 	if !st.Local { // Hive also keeps local sources, so scripts load them into several partitions on purpose
-		root := tableFolder(table)
-		folders = slices.DeleteFunc(folders, func(folder string) bool { return connectors.Below(folder, root) })
-		folders = append(folders, root)
-	}
-	loaded := s.loadedIn(ctx, table, folders...)
-	sources = nonEmpty(sources)
-	// To overwrite with the same files is a harmless retry, but beside new files the old ones are left over.
-	anywhere := func(string) bool { return true }
-	isNew := func(o connectors.Object) bool { return !s.hasRowsOf(ctx, loaded, o, anywhere) }
-	isRetry := st.Overwrite && !slices.ContainsFunc(filesource.Spread(sources, maxFingerprints), isNew)
-	counts := func(folder string) bool { return !isRetry || !filled[folder] }
-	for _, o := range sources {
-		if s.hasRowsOf(ctx, loaded, o, counts) {
-			s.Warn(warning.NoEffect.Newf("%s was loaded into %s before, and is loaded again: LOAD DATA does not move "+
-				"its source files, so remove them after each load", o.Path, table.FullName()).
-				OnTable(table.FullName()).InFile(o.Path))
-			return
+		for _, folder := range s.foldersRead(ctx, table) {
+			folders[folder] = true
 		}
 	}
+	loaded := s.loadedIn(ctx, table, folders)
+	sources = nonEmpty(sources)
+	// To overwrite with the same files is a harmless retry, but beside new files the old ones are left over.
+	anywhere := func(connectors.Object) bool { return true }
+	isNew := func(o connectors.Object) bool { return !s.hasRowsOf(ctx, loaded, o, anywhere) }
+	isRetry := st.Overwrite && !slices.ContainsFunc(filesource.Spread(sources, maxFingerprints), isNew)
+	counts := func(o connectors.Object) bool { return !isRetry || !filled[connectors.Parent(o.Path)] }
+	loadedAgain := func(source connectors.Object) warning.Warning {
+		return warning.NoEffect.Newf("%s was loaded into %s before, and is loaded again: LOAD DATA does not move "+
+			"its source files, so remove them after each load", source.Path, table.FullName()).
+			OnTable(table.FullName()).InFile(source.Path)
+	}
+	first := slices.IndexFunc(sources, func(o connectors.Object) bool { return s.hasRowsOf(ctx, loaded, o, counts) })
+	if first < 0 {
+		return
+	}
+	if hiveWouldHaveMoved := t.appends && !st.Local; hiveWouldHaveMoved {
+		for _, source := range sources[first:] {
+			if s.hasRowsOf(ctx, loaded, source, func(o connectors.Object) bool { return predates(source, o) }) {
+				s.Warn(loadedAgain(source).AsMistake())
+				return
+			}
+		}
+	}
+	s.Warn(loadedAgain(sources[first]))
+}
+
+// predates reports whether source is unchanged since its rows were written to the file loaded. A later source is a new
+// delivery, even if it has the same name and contents.
+func predates(source, loaded connectors.Object) bool {
+	modified := source.ModTime
+	if wholeSeconds := loaded.ModTime.Nanosecond() == 0; wholeSeconds { // as in S3
+		modified = modified.Truncate(time.Second)
+	}
+	return !modified.After(loaded.ModTime)
 }
 
 // filledFolders returns the folders that get new files.
