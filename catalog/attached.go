@@ -41,6 +41,8 @@ type DroppedTable struct {
 	Definition json.RawMessage // see EncodeTable
 	Partitions []PartitionSpec `json:",omitempty"`
 	Debris     []string        `json:",omitempty"` // files that went to the trash with the table, but were no part of it
+	// SharedFolder is set if the DROP has spared files that winnow wrote, which UNDROP must not take for a successor's.
+	SharedFolder bool `json:",omitempty"`
 }
 
 // Restored removes the DroppedTable from an entry of the trash. Its files stay there.

@@ -92,6 +92,9 @@ type Table struct {
 	// A partition that version 0.1.0 added has no entry, and counts as added by the table's owner.
 	// Copies of the table share the map.
 	AddedBy map[string]string
+	// FormerNames has the full names that a table outside the warehouse had before it was renamed in its folder, the
+	// oldest first. Its files carry hashes of them. Copies of the table share the slice.
+	FormerNames []string
 	// OthersManage is set for a Managed table of an attached catalog that another engine has created.
 	OthersManage bool `json:"-"`
 	// LakeFormation is set if AWS Lake Formation manages the access to the table's location.
@@ -200,6 +203,9 @@ func (t *Table) TemporaryFolder(warehouse string) string {
 // FullName returns db.name.
 func (t *Table) FullName() string { return t.Database + "." + t.Name }
 
+// NamesInFolder returns the FormerNames of t, followed by its full name.
+func (t *Table) NamesInFolder() []string { return append(slices.Clip(t.FormerNames), t.FullName()) }
+
 // DatabaseThere returns the name of t's database without the catalog prefix: sales for hive.sales.
 func (t *Table) DatabaseThere() string { return strings.TrimPrefix(t.Database, t.Catalog+".") }
 
@@ -292,6 +298,10 @@ type PartitionSpec struct {
 	Values   []Value // in the order of Table.Partition
 	Location string  // absolute
 	Own      Own     // its own definition; "": it uses the table's
+
+	// Adopted is set if CREATE TABLE has found the partition, and no statement has changed it since. A job cannot know
+	// which partitions its earlier runs have left, so it may add such a partition once more.
+	Adopted bool `json:",omitempty"`
 }
 
 // Own is the serialized definition (format and columns) of a partition that overrides the definition of its table. It is "" if the partition uses the

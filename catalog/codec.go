@@ -31,8 +31,9 @@ type storedTable struct {
 	Created        time.Time
 	Found          bool `json:",omitempty"`
 
-	AddedBy map[string]string `json:",omitempty"`
-	Dropped PartitionSet      `json:",omitempty"`
+	AddedBy     map[string]string `json:",omitempty"`
+	Dropped     PartitionSet      `json:",omitempty"`
+	FormerNames []string          `json:",omitempty"`
 }
 
 // storedView is the stored form of ViewDef.
@@ -68,7 +69,7 @@ func EncodeTable(t *Table) ([]byte, error) {
 		Format: t.Format, Location: t.Location, Wanted: t.Wanted, Handler: t.Handler, Props: t.Props,
 		Bucketing: t.Bucketing, View: encodeView(t.View), Owner: t.Owner, Claimed: t.Claimed, Grants: t.Grants, Created: t.Created, Found: t.Found,
 		AddedBy: t.AddedBy,
-		Dropped: t.Dropped,
+		Dropped: t.Dropped, FormerNames: t.FormerNames,
 	})
 	if err != nil || t.unknown == nil {
 		return b, err
@@ -165,7 +166,7 @@ func DecodeTable(b []byte) (*Table, error) {
 		Format: s.Format, Location: s.Location, Wanted: s.Wanted, Handler: s.Handler, Props: s.Props,
 		Bucketing: s.Bucketing, View: s.View.decode(), Owner: s.Owner, Claimed: s.Claimed, Grants: s.Grants, Created: s.Created, Found: s.Found,
 		AddedBy: s.AddedBy,
-		Dropped: s.Dropped,
+		Dropped: s.Dropped, FormerNames: s.FormerNames,
 	}
 	var err error
 	if t.Columns, err = decodeColumns(s.Columns); err != nil {

@@ -313,6 +313,7 @@ func ChangePartitions(t *Table, get func([]Value) *PartitionSpec, c Change) (put
 			}
 			drop = [][]Value{c.Old}
 		}
+		c.New.Adopted = false
 		put = []PartitionSpec{c.New}
 	}
 	return put, drop, err
@@ -329,6 +330,11 @@ func added(t *Table, get func([]Value) *PartitionSpec, c AddPartitions) ([]Parti
 		if c.Written && (have.Location != p.Location || have.Own != p.Own) {
 			return nil, diag.Errorf(diag.Conflict, "partition %s of %s was altered while this statement was writing to it", t.PartitionName(p.Values), t.FullName()).
 				WithHint("nothing was written: run the statement again")
+		}
+		if have.Adopted {
+			p.Adopted = false
+			put = append(put, p)
+			continue
 		}
 		if Canonical(have.Location) != Canonical(p.Location) && p.Location != t.PartitionLocation(p.Values) {
 			return nil, diag.Errorf(diag.Conflict, "partition %s of %s already exists at %s", t.PartitionName(p.Values), t.FullName(), have.Location)

@@ -119,10 +119,11 @@ func (s *Store) partition(b *bbolt.Bucket, t *catalog.Table, values []catalog.Va
 	return &p
 }
 
-// storedPartition is the JSON form of a partition that overrides the format or columns of its table.
+// storedPartition is the JSON form of a partition that has more than a location.
 type storedPartition struct {
 	Location string          `json:",omitempty"`
 	Own      json.RawMessage `json:",omitempty"`
+	Adopted  bool            `json:",omitempty"`
 }
 
 // keepPlaces rewrites the stored locations of a table's partitions when the table's location changes, so that the partitions keep their folders. It does
@@ -146,7 +147,7 @@ func (c *change) keepPlaces(old, t *catalog.Table) error {
 // restored.
 const inTable = "\x01"
 
-// encodePartition returns the stored form of p, excluding its partition values. If p overrides the table's definition, the result is JSON, which cannot
+// encodePartition returns the stored form of p, excluding its partition values. If p has more than a location, the result is JSON, which cannot
 // be mistaken for a location. Otherwise the result is the location of p, or empty if p is in its default folder.
 func (s *Store) encodePartition(t *catalog.Table, p catalog.PartitionSpec) []byte {
 	location := ""
@@ -156,10 +157,10 @@ func (s *Store) encodePartition(t *catalog.Table, p catalog.PartitionSpec) []byt
 			location = inTable + strings.TrimPrefix(folder, table)
 		}
 	}
-	if p.Own == "" {
+	if p.Own == "" && !p.Adopted {
 		return []byte(location)
 	}
-	b, err := json.Marshal(storedPartition{Location: location, Own: json.RawMessage(p.Own)})
+	b, err := json.Marshal(storedPartition{Location: location, Own: json.RawMessage(p.Own), Adopted: p.Adopted})
 	if err != nil { // it cannot happen: Own is the result of an earlier Marshal
 		panic(err)
 	}
@@ -173,7 +174,7 @@ func (s *Store) decodePartition(t *catalog.Table, values []catalog.Value, v []by
 	}
 	var stored storedPartition
 	if len(v) > 0 && v[0] == '{' && json.Unmarshal(v, &stored) == nil {
-		p.Location, p.Own = stored.Location, catalog.Own(stored.Own)
+		p.Location, p.Own, p.Adopted = stored.Location, catalog.Own(stored.Own), stored.Adopted
 	}
 	if rest, ok := strings.CutPrefix(p.Location, inTable); ok {
 		p.Location = strings.TrimSuffix(t.Location, "/") + rest

@@ -280,6 +280,9 @@ func TestDropOfAnArchiveWithoutExternal(t *testing.T) {
 		p.deliver(shared+"/logs/a.log", "1\n")
 		p.deliver(shared+"/logs/old/b.log", "2\n")
 		before := p.paths(shared + "/logs")
+		if strings.HasPrefix(shared, "s3:") {
+			p.do("set winnow.force.overwrite=true")
+		}
 		p.do(create)
 		p.tells("drop table t", "logs/a.log")
 		p.holds(shared+"/.winnow-trash", "1 2")
@@ -302,7 +305,7 @@ func TestUndropOfArchivedObjects(t *testing.T) {
 	p.deliver("s3://b/t/cold", "1\n")
 	p.do("create table t (a int) location 's3://b/t'; insert into t values (2)")
 	bucket.Archive("t/cold", "GLACIER", false)
-	p.do("drop table t; undrop table t")
+	p.do("set winnow.force.overwrite=true; drop table t; undrop table t")
 	p.vacuum()
 	bucket.Archive("t/cold", "GLACIER", true)
 	p.holds("s3://b/t", "1 2")

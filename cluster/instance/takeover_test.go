@@ -288,8 +288,8 @@ func TestInterruptedTakeOver(t *testing.T) {
 func TestSameDefinitionsInAnotherWarehouse(t *testing.T) {
 	onEachStore(t, func(t *testing.T, shared string) {
 		first, second := sharingWarehouse(t, shared), processIn(t, t.TempDir())
-		second.do("create table m (a int) location '" + shared + "/m'")
-		if w := second.warns("drop table m"); w != "" {
+		second.do("create database d; create table d.m (a int) location '" + shared + "/m'")
+		if w := second.warns("drop table d.m"); w != "" {
 			t.Errorf("the warnings are %q", w)
 		}
 		if left, files := second.vacuum(), first.paths(shared+"/m"); left > 0 || len(files) > 0 {

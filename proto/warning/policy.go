@@ -20,6 +20,10 @@ func (w Warning) IsNote() bool {
 	return w.Note || w.Code == Inferred || w.Code == RenamedColumn || w.Code == ConvertedToUTC
 }
 
+// ShownWhenQuiet reports whether a shell prints w although it hides warnings, because a script that relies on the
+// statement's usual effect has no other way to notice.
+func (w Warning) ShownWhenQuiet() bool { return w.Code == FilesKept }
+
 // errorKinds has the error code for a warning of each class.
 var errorKinds = map[Class]diag.Kind{RowsMissing: diag.BadFile, ValuesChanged: diag.BadValue, Advice: diag.Config}
 

@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/catalog/projection"
 	"github.com/winnowdb/winnow/cluster/files/filesource"
+	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
@@ -41,7 +42,8 @@ const probedFolders = 16
 // warnUnregistered warns if scan would read a further folder, had it been registered.
 func (s *Statement) warnUnregistered(ctx context.Context, scan *logical.Scan) {
 	t := scan.Pruned.Filter.Asked
-	if t.PathPartitioned() || !t.ExpectsNewFolders() {
+	isExpected := s.expectedFiles(t)
+	if isExpected == nil {
 		return
 	}
 	limit := probedFolders
@@ -79,10 +81,34 @@ func (s *Statement) warnUnregistered(ctx context.Context, scan *logical.Scan) {
 		note(p.Values, p.Location)
 	}
 	unread = slices.DeleteFunc(unread, isKnown)
-	if folder := s.lastWithFiles(ctx, scan, unread[max(0, len(unread)-limit):]); folder != "" {
+	if folder := s.lastWithFiles(ctx, scan, unread[max(0, len(unread)-limit):], isExpected); folder != "" {
 		s.Warn(warning.UnregisteredFolder.Newf("folders such as %s are not read, because they are not registered: "+
 			"run ALTER TABLE %s ADD PARTITION or MSCK REPAIR TABLE, or set 'winnow.partitions'='list' to ignore them",
 			folder, t.FullName()).OnTable(t.FullName()).InFile(folder))
+	}
+}
+
+// fileTest reports whether a file counts.
+type fileTest = func(connectors.Object) bool
+
+func anyFile(connectors.Object) bool { return true }
+
+// expectedFiles returns the test for the files that t is meant to read in an unregistered folder, or nil if there can
+// be none. For a managed table, those are the files that other warehouses have added to it.
+func (s *Statement) expectedFiles(t *catalog.Table) fileTest {
+	hasOpenList := t.IsPartitioned() && !t.PathPartitioned() && property.Partitions.Get(t.Props) == ""
+	switch {
+	case !hasOpenList:
+		return nil
+	case t.ExpectsNewFolders():
+		return anyFile
+	case t.Temporary || !s.executor.trash.Outside(t):
+		return nil
+	}
+	stamp, writes := ownership.ManagedStamp(t.FullName()), s.Splits().Visible.Snapshot.Files
+	return func(o connectors.Object) bool {
+		byThisWarehouse, err := writes.Wrote(o.Path)
+		return err == nil && !byThisWarehouse && ownership.MarksOf(o.Path).Stamp == stamp
 	}
 }
 
@@ -96,7 +122,7 @@ func (s *Statement) warnAhead(ctx context.Context, scan *logical.Scan) {
 	if err != nil {
 		return
 	}
-	if folder := s.lastWithFiles(ctx, scan, later); folder != "" {
+	if folder := s.lastWithFiles(ctx, scan, later, anyFile); folder != "" {
 		s.Warn(warning.UnprojectedFolder.Newf("%s is not read, because NOW is a time in UTC: end the property %q with NOW+1DAY",
 			folder, property.ProjectionRange.For(column).Key).OnTable(t.FullName()).InFile(folder))
 	}
@@ -112,9 +138,11 @@ func (s *Statement) partitionsOf(ctx context.Context, t *catalog.Table, prune ca
 }
 
 // lastWithFiles returns the folder of the last partition that has a file for scan, or "".
-func (s *Statement) lastWithFiles(ctx context.Context, scan *logical.Scan, parts []catalog.PartitionSpec) string {
+func (s *Statement) lastWithFiles(
+	ctx context.Context, scan *logical.Scan, parts []catalog.PartitionSpec, counts fileTest,
+) string {
 	for _, p := range slices.Backward(parts) {
-		if s.hasFiles(ctx, scan, p.Location) {
+		if s.hasFiles(ctx, scan, p.Location, counts) {
 			return p.Location
 		}
 	}
@@ -122,10 +150,15 @@ func (s *Statement) lastWithFiles(ctx context.Context, scan *logical.Scan, parts
 }
 
 // hasFiles reports whether the partition at location has a data file, whatever the conditions of scan.
-func (s *Statement) hasFiles(ctx context.Context, scan *logical.Scan, location string) bool {
+func (s *Statement) hasFiles(ctx context.Context, scan *logical.Scan, location string, counts fileTest) bool {
 	r := filesource.RequestOf(scan)
 	r.Filter = logical.FileFilter{}
 	source := filesource.New(s.stores, s.Splits().Visible, r, warning.Discard)
-	err := source.List(ctx, location, func([]connectors.Object) error { return filesource.ErrStop })
+	err := source.List(ctx, location, func(files []connectors.Object) error {
+		if slices.ContainsFunc(files, counts) {
+			return filesource.ErrStop
+		}
+		return nil
+	})
 	return errors.Is(err, filesource.ErrStop)
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
+	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
 	"github.com/winnowdb/winnow/connectors"
 )
 
@@ -36,7 +37,7 @@ func (t *transaction) carry(ctx context.Context, table *catalog.Table, files map
 	sources := map[string]connectors.Object{}
 	for i, name := range slices.Sorted(maps.Keys(files)) {
 		other, taken := there[name]
-		if taken && !byWinnow(name) {
+		if taken && !ownership.ByWinnow(name) {
 			if same, err := t.s.sameContent(ctx, files[name], other); err != nil {
 				return err
 			} else if same { // a killed statement has copied it
@@ -44,7 +45,7 @@ func (t *transaction) carry(ctx context.Context, table *catalog.Table, files map
 			}
 		}
 		to := name
-		if taken || byWinnow(name) {
+		if taken || ownership.ByWinnow(name) {
 			to = path.Join(path.Dir(name), fmt.Sprintf("%s-%s%06d-%s", prefixFor(name, prefix), carriedMark, i, stem(name)))
 		}
 		f := written{path: cmp.Or(staging, folder) + "/" + to, final: folder + "/" + to}
@@ -61,7 +62,7 @@ func (t *transaction) carry(ctx context.Context, table *catalog.Table, files map
 
 // stem returns the name of a file without the parts that carry replaces, so that names do not grow.
 func stem(file string) string {
-	if !byWinnow(file) {
+	if !ownership.ByWinnow(file) {
 		return path.Base(file)
 	}
 	_, rest, _ := strings.Cut(catalog.Bare(file), "-")

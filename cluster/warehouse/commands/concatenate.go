@@ -11,6 +11,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
+	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -21,22 +22,16 @@ import (
 
 // CONCATENATE is an overwrite of some files. mergeable.go chooses them, and the tasks of package concat merge them.
 
-// foreignMark follows the stamp in the name of a merged file whose sources an overwrite would have spared.
-const foreignMark = "x"
+func hasForeignRows(file string) bool { return ownership.MarksOf(file).ForeignRows }
 
-func hasForeignRows(file string) bool {
-	target, _, _ := strings.Cut(catalog.Bare(file), "-")
-	return strings.HasSuffix(target, foreignMark)
-}
-
-// prefixFor adapts the prefix of a write to a copy of file. That of a merged file keeps its start and its foreignMark.
+// prefixFor adapts the prefix of a write to a copy of file. That of a merged file keeps its start and its ForeignMark.
 func prefixFor(file, prefix string) string {
-	start, write, _ := catalog.SplitName(file)
+	start, _, _ := catalog.SplitName(file)
 	if start != "" {
 		prefix = start + catalog.MergedMark + strings.TrimPrefix(prefix, catalog.FilePrefix)
 	}
-	if write != "" && hasForeignRows(file) {
-		prefix += foreignMark
+	if hasForeignRows(file) {
+		prefix += ownership.ForeignMark
 	}
 	return prefix
 }
@@ -68,7 +63,7 @@ func (s *Statement) concatenate(ctx context.Context, st *ast.AlterTable) (Outcom
 		if len(parts) > 1 {
 			plan.location = visibility.Root(t, p.folder)
 		}
-		if plan.foreign, err = s.mergesForeign(t, p); err != nil {
+		if plan.foreign, err = s.mergesForeign(ctx, t, p); err != nil {
 			return Outcome{}, err
 		}
 		plans[plan] = append(plans[plan], p)
@@ -101,7 +96,11 @@ func (s *Statement) concatenate(ctx context.Context, st *ast.AlterTable) (Outcom
 
 // mergesForeign reports whether the files of p include some of other programs or users. It refuses them where an
 // overwrite would.
-func (s *Statement) mergesForeign(t *catalog.Table, p *mergedPartition) (bool, error) {
+func (s *Statement) mergesForeign(ctx context.Context, t *catalog.Table, p *mergedPartition) (bool, error) {
+	if s.managedOutside(t) && owns(t, p.folder) {
+		_, found, err := s.splitOwn(ctx, t, p.files)
+		return len(found) > 0, err
+	}
 	files, exported := make([]catalog.File, len(p.files)), false
 	for i, o := range p.files {
 		files[i].Name = strings.TrimPrefix(o.Path, p.folder+"/")
@@ -141,7 +140,7 @@ func (s *Statement) merge(
 		Staging: staging, Name: catalog.MergedMark + strings.TrimPrefix(name, catalog.FilePrefix),
 	}
 	if plan.foreign {
-		node.Name += foreignMark
+		node.Name += ownership.ForeignMark
 	}
 	for i, column := range []string{"path", "final", "sources"} {
 		node.Out = append(node.Out, logical.Field{ID: uint32(writeIDs + i), Name: column, T: datatype.String})

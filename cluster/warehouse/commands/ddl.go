@@ -90,7 +90,7 @@ func (s *Statement) createTable(ctx context.Context, st *ast.CreateTable) error 
 	if err := s.checkTimeColumn(ctx, nil, t, nil); err != nil {
 		return err
 	}
-	return s.create(ctx, st, t, func(*transaction) error { return nil })
+	return s.create(ctx, st, t, func(tx *transaction) error { return tx.adoptPartitions(ctx, t) })
 }
 
 func sameColumns(a, b *catalog.Table) bool {
@@ -141,6 +141,9 @@ func (s *Statement) alterTable(ctx context.Context, st *ast.AlterTable) error {
 	}
 	partitions, err := s.env.Follow(ctx, replace, st.Action)
 	if err != nil {
+		return err
+	}
+	if partitions, err = s.withoutAdopted(ctx, replace, partitions); err != nil {
 		return err
 	}
 	if _, keeps := st.Action.(*ast.RenameColumn); !keeps {

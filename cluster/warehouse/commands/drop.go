@@ -16,9 +16,9 @@ import (
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
-// A managed table is its folder. In the warehouse, DROP moves that folder to the trash. Elsewhere it is an overwrite
-// with no rows, because other engines read the folder, and the warehouse may not live until a vacuum. A table whose
-// files must stay is dropped in place.
+// In the warehouse, DROP moves the folder of a managed table to the trash. Elsewhere it is an overwrite with no rows,
+// because other engines read the folder, and the warehouse may not live until a vacuum. That overwrite can spare the
+// files that the table has only found; see ownership.SparesOthers. A table whose files must all stay is dropped in place.
 
 // dropTable removes a table or view from the catalog. The files of a managed table go to the trash.
 func (s *Statement) dropTable(ctx context.Context, name ast.QName, ifExists, implied, view bool) error {
@@ -87,17 +87,18 @@ func (s *Statement) drop(ctx context.Context, change catalog.Change, database st
 		return err
 	}
 	tx.end()
-	s.Warn(warning.OldFiles.Newf("the files stay in place: %v", err))
+	s.Warn(warning.FilesKept.Newf("the files stay in place: %v", err))
 	return s.Apply(ctx, change)
 }
 
 func (t *transaction) dropAll(ctx context.Context, change catalog.Change, database string, tables []*catalog.Table) error {
-	var emptied []*catalog.Table
 	for _, table := range tables {
 		empties, err := t.s.mayEmpty(ctx, table, database)
 		if empties {
-			emptied = append(emptied, table)
 			err = t.discardTable(ctx, t.s.original(table), database)
+		} else if t.s.sparesOthers(table) {
+			t.s.Warn(warning.FilesKept.Newf("all files of %s stay in %s", table.FullName(), table.Location).
+				OnTable(table.FullName()).InFile(table.Location))
 		}
 		if err != nil {
 			return err
@@ -107,17 +108,32 @@ func (t *transaction) dropAll(ctx context.Context, change catalog.Change, databa
 	if err := t.commit(ctx); err != nil {
 		return err
 	}
-	for _, table := range emptied { // a successor has not had those runs
-		err := t.s.Set.Remove(ctx, tableFolder(table)+"/"+visibility.RunsFolder)
-		namedOtherwise := table.Catalog == "" && !strings.HasSuffix(tableFolder(table), "/"+table.Name)
-		if namedOtherwise { // the table of that name can have the folder again
-			err = errors.Join(err, ownership.Label(ctx, t.s.Set, tableFolder(table), ""))
-		}
-		if diag.KindOf(err) != diag.Denied {
+	for _, r := range t.replaced() {
+		if err := t.s.removeMarkers(ctx, r.Of, r.Dropped.SharedFolder); diag.KindOf(err) != diag.Denied {
 			t.s.warnCleanUp(err)
 		}
 	}
 	return nil
+}
+
+// removeMarkers removes what a dropped table has recorded in its folder. Those of a shared folder can be another's.
+func (s *Statement) removeMarkers(ctx context.Context, t *catalog.Table, sharedFolder bool) error {
+	if sharedFolder {
+		if label, err := s.matchLabel(ctx, t); label != ownership.SameName || err != nil {
+			return err
+		}
+	}
+	err := s.Set.Remove(ctx, tableFolder(t)+"/"+visibility.RunsFolder) // a successor has not had those runs
+	namedOtherwise := t.Catalog == "" && !ownership.NamesFolder(t)
+	if namedOtherwise || sharedFolder { // the other table can have the folder again
+		err = errors.Join(err, ownership.Label(ctx, s.Set, tableFolder(t), ""))
+	}
+	return err
+}
+
+// sparesOthers reports whether a DROP of t leaves the files that it has only found, unless it is forced.
+func (s *Statement) sparesOthers(t *catalog.Table) bool {
+	return s.managedOutside(t) && ownership.SparesOthers(s.env.Bind.Snapshot, t)
 }
 
 // managedOutside reports whether t is a managed table of the warehouse whose files are outside it.
@@ -160,11 +176,22 @@ func (t *transaction) discardTable(ctx context.Context, table *catalog.Table, da
 	if table.Catalog != "" {
 		return t.discardAttached(ctx, table, database)
 	}
+	return t.discardFiles(ctx, table, t.s.sparesOthers(table))
+}
+
+// discardFiles is discardTable for a table of the warehouse. If spares is set, the files that it has only found stay.
+func (t *transaction) discardFiles(ctx context.Context, table *catalog.Table, spares bool) error {
 	c, err := t.seize(ctx, table)
 	if err != nil {
 		return err
 	}
-	if i := slices.IndexFunc(c.visible, isForeign); i >= 0 {
+	var found []connectors.Object
+	if spares && !t.s.force() {
+		if c.visible, found, err = t.s.splitOwn(ctx, table, c.visible); err != nil {
+			return err
+		}
+		t.s.warnKept(table, found, ": declare such a table as EXTERNAL, or set winnow.force.overwrite=true to drop them too")
+	} else if i := slices.IndexFunc(c.visible, isForeign); i >= 0 {
 		t.s.Warn(warning.SharedFolder.Newf("%s is not external, so files of other programs go to the trash with it, "+
 			"such as %s: UNDROP TABLE restores them", table.FullName(), c.visible[i].Path))
 	}
@@ -173,7 +200,17 @@ func (t *transaction) discardTable(ctx context.Context, table *catalog.Table, da
 	if err != nil {
 		return err
 	}
-	return t.removeTable(ctx, table, files, nil)
+	return t.removeTable(ctx, table, files, catalog.DroppedTable{SharedFolder: slices.ContainsFunc(found, isByWinnow)})
+}
+
+// warnKept names the files that a DROP leaves in the folder of t. The remedy ends the message.
+func (s *Statement) warnKept(t *catalog.Table, kept []connectors.Object, remedy string) {
+	if len(kept) == 0 {
+		return
+	}
+	const text = "files that winnow did not write for %s stay in place, such as %s (%d in all)%s"
+	s.Warn(warning.FilesKept.Newf(text, t.FullName(), kept[0].Path, len(kept), remedy).
+		OnTable(t.FullName()).InFile(kept[0].Path))
 }
 
 // leaving returns the records of the files of c and of their indexes, and cleans up after killed runs.
@@ -206,14 +243,13 @@ func (t *transaction) seize(ctx context.Context, table *catalog.Table) (c conten
 
 // removeTable adds the entry of the trash to the transaction. The warehouse adds the partitions of its own tables.
 func (t *transaction) removeTable(
-	ctx context.Context, table *catalog.Table, files []catalog.File, partitions []catalog.PartitionSpec,
+	ctx context.Context, table *catalog.Table, files []catalog.File, dropped catalog.DroppedTable,
 ) (err error) {
-	dropped := &catalog.DroppedTable{Partitions: partitions}
 	if dropped.Definition, err = catalog.EncodeTable(registered(table)); err != nil {
 		return err
 	}
 	old := catalog.Folder{Path: tableFolder(table), Files: files, Gone: true}
-	return t.remove(ctx, catalog.Replace{Of: table, Folder: old, Dropped: dropped})
+	return t.remove(ctx, catalog.Replace{Of: table, Folder: old, Dropped: &dropped})
 }
 
 // discardAttached is discardTable for an attached catalog. Other engines see an external table, so their files stay.
@@ -239,7 +275,7 @@ func (t *transaction) discardAttached(ctx context.Context, table *catalog.Table,
 	}
 	t.warnBorrowers(ctx, table, old, database)
 	t.change(catalog.Unchanged{Table: table})
-	return t.removeTable(ctx, table, old.Files, partitions)
+	return t.removeTable(ctx, table, old.Files, catalog.DroppedTable{Partitions: partitions})
 }
 
 // otherReader returns a table outside the dropped database that reads files of t, or nil.
@@ -274,11 +310,15 @@ func (t *transaction) stampedFiles(
 	if err != nil {
 		return nil, err
 	}
-	foreign := func(f connectors.Object) bool { return !o.has(f.Path) }
-	if i := slices.IndexFunc(c.visible, foreign); i >= 0 {
-		t.s.Warn(warning.OldFiles.Newf("files that winnow did not write for %s stay in place, such as %s",
-			table.FullName(), c.visible[i].Path))
+	var own, found []connectors.Object
+	for _, f := range c.visible {
+		if o.has(f.Path) {
+			own = append(own, f)
+		} else {
+			found = append(found, f)
+		}
 	}
-	c.visible = slices.DeleteFunc(c.visible, foreign)
+	t.s.warnKept(table, found, "")
+	c.visible = own
 	return t.leaving(ctx, c)
 }

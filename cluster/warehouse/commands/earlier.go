@@ -2,9 +2,7 @@ package commands
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -12,50 +10,57 @@ import (
 	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/cluster/files/pinned"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
+	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
 	"github.com/winnowdb/winnow/cluster/warehouse/trash"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
-// A job that begins with an empty warehouse has no record of its earlier output. So the name of a file has a stamp,
-// which is a hash of the table and the location for which it was written. A copy in another table does not match.
-
-// output is a table or an export folder that outlives the warehouses that write to it.
+// output is a table or an export folder that outlives the warehouses that write to it. It knows its files by their
+// stamps; see package ownership.
 type output struct {
 	table  *catalog.Table // nil for an export
-	stamps []string       // new files get the first; none: only its warehouse knows its files
+	stamps []string       // new files get the first; none: a managed table, whose label counts too
+
+	anyManaged bool
 }
 
-func stampOf(name, location string) string {
-	sum := sha256.Sum256([]byte(name + "\x00" + new(catalog.Resolver).Folder(location)))
-	return fmt.Sprintf("t%x", sum[:4])
+func exportTo(folder string) output {
+	return output{stamps: []string{ownership.ExternalStamp("export", folder)}}
 }
-
-func exportTo(folder string) output { return output{stamps: []string{stampOf("export", folder)}} }
 
 func outputOf(t *catalog.Table) output {
 	if t.Catalog == "" && t.Kind == catalog.Managed {
 		return output{table: t}
 	}
-	named := stampOf(t.DatabaseThere()+"."+t.Name, t.Location)
+	named := ownership.ExternalStamp(t.DatabaseThere()+"."+t.Name, t.Location)
 	if t.OwnsFolder() { // it keeps its files when it is renamed, and may have been external
-		return output{t, []string{stampOf("managed", t.Location), named}}
+		return output{table: t, stamps: []string{ownership.ExternalStamp("managed", t.Location), named}}
 	}
-	return output{t, []string{named}}
+	return output{table: t, stamps: []string{named}}
 }
 
-// stamp returns what follows the number of the target in the names of new files.
-func (o output) stamp() string {
-	if o.stamps == nil {
-		return ""
+// stampFor returns the stamp in the names of new files of o.
+func (s *Statement) stampFor(o output) string {
+	switch {
+	case o.stamps != nil:
+		return o.stamps[0]
+	case s.managedOutside(o.table):
+		return ownership.ManagedStamp(o.table.FullName())
 	}
-	return o.stamps[0]
+	return ""
 }
 
-// has reports whether a file was written for o.
+// anyManaged matches the files that warehouses write for their managed tables.
+func anyManaged() output { return output{anyManaged: true} }
+
+// has reports whether all rows of a file were written for o.
 func (o output) has(file string) bool {
-	target, _, _ := strings.Cut(catalog.Bare(file), "-")
-	return byWinnow(file) && slices.Contains(o.stamps, strings.TrimLeft(target, "0123456789"))
+	marks := ownership.MarksOf(file)
+	if o.anyManaged {
+		return ownership.ForManaged(file) && !marks.ForeignRows
+	}
+	return slices.Contains(o.stamps, marks.Stamp) && !marks.ForeignRows
 }
 
 // ofEarlierRun reports whether an unrelated warehouse wrote the file at p for o.

@@ -27,7 +27,11 @@ const (
 // earlier runs are expected.
 func (t *transaction) checkNewTable(ctx context.Context, table *catalog.Table, ifNotExists bool) error {
 	folder := tableFolder(table)
-	if !table.OwnsFolder() || !t.hasEarlierWrites(ctx, folder) {
+	if !table.OwnsFolder() {
+		return nil
+	}
+	if first := t.s.firstFiles(ctx, folder); !slices.ContainsFunc(first, t.isEarlierWrite) {
+		t.adopts = len(first) == probedFiles // the files of another table may follow
 		return nil
 	}
 	left, err := t.leftovers(ctx, folder)
@@ -36,7 +40,9 @@ func (t *transaction) checkNewTable(ctx context.Context, table *catalog.Table, i
 	}
 	label, err := t.s.matchLabel(ctx, table)
 	continues := ifNotExists && label != ownership.OtherName && !t.s.notedAbsent(table)
-	t.adopts = !continues
+	// A label would let DROP take the files of version 0.2.0, whichever table they were written for.
+	inDoubt := label == ownership.Unlabeled && !ownership.NamesFolder(table) && t.s.sparesOthers(table)
+	t.adopts = !continues || inDoubt
 	if t.adopts || label == ownership.Unlabeled {
 		t.s.warnLeftovers(folder)
 	}
@@ -131,24 +137,30 @@ func (t *transaction) newFolders(ctx context.Context, chosen map[string]*catalog
 	}), err
 }
 
-// hasEarlierWrites reports whether one of the first files in a folder is from another write. A table can be created in
-// a folder that cannot be listed, so errors are left to its queries.
+// hasEarlierWrites reports whether one of the first files in a folder is from another write.
 func (t *transaction) hasEarlierWrites(ctx context.Context, folder string) bool {
-	store, err := t.s.Set.Store(folder)
+	return slices.ContainsFunc(t.s.firstFiles(ctx, folder), t.isEarlierWrite)
+}
+
+func (t *transaction) isEarlierWrite(o connectors.Object) bool {
+	write := catalog.WriteOf(o.Path)
+	return write != "" && (t.write == nil || write != t.write.Name)
+}
+
+// firstFiles returns up to probedFiles files below a folder, whether visible or not. A table can be created in a folder
+// that cannot be listed, so errors are left to its queries.
+func (s *Statement) firstFiles(ctx context.Context, folder string) (files []connectors.Object) {
+	store, err := s.Set.Store(folder)
 	if err != nil {
-		return false
+		return nil
 	}
-	seen := 0
 	for o, err := range store.List(ctx, folder+"/") {
-		seen++
-		if err != nil || seen > probedFiles {
+		if err != nil || len(files) == probedFiles {
 			break
 		}
-		if write := catalog.WriteOf(o.Path); write != "" && (t.write == nil || write != t.write.Name) {
-			return true
-		}
+		files = append(files, o)
 	}
-	return false
+	return files
 }
 
 // leftovers returns the files of earlier writes that are still in a folder after the commit.
@@ -168,7 +180,7 @@ func (t *transaction) hasLeftovers(ctx context.Context, table *catalog.Table, fo
 		return len(files) > 0, err
 	}
 	for _, f := range files {
-		if ofRun, err := t.s.ofEarlierRun(unstamped(), f.Path); !ofRun {
+		if ofRun, err := t.s.ofEarlierRun(anyManaged(), f.Path); !ofRun {
 			return err == nil, err
 		}
 	}

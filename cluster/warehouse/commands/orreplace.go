@@ -63,13 +63,15 @@ func (t *transaction) succeed(ctx context.Context, old, table *catalog.Table, st
 	empties, err := s.mayEmpty(ctx, old, "")
 	if empties {
 		bare := s.original(old).Clone()
-		bare.Grants = nil // REVOKE reaches only its successor, so UNDROP must not bring grants back
-		err = t.discardTable(ctx, bare, "")
+		bare.Grants = nil                  // REVOKE reaches only its successor, so UNDROP must not bring grants back
+		overwrites := same && st.As != nil // a file that stayed would add its rows to those of the query
+		err = t.discardFiles(ctx, bare, s.sparesOthers(old) && !overwrites)
 	}
 	if err != nil {
 		return err
 	}
 	if empties && same && s.managedOutside(table) {
+		t.adopts = slices.ContainsFunc(t.replaced(), func(r catalog.Replace) bool { return r.Dropped.SharedFolder })
 		return t.makeFolder(ctx, table)
 	}
 	unplaced := *st

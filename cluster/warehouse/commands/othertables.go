@@ -287,7 +287,7 @@ func (t *transaction) renews(c catalog.Replace, o catalog.Owner) (bool, error) {
 	}
 	to := exportTo(c.Path)
 	if managed(c.Of) && owns(c.Of, c.Path) {
-		to = unstamped()
+		to = anyManaged()
 	} else if c.Of != nil {
 		to = outputOf(c.Of)
 	}

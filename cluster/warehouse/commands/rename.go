@@ -3,6 +3,7 @@ package commands
 import (
 	"context"
 	"os"
+	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
@@ -24,6 +25,7 @@ func (s *Statement) rename(ctx context.Context, c catalog.ReplaceTable) error {
 			return err
 		}
 	}
+	c.New.FormerNames = s.formerNames(c)
 	tx.change(c)
 	if err := tx.commit(ctx); err != nil || !managed(c.New) {
 		return err
@@ -32,12 +34,41 @@ func (s *Statement) rename(ctx context.Context, c catalog.ReplaceTable) error {
 	if tx.labeled != nil {
 		return nil
 	}
+	if shares, err := s.sharesFolder(ctx, c.Old); shares || err != nil {
+		s.warnCleanUp(err)
+		return nil
+	}
 	snap, err := s.Snapshot(ctx) // the folder may have moved, and does not move while this is held
 	if err == nil {
 		s.label(ctx, snap.Table(c.New.Database, c.New.Name))
 	}
 	s.warnCleanUp(err)
 	return nil
+}
+
+// formerNames returns the value of FormerNames after a rename.
+func (s *Statement) formerNames(c catalog.ReplaceTable) []string {
+	filesAreRenamed := c.New.Location != c.Old.Location
+	switch {
+	case filesAreRenamed || !s.Trash.Outside(c.Old):
+		return nil
+	case slices.Contains(c.Old.FormerNames, c.Old.FullName()):
+		return c.Old.FormerNames
+	}
+	return c.Old.NamesInFolder()
+}
+
+// sharesFolder reports whether t has only found the files of another managed table, which keeps the folder's label.
+func (s *Statement) sharesFolder(ctx context.Context, t *catalog.Table) (bool, error) {
+	if !s.sparesOthers(t) {
+		return false, nil
+	}
+	label, err := ownership.MatchLabel(ctx, s.Set, tableFolder(t), t.FullName())
+	if label != ownership.Unlabeled || err != nil {
+		return label == ownership.OtherName, err
+	}
+	_, found, err := s.splitOwn(ctx, t, s.filesAt(ctx, t, t.Location, true))
+	return slices.ContainsFunc(found, func(f connectors.Object) bool { return anyManaged().has(f.Path) }), err
 }
 
 // follow lets the files of a renamed table follow it to the location of next, or else resets that location.

@@ -2,8 +2,8 @@ package commands
 
 import (
 	"context"
-	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
@@ -17,20 +17,17 @@ import (
 // A managed table keeps its folder when it is created again, also by a job whose new warehouse knows nothing of the
 // earlier table. This file finds the files of that table, which are never those of another program.
 
-// numberedWrite matches the files of 0.1.0, whose writes had numbers. A number alone could be part of Spark's UUID.
-var numberedWrite = regexp.MustCompile(`(^|/)part-[a-z0-9]{6}(-\d+){5}-\d{5}[^/]*$`)
-
-// byWinnow reports whether a file has the name that a write gave it.
-func byWinnow(file string) bool {
-	write, _ := catalog.ParseWrite(catalog.WriteOf(file))
-	return write.ID != "" || write.Tag != "" && numberedWrite.MatchString(file)
-}
-
 // isForeign reports whether a file has rows of another program.
-func isForeign(f connectors.Object) bool { return !byWinnow(f.Path) || hasForeignRows(f.Path) }
+func isForeign(f connectors.Object) bool { return !isByWinnow(f) || hasForeignRows(f.Path) }
 
-// unstamped matches the files that warehouses write for their managed tables.
-func unstamped() output { return output{stamps: []string{""}} }
+func isByWinnow(f connectors.Object) bool { return ownership.ByWinnow(f.Path) }
+
+// splitOwn divides files in the folder of the managed table t; see ownership.OwnFiles.
+func (s *Statement) splitOwn(
+	ctx context.Context, t *catalog.Table, files []connectors.Object,
+) (own, found []connectors.Object, err error) {
+	return ownership.OwnFiles(ctx, s.Set, s.env.Bind.Snapshot.Files, t, files)
+}
 
 // earlierFiles returns the files that earlier runs wrote for t. If own is set, it includes those of this warehouse.
 func (s *Statement) earlierFiles(
@@ -39,30 +36,39 @@ func (s *Statement) earlierFiles(
 	if len(files) == 0 {
 		return nil, nil
 	}
-	label, err := s.matchLabel(ctx, t)
+	sameName, err := s.continuesRuns(ctx, t, files)
 	if err != nil {
 		return nil, err
-	}
-	sameName := label != ownership.OtherName
-	if sameName { // a table of another warehouse may be inside it
-		if sameName, err = s.Trash.Removable(ctx, t); err != nil {
-			return nil, err
-		}
 	}
 	for _, f := range files {
 		wrote, err := s.env.Bind.Snapshot.Files.Wrote(f.Path)
 		if err != nil {
 			return nil, err
 		}
-		ofRun, err := s.ofEarlierRun(unstamped(), f.Path)
+		ofRun, err := s.ofEarlierRun(anyManaged(), f.Path)
 		if err != nil {
 			return nil, err
 		}
-		if own && wrote && !hasForeignRows(f.Path) || sameName && ofRun {
+		// A merged file can hold another program's rows although this warehouse wrote it.
+		fromThisWarehouse := own && wrote && !hasForeignRows(f.Path)
+		fromEarlierJob := sameName && ofRun
+		if fromThisWarehouse || fromEarlierJob {
 			earlier = append(earlier, f)
 		}
 	}
 	return earlier, nil
+}
+
+// continuesRuns reports whether the folder of t, which has the given files, is not known to hold another managed table.
+func (s *Statement) continuesRuns(ctx context.Context, t *catalog.Table, files []connectors.Object) (bool, error) {
+	label, err := ownership.MatchLabel(ctx, s.Set, tableFolder(t), t.FullName())
+	if label == ownership.Unlabeled {
+		label = ownership.MatchStamps(files, t)
+	}
+	if label == ownership.OtherName || err != nil {
+		return false, err
+	}
+	return s.Trash.Removable(ctx, t) // a table of another warehouse may be inside it
 }
 
 // label records the name of t in its folder, for earlierFiles.
@@ -87,8 +93,15 @@ func (t *transaction) relabel(ctx context.Context) {
 	}
 }
 
+// matchLabel compares the name of t with the label of its folder, or else with the stamps of the first files there.
 func (s *Statement) matchLabel(ctx context.Context, t *catalog.Table) (ownership.Match, error) {
-	return ownership.MatchLabel(ctx, s.Set, tableFolder(t), t.FullName())
+	label, err := ownership.MatchLabel(ctx, s.Set, tableFolder(t), t.FullName())
+	if label != ownership.Unlabeled || err != nil {
+		return label, err
+	}
+	folder := tableFolder(t)
+	isHidden := func(f connectors.Object) bool { return visibility.Hidden(strings.TrimPrefix(f.Path, folder+"/")) }
+	return ownership.MatchStamps(slices.DeleteFunc(s.firstFiles(ctx, folder), isHidden), t), nil
 }
 
 // rebuilds reports whether st replaces the rows of earlier runs even without a DROP. Unless it says so, they must be
@@ -211,7 +224,7 @@ func (t *transaction) clearEarlier(ctx context.Context, table *catalog.Table, ow
 	if s.managedOutside(dropped) { // UNDROP can still restore it
 		dropped = dropped.Clone()
 		dropped.Location = table.Location // it may be spelled differently
-		return t.removeTable(ctx, dropped, old.Files, nil)
+		return t.removeTable(ctx, dropped, old.Files, catalog.DroppedTable{})
 	}
 	if ofRuns := dropped == nil && !returns && len(old.Files) > 0; ofRuns {
 		if label, err := s.matchLabel(ctx, table); err != nil {

@@ -36,7 +36,7 @@ type transaction struct {
 
 	unpublished *catalog.Table  // a table of an attached catalog that does not read the new files yet
 	begun       map[string]bool // folders of partitions that get their first rows
-	adopts      bool            // a new table gets the files of another one
+	adopts      bool            // a new table may get the files of another one, so it leaves the folder's label
 	outdated    []catalog.DropStatistics
 	nearby      []catalog.Owner // see warnBorrowers
 	searched    bool            // for nearby
@@ -151,7 +151,7 @@ func (t *transaction) stage(o output, folder, beside string) (staging, name stri
 	}
 	at := strconv.Itoa(t.targets)
 	t.targets++
-	name = catalog.FilePrefix + t.write.Name + "-" + at + t.sources + o.stamp()
+	name = catalog.FilePrefix + t.write.Name + "-" + at + t.sources + t.s.stampFor(o)
 	switch {
 	case !moves(store):
 		return "", name, t.enter(folder)

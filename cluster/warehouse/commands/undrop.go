@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -120,7 +121,7 @@ func (s *Statement) undropFiles(ctx context.Context, d *catalog.Discarded) error
 	files := name.filesFor(t)
 	defer files.end()
 	from := tableFolder(t)
-	if err := files.returnToFolder(ctx, t, len(d.Folders) > 0); err != nil {
+	if err := files.returnToFolder(ctx, t, d); err != nil {
 		return err
 	}
 	if err := files.bringBack(ctx, t, d); err != nil {
@@ -144,7 +145,9 @@ func (s *Statement) undropFiles(ctx context.Context, d *catalog.Discarded) error
 	if err := s.publish(ctx, t, files, name); err != nil {
 		return err
 	}
-	s.label(ctx, t)
+	if hasFolderAlone := !d.Dropped.SharedFolder || tableFolder(t) != from; hasFolderAlone {
+		s.label(ctx, t)
+	}
 	if !staysHidden {
 		s.warnCleanUp(s.Trash.RemoveRestored(ctx, d))
 	}
@@ -163,10 +166,10 @@ func recreation(t *catalog.Table, partitions []catalog.PartitionSpec) []catalog.
 	return changes
 }
 
-// returnToFolder gives a dropped table its folder again, or another one if a later table has taken it. emptied is set
-// if files of the table have left that folder.
-func (t *transaction) returnToFolder(ctx context.Context, table *catalog.Table, emptied bool) error {
-	reused, err := t.reused(ctx, table, emptied)
+// returnToFolder gives a dropped table its folder again, or another one if a later table has taken it. d is its
+// entry in the trash.
+func (t *transaction) returnToFolder(ctx context.Context, table *catalog.Table, d *catalog.Discarded) error {
+	reused, err := t.reused(ctx, table, d)
 	if err != nil {
 		return err
 	}
@@ -184,8 +187,9 @@ func (t *transaction) returnToFolder(ctx context.Context, table *catalog.Table, 
 	return t.makeFolder(ctx, table)
 }
 
-func (t *transaction) reused(ctx context.Context, table *catalog.Table, emptied bool) (bool, error) {
+func (t *transaction) reused(ctx context.Context, table *catalog.Table, d *catalog.Discarded) (bool, error) {
 	if table.Catalog != "" {
+		emptied := len(d.Folders) > 0
 		others, err := t.s.neighbours(table, table.Location)
 		if taken := slices.ContainsFunc(others, (*catalog.Table).OwnsFolder); taken || !emptied || err != nil {
 			return taken, err
@@ -197,7 +201,10 @@ func (t *transaction) reused(ctx context.Context, table *catalog.Table, emptied 
 		return true, err
 	}
 	c, err := t.seize(ctx, table)
-	return slices.ContainsFunc(c.visible, func(f connectors.Object) bool { return byWinnow(f.Path) }), err
+	if err == nil && d.Dropped.SharedFolder {
+		c.visible, _, err = t.s.splitOwn(ctx, table, c.visible)
+	}
+	return slices.ContainsFunc(c.visible, isByWinnow), err
 }
 
 // bringBack adds the files of d to the folder of the table.
@@ -211,7 +218,7 @@ func (t *transaction) bringBack(ctx context.Context, table *catalog.Table, d *ca
 		switch inPlace := o.Path == folder+"/"+name; {
 		case inPlace && !d.Waits():
 			delete(files, name)
-		case inPlace && !byWinnow(name): // its copy needs the same name
+		case inPlace && !ownership.ByWinnow(name): // its copy needs the same name
 			return diag.Errorf(diag.Conflict, "cannot undrop %s yet: a statement from before the DROP reads %s", d.Name, o.Path).
 				WithHint("try again when that statement has ended")
 		}

@@ -1,7 +1,8 @@
 // Package ownership keeps a warehouse from the outside folders that it has inherited as a copy, or lost in a take-over.
 // Any other warehouse may change the tables that it has declared, whoever wrote their files.
 //
-// Read Record first.
+// Read Record first. OwnFiles tells the files of a table from those that it has only found, by their stamps (stamp.go)
+// and by the label of their folder (label.go).
 //
 // A copied or restored catalog names the same outside folders as its original. It knows by itself that it is a copy
 // (see catalog.Identity). A lost machine that returns knows nothing of its successor, so the folder has to tell it.

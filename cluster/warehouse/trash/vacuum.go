@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -161,7 +162,7 @@ func (e Entry) folders() []string {
 	switch {
 	case e.buried != nil:
 		return nil
-	case e.known == nil || len(e.paths) == 0:
+	case e.known == nil || len(e.paths)+len(e.files) == 0:
 		return e.paths
 	case e.known.Stays && e.known.Table != nil:
 		return []string{e.known.Table.Location}
@@ -223,7 +224,7 @@ func (t *Trash) stayed(ctx context.Context, e *Entry, d *catalog.Discarded) erro
 }
 
 // stayedTable adds to e the folder of the dropped table d, which could not be moved to the trash. If files have been put in that folder since the drop,
-// it adds only the files that the table had.
+// it adds only the files that the table had. Like DROP, it can spare those that the table has only found.
 func (t *Trash) stayedTable(ctx context.Context, e *Entry, d *catalog.Discarded) error {
 	folder := strings.TrimSuffix(d.Table.Location, "/")
 	files, err := t.FilesBelow(ctx, folder)
@@ -241,8 +242,14 @@ func (t *Trash) stayedTable(ctx context.Context, e *Entry, d *catalog.Discarded)
 	if err != nil {
 		return err
 	}
+	own, found := slices.Collect(maps.Values(files)), []connectors.Object(nil)
+	if ownership.SparesOthers(snap, d.Table) {
+		if own, found, err = ownership.OwnFiles(ctx, t.Set, snap.Files, d.Table, own); err != nil {
+			return err
+		}
+	}
 	whole := true
-	for _, o := range files {
+	for _, o := range own {
 		if had, err := d.Had(snap.Files, o); err != nil {
 			return err
 		} else if !had {
@@ -252,6 +259,10 @@ func (t *Trash) stayedTable(ctx context.Context, e *Entry, d *catalog.Discarded)
 		e.Files++
 		e.Bytes += o.Size
 		e.files = append(e.files, o.Path)
+	}
+	isData := func(o connectors.Object) bool { return !visibility.Hidden(strings.TrimPrefix(o.Path, folder+"/")) }
+	if slices.ContainsFunc(found, isData) { // the markers may be those of another table
+		return nil
 	}
 	e.paths = append(e.paths, folder+"/"+ownership.Folder, folder+"/"+visibility.RunsFolder)
 	if whole {

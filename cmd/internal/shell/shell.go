@@ -337,7 +337,13 @@ func (s *Shell) summary(sum coord.Summary) {
 		sum.Stats = proto.CloneOf(sum.Stats)
 		sum.Stats.SetWarnings(s.sift(sum.Stats.WarningList()))
 	}
-	if s.opts.Quiet || sum.Stats == nil {
+	if sum.Stats == nil {
+		return
+	}
+	if s.opts.Quiet {
+		for _, w := range sum.Stats.WarningList().Where(warning.Warning.ShownWhenQuiet) {
+			fmt.Fprintln(s.opts.Err, render.OneLine(redact.Text(w.String())))
+		}
 		return
 	}
 	for _, note := range WarningsFor(s.opts.Err, sum.Stats.WarningList()).Notes() {

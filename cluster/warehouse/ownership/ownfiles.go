@@ -1,0 +1,87 @@
+package ownership
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors"
+)
+
+// SparesOthers reports whether DROP and vacuum remove only the OwnFiles of the managed table t. That is so in S3 and
+// HDFS, where people declare tables over archives without EXTERNAL, unless t has its default folder.
+func SparesOthers(snap *catalog.Snapshot, t *catalog.Table) bool {
+	folder := catalog.Canonical(t.Location)
+	if connectors.Scheme(folder) == "" {
+		return false
+	}
+	database, name, _ := strings.Cut(t.NamesInFolder()[0], ".")
+	db := snap.Database(database)
+	if db == nil {
+		return true
+	}
+	isDefaultIn := func(parent string) bool { return folder == catalog.Canonical(catalog.NamedFolder(parent, name)) }
+	return !isDefaultIn(db.Location) && !slices.ContainsFunc(db.Former, isDefaultIn)
+}
+
+// NamesFolder reports whether the folder of t has the table's name.
+func NamesFolder(t *catalog.Table) bool {
+	return strings.HasSuffix(catalog.Canonical(t.Location), "/"+t.Name)
+}
+
+// OwnFiles divides the files in the folder of the managed table t into those that any warehouse and version wrote for
+// it, and those that it has only found. In doubt, a file is found. writes has the commits of this warehouse.
+func OwnFiles(
+	ctx context.Context, set *connectors.Set, writes *catalog.Files, t *catalog.Table, files []connectors.Object,
+) (own, found []connectors.Object, err error) {
+	e := evidence{table: t, writes: writes, stamps: stampsOf(t)}
+	for _, name := range t.NamesInFolder() {
+		e.externalStamps = append(e.externalStamps, ExternalStamp(name, t.Location))
+	}
+	if e.label, err = MatchLabel(ctx, set, strings.TrimSuffix(t.Location, "/"), t.FullName()); err != nil {
+		return nil, nil, err
+	}
+	for _, f := range files {
+		switch isOwn, err := e.isOwn(f.Path); {
+		case err != nil:
+			return nil, nil, err
+		case isOwn:
+			own = append(own, f)
+		default:
+			found = append(found, f)
+		}
+	}
+	return own, found, nil
+}
+
+// evidence is what tells the files of a managed table from others.
+type evidence struct {
+	table          *catalog.Table
+	writes         *catalog.Files
+	label          Match
+	stamps         []string
+	externalStamps []string // ALTER TABLE can make an external table managed
+}
+
+func (e evidence) isOwn(file string) (bool, error) {
+	marks := MarksOf(file)
+	byThisWarehouse, err := e.writes.Wrote(file)
+	if marks.ForeignRows || err != nil {
+		return false, err
+	}
+	hasOwnStamp := slices.Contains(e.stamps, marks.Stamp)
+	switch {
+	case marks.Stamp != "" && byThisWarehouse:
+		return hasOwnStamp || slices.Contains(e.externalStamps, marks.Stamp), nil
+	case marks.Stamp != "": // another label means that the file's warehouse has renamed its table
+		return hasOwnStamp && e.label != OtherName, nil
+	case byThisWarehouse:
+		commit, err := e.writes.Commit(catalog.WriteOf(file), file)
+		sinceCreation := commit.Number > e.table.ID // the catalog has one counter for both
+		return !commit.Export && (sinceCreation || e.label != OtherName), err
+	case e.label == Unlabeled: // up to version 0.2.0, only the folder's name tells its table
+		return ByWinnow(file) && NamesFolder(e.table), nil
+	}
+	return ByWinnow(file) && e.label == SameName, nil
+}
