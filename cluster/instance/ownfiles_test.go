@@ -79,6 +79,8 @@ func TestDropSparesWhatTheTableFound(t *testing.T) {
 		"dropped in place": archive + create + insert + "create external table e (a int) AT;" +
 			"drop table t => all files of d.t stay; FOLDER x 1 2; drop table e; VACUUM; FOLDER x 1",
 		"default folder": "create table t (a int); DELIVER d/t/a.log 1; alter table t rename to u; drop table u; FOLDER d/t",
+		"default, spelled otherwise": "DELIVER d/t/a.log 1; create table t (a int) location '$/d/t/'; drop table t;" +
+			"FOLDER d/t 1",
 		"like a default": "DELIVER d/t-2024/a.log 1; create table t (a int) location '$/d/t-2024'; drop table t;" +
 			"FOLDER d/t-2024 1",
 
@@ -87,22 +89,28 @@ func TestDropSparesWhatTheTableFound(t *testing.T) {
 		"other table, undrop":   orders + "JOB;" + create + insert + "drop table t; undrop table t =>; ROWS t 1 2;" + spares,
 		"other table, later":    create + "JOB; create table o (a int) AT; insert into o values (1); FIRST;" + insert + spares,
 		"other table, renamed":  "create table t AT as select 1 a; alter table t rename to u; JOB;" + create + spares,
-		"external namesake":     "create external table t AT as select 1 a; JOB;" + declare + spares,
-		"export":                "insert overwrite directory '$/x' select 1;" + declare + spares,
+		"other table, empty": "create table o (a int) AT; JOB;" + create + "FIRST; insert into o values (1);" +
+			"JOB; drop table if exists t;" + create + spares,
+		"external namesake": "create external table t AT as select 1 a; JOB;" + declare + spares,
+		"export":            "insert overwrite directory '$/x' select 1;" + declare + spares,
 
 		"earlier run":           create + insert + "JOB;" + create + takes,
 		"earlier run, no label": create + insert + "EXPIRE x; JOB;" + create + takes,
 		"earlier run, renamed":  create + insert + "JOB;" + declare + "alter table t rename to u; drop table u =>; FOLDER x",
+		"renamed by others": "create table r AT as select 1 a; alter table r rename to s; JOB;" +
+			"create table if not exists s (a int) AT; alter table s rename to t; JOB;" + declare + takes,
 		"made managed": "create external table t AT as select 1 a;" +
 			"alter table t set tblproperties ('EXTERNAL'='FALSE');" + takes,
 		"merged runs": create + insert + "JOB;" + declare + insert + merge + takes,
 		"merged archive": archive + "DELIVER x/b.log 2;" + create + merge +
 			"drop table t => merged-; FOLDER x 1 2; undrop table t =>; ROWS t 1 2",
 
-		"0.3.0":              old + "LABEL d.t;" + create + takes,
-		"0.3.0, other table": old + "LABEL d.orders;" + declare + rename + "create or replace table t (a int) AT;" + spares,
-		"0.2.0":              old + "create table x (a int) AT; drop table x =>; FOLDER x",
-		"0.2.0, other table": old + declare + rename + spares,
+		"0.3.0":                old + "LABEL d.t;" + create + takes,
+		"0.3.0, other table":   old + "LABEL d.orders;" + declare + rename + "create or replace table t (a int) AT;" + spares,
+		"0.2.0":                old + "create table x (a int) AT; drop table x =>; FOLDER x",
+		"0.2.0, guest":         old + declare + insert + "JOB;" + declare + spares,
+		"0.2.0, dropped first": old + "drop table if exists t;" + create + "ROWS t 1;" + spares,
+		"0.2.0, other table":   old + declare + rename + spares,
 	} {
 		t.Run(name, func(t *testing.T) {
 			enginetest.StartBucket(t)
@@ -142,6 +150,15 @@ func TestJobsContinueTheirTable(t *testing.T) {
 	}
 }
 
+func TestPartitionsBehindManyOtherFiles(t *testing.T) {
+	const create = "create table if not exists t (a int) partitioned by (k int) AT;"
+	bucket := enginetest.StartBucket(t)
+	for i := range 1001 {
+		bucket.Put(fmt.Sprint("shared/x/k=0/", i), nil)
+	}
+	play(t, "s3://b/shared", create+"insert into t values (1, 1); JOB;"+create+"ROWS t 1")
+}
+
 func TestStrictModeRefusesARepeatedLoad(t *testing.T) {
 	const (
 		create = "set winnow.strict=true; DELIVER in/a 1; create %s table t (a int) partitioned by (k int) " +
@@ -155,6 +172,11 @@ func TestStrictModeRefusesARepeatedLoad(t *testing.T) {
 		"unchanged": load + "; DELIVER in/b 2; FAILS " + next + again + "; FOLDER x 1",
 		"converted": "DELIVER in/a 1,1;" + convert + "; FAILS " + convert + again + "; ROWS t 1",
 		"elsewhere": "alter table t add partition (k = 1) location '$/y';" + load + "; FAILS " + next + again,
+		"renamed": load + "; alter table t partition (k = 1) rename to partition (k = 3);" +
+			"FAILS " + next + again,
+		"equal file": "DELIVER in2/a 1;" + load + ";" + strings.Replace(next, "/in", "/in2", 1) + "; ROWS t 1 1",
+		"header": "DELIVER in/a a; alter table t set tblproperties ('skip.header.line.count'='1');" + load + ";" + next +
+			"; ROWS t",
 		"changed":   load + "; DELIVER in/a 2;" + load + "=>; ROWS t 1 2",
 		"dropped":   load + "; alter table t drop partition (k = 1);" + next + "=>; ROWS t 1",
 		"local":     load + ";" + strings.Replace(load, "inpath", "local inpath", 1) + again + "; ROWS t 1 1",

@@ -186,12 +186,12 @@ func (t *transaction) discardFiles(ctx context.Context, table *catalog.Table, sp
 		return err
 	}
 	var found []connectors.Object
-	if spares && !t.s.force() {
-		if c.visible, found, err = t.s.splitOwn(ctx, table, c.visible); err != nil {
+	if spares {
+		if c.visible, found, err = t.s.spareFound(ctx, table, c.visible); err != nil {
 			return err
 		}
-		t.s.warnKept(table, found, ": declare such a table as EXTERNAL, or set winnow.force.overwrite=true to drop them too")
-	} else if i := slices.IndexFunc(c.visible, isForeign); i >= 0 {
+	}
+	if i := slices.IndexFunc(c.visible, isForeign); i >= 0 {
 		t.s.Warn(warning.SharedFolder.Newf("%s is not external, so files of other programs go to the trash with it, "+
 			"such as %s: UNDROP TABLE restores them", table.FullName(), c.visible[i].Path))
 	}
@@ -201,6 +201,18 @@ func (t *transaction) discardFiles(ctx context.Context, table *catalog.Table, sp
 		return err
 	}
 	return t.removeTable(ctx, table, files, catalog.DroppedTable{SharedFolder: slices.ContainsFunc(found, isByWinnow)})
+}
+
+// spareFound divides files in the folder of t into those that go with it and those that stay, and warns of the latter.
+func (s *Statement) spareFound(
+	ctx context.Context, t *catalog.Table, files []connectors.Object,
+) (leaving, staying []connectors.Object, err error) {
+	if s.force() {
+		return files, nil, nil
+	}
+	leaving, staying, err = s.splitOwn(ctx, t, files)
+	s.warnKept(t, staying, ": declare such a table as EXTERNAL, or set winnow.force.overwrite=true to drop them too")
+	return leaving, staying, err
 }
 
 // warnKept names the files that a DROP leaves in the folder of t. The remedy ends the message.

@@ -205,7 +205,7 @@ func (t *transaction) useFolder(ctx context.Context, table *catalog.Table, st *a
 	if err != nil {
 		return err
 	}
-	if err := t.clearEarlier(ctx, table, owners, rebuilds); err != nil {
+	if err := t.clearEarlier(ctx, table, owners, rebuilds, filled); err != nil {
 		return err
 	}
 	if taken && table.OwnsFolder() {

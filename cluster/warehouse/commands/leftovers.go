@@ -39,13 +39,15 @@ func (t *transaction) checkNewTable(ctx context.Context, table *catalog.Table, i
 		return err
 	}
 	label, err := t.s.matchLabel(ctx, table)
+	if err != nil {
+		return err
+	}
 	continues := ifNotExists && label != ownership.OtherName && !t.s.notedAbsent(table)
-	// A label would let DROP take the files of version 0.2.0, whichever table they were written for.
-	inDoubt := label == ownership.Unlabeled && !ownership.NamesFolder(table) && t.s.sparesOthers(table)
-	t.adopts = !continues || inDoubt
-	if t.adopts || label == ownership.Unlabeled {
+	if !continues || label == ownership.Unlabeled {
 		t.s.warnLeftovers(folder)
 	}
+	shares, err := t.s.sharesFolder(ctx, table)
+	t.adopts = !continues || shares
 	return err
 }
 

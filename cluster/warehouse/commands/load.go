@@ -72,6 +72,7 @@ func (s *Statement) load(ctx context.Context, st *ast.Load) error {
 	}
 	tx := s.begin()
 	defer tx.end()
+	tx.sources = originOf(files)
 	tx.appends = !s.overwrites(st.Overwrite)
 	if err := (target{seen: t, overwrite: st.Overwrite}).takeFormat(ctx, tx, &to); err != nil {
 		return err
@@ -270,7 +271,7 @@ func (s *Statement) insertFiles(
 	}
 	tx := s.begin()
 	defer tx.end()
-	tx.sources = s.fingerprints(ctx, files)
+	tx.sources = originOf(files) + s.fingerprints(ctx, files)
 	tx.appends = !s.overwrites(st.Overwrite)
 	if err := s.insert(ctx, tx, target, appendToExisting); err != nil {
 		return err

@@ -2,10 +2,6 @@ package commands
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"hash/crc32"
-	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -14,8 +10,6 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/filesource"
-	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
-	"github.com/winnowdb/winnow/cluster/warehouse/trash"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -28,59 +22,6 @@ import (
 //
 // Strict mode refuses to append a source that has stayed in place since its load. The check passes over what it cannot
 // list or read, because a load does not need those permissions.
-
-// A fingerprint is a label, which saves reading most files, and a checksum. Both are decimal, so that they pass for a
-// part of the number of the target in a file name.
-const (
-	labelDigits       = 4
-	fingerprintDigits = labelDigits + 10
-	maxFingerprints   = 4 // a name has at most 255 bytes, and grows when its partition is renamed
-
-	checkedBytes = 4 << 20 // at each end of a file
-)
-
-// originalName returns the end of the name of a copy of o. Its extension can name the compression.
-func originalName(o connectors.Object) string {
-	return strings.TrimSuffix(catalog.Bare(o.Path), trash.Suffix)
-}
-
-func labelOf(o connectors.Object) string {
-	return fmt.Sprintf("%04d", crc32.ChecksumIEEE(fmt.Append(nil, originalName(o), "/", o.Size))%10_000)
-}
-
-// checksum returns ten digits, or "" if o cannot be read.
-func (s *Statement) checksum(ctx context.Context, o connectors.Object) string {
-	store, err := s.Set.Store(o.Path)
-	if err != nil {
-		return ""
-	}
-	sum := crc32.NewIEEE()
-	for from := int64(0); from < o.Size; from = max(from+checkedBytes, o.Size-checkedBytes) {
-		r, err := store.OpenRange(ctx, o, from, min(checkedBytes, o.Size-from))
-		if err != nil {
-			return ""
-		}
-		_, err = io.Copy(sum, r)
-		if errors.Join(err, r.Close()) != nil {
-			return ""
-		}
-	}
-	return fmt.Sprintf("%010d", sum.Sum32())
-}
-
-// fingerprints returns the digits that record the sources of converted rows.
-func (s *Statement) fingerprints(ctx context.Context, sources []connectors.Object) (digits string) {
-	for _, o := range filesource.Spread(nonEmpty(sources), maxFingerprints) {
-		if sum := s.checksum(ctx, o); sum != "" {
-			digits += labelOf(o) + sum
-		}
-	}
-	return digits
-}
-
-func nonEmpty(files []connectors.Object) []connectors.Object {
-	return slices.DeleteFunc(slices.Clone(files), func(o connectors.Object) bool { return o.Size == 0 })
-}
 
 // loadedFiles indexes the files of a table by what they tell about their sources.
 type loadedFiles struct {
@@ -130,9 +71,9 @@ func (s *Statement) loadedIn(ctx context.Context, t *catalog.Table, folders map[
 
 func (l loadedFiles) add(o connectors.Object) {
 	l.bySize[o.Size] = append(l.bySize[o.Size], o)
-	for rest := ownership.MarksOf(o.Path).Fingerprints; rest != ""; rest = rest[fingerprintDigits:] {
-		label := rest[:labelDigits]
-		l.byLabel[label] = append(l.byLabel[label], convertedFile{o, rest[labelDigits:fingerprintDigits]})
+	for _, fingerprint := range fingerprintsIn(o) {
+		label := fingerprint[:labelDigits]
+		l.byLabel[label] = append(l.byLabel[label], convertedFile{o, fingerprint[labelDigits:]})
 	}
 }
 
@@ -185,7 +126,8 @@ func (t *transaction) warnLoadedAgain(
 	}
 	if hiveWouldHaveMoved := t.appends && !st.Local; hiveWouldHaveMoved {
 		for _, source := range sources[first:] {
-			if s.hasRowsOf(ctx, loaded, source, func(o connectors.Object) bool { return predates(source, o) }) {
+			isItsLoad := func(o connectors.Object) bool { return predates(source, o) && mayBeFrom(source, o) }
+			if s.hasRowsOf(ctx, loaded, source, isItsLoad) && s.mayHaveRows(ctx, table, []connectors.Object{source}) {
 				s.Warn(loadedAgain(source).AsMistake())
 				return
 			}

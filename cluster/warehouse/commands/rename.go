@@ -58,19 +58,6 @@ func (s *Statement) formerNames(c catalog.ReplaceTable) []string {
 	return c.Old.NamesInFolder()
 }
 
-// sharesFolder reports whether t has only found the files of another managed table, which keeps the folder's label.
-func (s *Statement) sharesFolder(ctx context.Context, t *catalog.Table) (bool, error) {
-	if !s.sparesOthers(t) {
-		return false, nil
-	}
-	label, err := ownership.MatchLabel(ctx, s.Set, tableFolder(t), t.FullName())
-	if label != ownership.Unlabeled || err != nil {
-		return label == ownership.OtherName, err
-	}
-	_, found, err := s.splitOwn(ctx, t, s.filesAt(ctx, t, t.Location, true))
-	return slices.ContainsFunc(found, func(f connectors.Object) bool { return anyManaged().has(f.Path) }), err
-}
-
 // follow lets the files of a renamed table follow it to the location of next, or else resets that location.
 // If stays is set, the folder itself is not renamed.
 func (t *transaction) follow(ctx context.Context, old, next *catalog.Table, stays bool) error {
@@ -138,7 +125,7 @@ func (t *transaction) moveFiles(ctx context.Context, old, next *catalog.Table) e
 	if err := t.holdDropped(ctx, next, owners); err != nil {
 		return err
 	}
-	if err := t.clearEarlier(ctx, next, owners, true); err != nil {
+	if err := t.clearEarlier(ctx, next, owners, true, true); err != nil {
 		return err
 	}
 	if err := t.reserve(ctx, next); err != nil {

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -27,6 +28,20 @@ func (s *Statement) splitOwn(
 	ctx context.Context, t *catalog.Table, files []connectors.Object,
 ) (own, found []connectors.Object, err error) {
 	return ownership.OwnFiles(ctx, s.Set, s.env.Bind.Snapshot.Files, t, files)
+}
+
+// sharesFolder reports whether t has only found the files of another managed table. It must not label that folder then,
+// because the label decides whose the files without a stamp are.
+func (s *Statement) sharesFolder(ctx context.Context, t *catalog.Table) (bool, error) {
+	if !s.sparesOthers(t) {
+		return false, nil
+	}
+	label, err := ownership.MatchLabel(ctx, s.Set, tableFolder(t), t.FullName())
+	if label != ownership.Unlabeled || err != nil {
+		return label == ownership.OtherName, err
+	}
+	_, found, err := s.splitOwn(ctx, t, s.filesAt(ctx, t, t.Location, true))
+	return slices.ContainsFunc(found, func(f connectors.Object) bool { return anyManaged().has(f.Path) }), err
 }
 
 // earlierFiles returns the files that earlier runs wrote for t. If own is set, it includes those of this warehouse.
@@ -78,7 +93,7 @@ func (s *Statement) label(ctx context.Context, t *catalog.Table) {
 	}
 	me, err := s.Source.Identity(ctx)
 	if err == nil && !me.Inherits(new(catalog.Resolver).Folder(t.Location)) {
-		err = ownership.Label(ctx, s.Set, tableFolder(t), t.FullName())
+		err = ownership.Label(ctx, s.Set, tableFolder(t), t.FullName(), t.FormerNames...)
 	}
 	if kind := diag.KindOf(err); kind != diag.Denied && kind != diag.NotFound { // tables can be read-only
 		s.warnCleanUp(err)
@@ -184,8 +199,11 @@ func (s *Statement) filesQuietly(ctx context.Context, t *catalog.Table) ([]conne
 }
 
 // clearEarlier removes the files of an earlier table from the folder of a new managed table, if that table was dropped
-// or if rebuilds is set. They stay if another managed table reads them. External tables see an overwrite.
-func (t *transaction) clearEarlier(ctx context.Context, table *catalog.Table, owners []catalog.Owner, rebuilds bool) error {
+// or if rebuilds is set. They stay if another managed table reads them. External tables see an overwrite. filled is set
+// if the statement gives the table rows. Otherwise it may only want to read the folder, and removes no more than DROP.
+func (t *transaction) clearEarlier(
+	ctx context.Context, table *catalog.Table, owners []catalog.Owner, rebuilds, filled bool,
+) error {
 	if table.Temporary {
 		return nil
 	}
@@ -211,6 +229,11 @@ func (t *transaction) clearEarlier(ctx context.Context, table *catalog.Table, ow
 		c.visible = slices.DeleteFunc(c.visible, isForeign)
 	} else if c.visible, err = s.earlierFiles(ctx, table, c.visible, dropped != nil); err != nil {
 		return err
+	}
+	if mayOnlyRead := !filled && !returns; mayOnlyRead && s.sparesOthers(table) {
+		if c.visible, _, err = s.spareFound(ctx, cmp.Or(dropped, table), c.visible); err != nil {
+			return err
+		}
 	}
 	old := catalog.Folder{Path: c.folder}
 	if old.Files, err = t.leaving(ctx, c); err != nil {

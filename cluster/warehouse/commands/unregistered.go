@@ -28,7 +28,11 @@ func (s *Statement) registersOutside(t *catalog.Table) bool {
 // adoptPartitions registers the partitions of earlier runs for a new table, unless the transaction removes their rows.
 func (t *transaction) adoptPartitions(ctx context.Context, table *catalog.Table) error {
 	startsAfresh := len(t.replacedPaths()) > 0
-	if !t.s.registersOutside(table) || startsAfresh || !t.hasEarlierWrites(ctx, tableFolder(table)) {
+	if !t.s.registersOutside(table) || startsAfresh {
+		return nil
+	}
+	first := t.s.firstFiles(ctx, tableFolder(table))
+	if seenAll := len(first) < probedFiles; seenAll && !slices.ContainsFunc(first, t.isEarlierWrite) {
 		return nil
 	}
 	earlier, err := t.s.earlierPartitions(ctx, table, nil)

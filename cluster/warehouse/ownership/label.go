@@ -20,6 +20,12 @@ const labelPrefix = "table-"
 // movedLabel says that a rename has taken the table's files to another folder. The next Label removes it.
 const movedLabel = labelPrefix + "moved"
 
+// formerLabel and a stamp say that the labeled table had that name before a rename. The entry is newer than all files
+// with the stamp, so a lifecycle rule expires it after them.
+const formerLabel = labelPrefix + "was-"
+
+func isFormerLabel(name string) bool { return strings.HasPrefix(name, formerLabel) }
+
 func labelOf(table string) string {
 	sum := sha256.Sum256([]byte(table))
 	return fmt.Sprintf("%s%x", labelPrefix, sum[:6])
@@ -39,14 +45,21 @@ func labels(ctx context.Context, set *connectors.Set, folder string) (names []st
 }
 
 // Label records the name of the table in a folder, or that it has none if table is "".
-func Label(ctx context.Context, set *connectors.Set, folder, table string) error {
+func Label(ctx context.Context, set *connectors.Set, folder, table string, formerNames ...string) error {
 	old, err := labels(ctx, set, folder)
 	label, within := labelOf(table), folder+"/"+Folder+"/"
 	if err == nil && table != "" && !slices.Contains(old, label) {
 		err = visibility.PutEntry(ctx, set, within+label)
 	}
+	for _, former := range formerNames {
+		if err == nil {
+			err = visibility.PutEntry(ctx, set, within+formerLabel+ManagedStamp(former))
+		}
+	}
+	sameTable := len(formerNames) > 0 || slices.Contains(old, label)
 	for _, name := range old {
-		if err == nil && name != label {
+		stays := name == label || (sameTable && isFormerLabel(name))
+		if err == nil && !stays {
 			err = set.Remove(ctx, within+name)
 		}
 	}
@@ -77,12 +90,16 @@ const (
 // MatchLabel compares the label of a folder with the name of a table.
 func MatchLabel(ctx context.Context, set *connectors.Set, folder, table string) (Match, error) {
 	names, err := labels(ctx, set, folder)
-	names = slices.DeleteFunc(names, func(name string) bool { return name == movedLabel })
+	return matchLabels(names, table), err
+}
+
+func matchLabels(names []string, table string) Match {
+	namesTable := func(name string) bool { return name != movedLabel && !isFormerLabel(name) }
 	switch {
-	case len(names) == 0:
-		return Unlabeled, err
 	case slices.Contains(names, labelOf(table)):
-		return SameName, err
+		return SameName
+	case slices.ContainsFunc(names, namesTable):
+		return OtherName
 	}
-	return OtherName, err
+	return Unlabeled
 }

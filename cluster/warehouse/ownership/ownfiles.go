@@ -12,8 +12,7 @@ import (
 // SparesOthers reports whether DROP and vacuum remove only the OwnFiles of the managed table t. That is so in S3 and
 // HDFS, where people declare tables over archives without EXTERNAL, unless t has its default folder.
 func SparesOthers(snap *catalog.Snapshot, t *catalog.Table) bool {
-	folder := catalog.Canonical(t.Location)
-	if connectors.Scheme(folder) == "" {
+	if connectors.Scheme(catalog.Canonical(t.Location)) == "" {
 		return false
 	}
 	database, name, _ := strings.Cut(t.NamesInFolder()[0], ".")
@@ -21,7 +20,8 @@ func SparesOthers(snap *catalog.Snapshot, t *catalog.Table) bool {
 	if db == nil {
 		return true
 	}
-	isDefaultIn := func(parent string) bool { return folder == catalog.Canonical(catalog.NamedFolder(parent, name)) }
+	// CREATE TABLE takes any other spelling of the default folder for a LOCATION of its own, and reads the files there.
+	isDefaultIn := func(parent string) bool { return t.Location == catalog.NamedFolder(parent, name) }
 	return !isDefaultIn(db.Location) && !slices.ContainsFunc(db.Former, isDefaultIn)
 }
 
@@ -35,12 +35,18 @@ func NamesFolder(t *catalog.Table) bool {
 func OwnFiles(
 	ctx context.Context, set *connectors.Set, writes *catalog.Files, t *catalog.Table, files []connectors.Object,
 ) (own, found []connectors.Object, err error) {
-	e := evidence{table: t, writes: writes, stamps: stampsOf(t)}
+	entries, err := labels(ctx, set, strings.TrimSuffix(t.Location, "/"))
+	if err != nil {
+		return nil, nil, err
+	}
+	e := evidence{table: t, writes: writes, label: matchLabels(entries, t.FullName()), stamps: stampsOf(t)}
+	for _, entry := range entries {
+		if stamp, isFormer := strings.CutPrefix(entry, formerLabel); isFormer && e.label == SameName {
+			e.stamps = append(e.stamps, stamp)
+		}
+	}
 	for _, name := range t.NamesInFolder() {
 		e.externalStamps = append(e.externalStamps, ExternalStamp(name, t.Location))
-	}
-	if e.label, err = MatchLabel(ctx, set, strings.TrimSuffix(t.Location, "/"), t.FullName()); err != nil {
-		return nil, nil, err
 	}
 	for _, f := range files {
 		switch isOwn, err := e.isOwn(f.Path); {

@@ -17,7 +17,7 @@ import (
 // exactly as long as its rows. The field of the name that follows the write consists of:
 //
 //   - the number of the target within its statement;
-//   - the fingerprints of the sources of LOAD DATA, with 14 digits each, if it has converted their rows;
+//   - the fingerprints of the sources of LOAD DATA, with 14 digits each;
 //   - a ManagedStamp or an ExternalStamp; managed tables have none inside the warehouse, or up to version 0.3.0;
 //   - ForeignMark, in some merged files.
 
@@ -38,13 +38,12 @@ func ManagedStamp(table string) string {
 	return fmt.Sprintf("%09d", binary.BigEndian.Uint64(sum[:])%1e9)
 }
 
-var targetField = lazyregexp.New(`^(?:0((?:\d{14})+)|\d{1,5})(\d{9}|t[0-9a-f]{8})?(` + ForeignMark + `)?-`)
+var targetField = lazyregexp.New(`^(?:\d(?:\d{14})+|\d{1,5})(\d{9}|t[0-9a-f]{8})?(` + ForeignMark + `)?-`)
 
 // Marks are what the name of a data file says about the origin of its rows.
 type Marks struct {
-	Fingerprints string
-	Stamp        string
-	ForeignRows  bool // the name has ForeignMark
+	Stamp       string
+	ForeignRows bool // the name has ForeignMark
 }
 
 // MarksOf reads the name of a file. The files of other programs have no marks.
@@ -54,7 +53,7 @@ func MarksOf(file string) Marks {
 	if write == "" || match == nil {
 		return Marks{}
 	}
-	return Marks{Fingerprints: match[1], Stamp: match[2], ForeignRows: match[3] != ""}
+	return Marks{Stamp: match[1], ForeignRows: match[2] != ""}
 }
 
 // ForManaged reports whether winnow wrote a file for any managed table of any warehouse. Up to version 0.1.0, all its

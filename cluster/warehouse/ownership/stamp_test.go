@@ -19,8 +19,8 @@ func TestNamesOfFiles(t *testing.T) {
 	}{
 		{"part-" + write + "0" + task, Marks{}, true},
 		{"part-" + write + "12987654321" + task, Marks{Stamp: "987654321"}, true},
-		{"part-" + write + "0" + fingerprint + task, Marks{Fingerprints: fingerprint}, true},
-		{"part-" + write + "0" + fingerprint + "987654321" + task, Marks{Fingerprints: fingerprint, Stamp: "987654321"}, true},
+		{"part-" + write + "0" + fingerprint + task, Marks{}, true},
+		{"part-" + write + "0" + fingerprint + "987654321" + task, Marks{Stamp: "987654321"}, true},
 		{"part-" + write + "0t0123abcd" + task, Marks{Stamp: "t0123abcd"}, false},
 		{"web-merged-" + write + "0987654321x" + task, Marks{Stamp: "987654321", ForeignRows: true}, true},
 		{"part-s4yz74-24-1" + task, Marks{}, true},
