@@ -29,6 +29,8 @@ type Place struct {
 	// Files is the same for tables that have the same files. They merge and remove each other's segments.
 	Files  string
 	Memory int64 // of the statement; 0: no limit
+	// MayBeEmpty is set if the user has not asked for the index, so that its absence is worth no warning.
+	MayBeEmpty bool
 }
 
 // Kind is a digest of all that a summary depends on, apart from its file.
@@ -51,6 +53,7 @@ type Index struct {
 	folder      string
 	rootPath    string
 	root, owner uint64
+	mayBeEmpty  bool
 	room        int64        // for the stripes in memory, and for the entries that are not yet written
 	held        atomic.Int64 // bytes of those stripes
 	read        atomic.Int64 // see TakeBytes
@@ -74,7 +77,7 @@ func (p *Place) Open(ctx context.Context) *Index {
 	const own = "/" + connectors.IndexFolder
 	x := &Index{
 		ctx: ctx, folder: strings.TrimSuffix(strings.TrimSuffix(p.Folder, "/"), own) + own + "/",
-		rootPath: p.Root, root: rootOf(p.Root), owner: xxh3.HashString(p.Files),
+		rootPath: p.Root, root: rootOf(p.Root), owner: xxh3.HashString(p.Files), mayBeEmpty: p.MayBeEmpty,
 		room:   budget.Lower(segmentBytes, p.Memory/memoryPart),
 		writer: writer{batches: map[Kind]*batch{}},
 	}
@@ -91,7 +94,7 @@ func (x *Index) of(kind Kind) []*segment {
 		}
 		if x.unlisted != nil {
 			x.failed(x.folder, x.unlisted)
-		} else if len(x.segments) == 0 {
+		} else if len(x.segments) == 0 && !x.mayBeEmpty {
 			x.warnings.Add(warning.Statistics.Newf("%s has no index for this release: ANALYZE writes one", redact.Text(x.folder)))
 		}
 	}
@@ -160,8 +163,7 @@ func (x *Index) During(kind Kind, wanted func([]Span) ([]bool, error)) (found []
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	above := slices.DeleteFunc(slices.Clone(x.of(kind)), func(s *segment) bool { return !s.isAbove(x.rootPath) })
-	segments, err := during(above, func(s *segment) Span { return Span{s.from, s.to} }, wanted)
+	segments, err := x.segmentsDuring(kind, wanted)
 	for _, s := range segments {
 		if d := s.open(); d != nil {
 			entries, err := during(d.entries, func(e entry) Span { return e.Span }, wanted)
@@ -174,6 +176,31 @@ func (x *Index) During(kind Kind, wanted func([]Span) ([]bool, error)) (found []
 		}
 	}
 	return found, err
+}
+
+// mostListings limits how often segmentsDuring lists the folder.
+const mostListings = 5
+
+// segmentsDuring opens the segments for During. If a writer has merged one meanwhile, it lists the folder again,
+// because a query that lacks these entries would miss rows.
+func (x *Index) segmentsDuring(kind Kind, wanted func([]Span) ([]bool, error)) ([]*segment, error) {
+	wasMerged := func(s *segment) bool {
+		s.open()
+		_, err := s.directory()
+		return isGone(err)
+	}
+	for listings := 1; ; listings++ {
+		above := slices.DeleteFunc(slices.Clone(x.of(kind)), func(s *segment) bool { return !s.isAbove(x.rootPath) })
+		segments, err := during(above, func(s *segment) Span { return Span{s.from, s.to} }, wanted)
+		if err != nil || !slices.ContainsFunc(segments, wasMerged) {
+			return segments, err
+		}
+		if listings == mostListings {
+			x.failed(x.folder, errors.New("its files keep changing"))
+			return segments, nil
+		}
+		x.segments = nil
+	}
 }
 
 func during[T any](all []T, spanOf func(T) Span, wanted func([]Span) ([]bool, error)) (kept []T, err error) {

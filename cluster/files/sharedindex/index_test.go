@@ -175,6 +175,44 @@ func TestCutSegmentIsReportedAndReplaced(t *testing.T) {
 	}
 }
 
+func TestUnreadableStripeExcludesNothing(t *testing.T) {
+	s := newSite(t)
+	x := s.open()
+	x.Add(Kind{}, keyOf(1), nil, make(summary.Bloom, summary.BlockBytes))
+	if err := x.Commit(true); err != nil {
+		t.Fatal(err)
+	}
+	if found, ok := s.open().Find(Kind{}, keyOf(1)); !ok || found.Filter.MayHave(1) {
+		t.Fatal("the intact filter excludes nothing")
+	}
+	paths, size := s.stored()
+	stored, err := os.ReadFile(paths[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	stored[size-1]++
+	if err := os.WriteFile(paths[0], stored, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	x = s.open()
+	found, ok := x.Find(Kind{}, keyOf(1))
+	if !ok || !found.Filter.MayHave(1) || !found.Filter.MayHave(2) || len(x.Warnings()) != 1 {
+		t.Errorf("a damaged filter must pass each hash, and warn; found: %t, warnings: %v", ok, x.Warnings())
+	}
+}
+
+func TestDuringFollowsMergedSegments(t *testing.T) {
+	s := newSite(t)
+	s.analyze(s.open(), 0, 1)
+	reader := s.open()
+	reader.of(Kind{})
+	s.analyze(s.open(), 0, 2)
+	all := func(spans []Span) ([]bool, error) { return slices.Repeat([]bool{true}, len(spans)), nil }
+	if found, err := reader.During(Kind{}, all); len(found) != 2 || err != nil || len(reader.Warnings()) > 0 {
+		t.Errorf("got %q, %v, %v; want both entries", found, err, reader.Warnings())
+	}
+}
+
 func FuzzDirectory(f *testing.F) {
 	d := newDirectory([]entry{{data: []byte("a"), blocks: 3}})
 	plain, _ := s2.Decode(nil, d.encode())

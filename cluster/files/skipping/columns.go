@@ -16,7 +16,6 @@ import (
 	"github.com/winnowdb/winnow/exec/prune/summary"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 	"github.com/winnowdb/winnow/exec/values/datatype"
-	"github.com/winnowdb/winnow/proto/buildinfo"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -86,8 +85,7 @@ func (c *column) use(need bounds.Need) bounds.Need {
 	return need
 }
 
-// identify computes the digests that identify the summaries of c in both places. Another release may
-// decode other values.
+// identify computes the digests that identify the summaries of c in both places.
 func (c *column) identify(spec *winnowpb.Scan, id scan.Identity) {
 	if c.used == 0 {
 		return
@@ -106,7 +104,7 @@ func (c *column) identify(spec *winnowpb.Scan, id scan.Identity) {
 	c.sums = map[bounds.Need][sha256.Size]byte{}
 	for _, need := range kinds {
 		c.sums[need] = sha256.Sum256(fmt.Appendf(records[:], " %d %d %q %d %q %q %d %s",
-			c.source.Source, c.source.Index, path, c.fields, c.formula, datatype.Name(c.t), need, buildinfo.Version))
+			c.source.Source, c.source.Index, path, c.fields, c.formula, datatype.Name(c.t), need, decoders))
 	}
 }
 

@@ -3,6 +3,7 @@ package skipping
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -15,6 +16,13 @@ import (
 )
 
 // This file finds a summary in its two places: the disk cache, and else the shared index.
+
+var (
+	// decoders is part of the digest of each summary that depends on how files are decoded.
+	decoders = sharedindex.RevisionText(sharedindex.DecoderRevision)
+	// cacheRevision lets a summary last as long in the cache as it does in the shared index.
+	cacheRevision = fmt.Sprint("summaries ", sharedindex.Format)
+)
 
 // stored is a summary as it is kept.
 type stored struct {
@@ -34,7 +42,7 @@ type entryKey struct {
 func (s *Scan) cacheKey(k entryKey) diskcache.Key {
 	return diskcache.Key{
 		Table: scan.CacheName(s.spec), Kind: diskcache.Statistics, Sum: k.column.sums[k.need], Pack: k.pack,
-		Common: k.column == s.verbatim,
+		Common: k.column == s.verbatim, Revision: cacheRevision,
 	}
 }
 

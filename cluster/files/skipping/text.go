@@ -12,7 +12,6 @@ import (
 	"github.com/winnowdb/winnow/exec/prune/summary"
 	"github.com/winnowdb/winnow/exec/text/words"
 	"github.com/winnowdb/winnow/exec/values/datatype"
-	"github.com/winnowdb/winnow/proto/buildinfo"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -30,7 +29,7 @@ func (s *Scan) addText(id scan.Identity) {
 		s.verbatim = ofText(nil)
 		s.texts = append(s.texts, s.verbatim)
 	}
-	s.texts = append(s.texts, ofText(fmt.Appendf(nil, "%s %s", id.Text(), buildinfo.Version)))
+	s.texts = append(s.texts, ofText(fmt.Appendf(nil, "%s %s", id.Text(), decoders)))
 }
 
 func (c *column) isRecord() bool { return c.source.Source == winnowpb.ScanColumn_LINE }

@@ -3,11 +3,16 @@ package timeindex
 import (
 	"bytes"
 	"encoding/gob"
+	"iter"
 
 	"github.com/klauspost/compress/s2"
 
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 )
+
+// encodingRevision counts the incompatible changes to Record and sharedFile. Records only add files to a scan, so they
+// outlive the revisions of the decoders.
+const encodingRevision = 0
 
 // write stores records as a member of a cache entry. Paths and times repeat, so they compress well.
 func write(w *diskcache.Writer, name uint64, records []Record) {
@@ -35,4 +40,17 @@ func read(entry *diskcache.Entry, name uint64) (records []Record) {
 		return nil
 	}
 	return records
+}
+
+// recordsIn yields the records of all groups in a cache entry.
+func recordsIn(entry *diskcache.Entry) iter.Seq[Record] {
+	return func(yield func(Record) bool) {
+		for _, group := range read(entry, directory) {
+			for _, r := range read(entry, groupOf(group.Extent)) {
+				if !yield(r) {
+					return
+				}
+			}
+		}
+	}
 }

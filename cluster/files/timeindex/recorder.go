@@ -44,7 +44,12 @@ func (r *Recorder) onlyLate(records []Record) []Record {
 	if column == nil {
 		return nil
 	}
-	return slices.DeleteFunc(records, func(r Record) bool { return !r.Timeless && column.Excess(r.File) <= 0 })
+	return slices.DeleteFunc(records, func(r Record) bool { return !r.IsLate(column) })
+}
+
+// IsLate reports whether a query that prunes by column can miss rows of the file unless it has the record.
+func (r Record) IsLate(column *timecolumn.Column) bool {
+	return r.Timeless || column.Excess(r.File) > 0
 }
 
 // Records returns the records, once the scan has ended.

@@ -37,11 +37,9 @@ func (x Index) Sights(files []connectors.Object) []Sight {
 	entry := x.cache.Entry(x.key)
 	defer entry.Close()
 	ranges := map[place]Record{}
-	for _, group := range read(entry, directory) {
-		for _, r := range read(entry, groupOf(group.Extent)) {
-			if asked[r.Path] {
-				ranges[place{r.Path, r.Version, r.Offset}] = r
-			}
+	for r := range recordsIn(entry) {
+		if asked[r.Path] {
+			ranges[place{r.Path, r.Version, r.Offset}] = r
 		}
 	}
 	sights := make([]Sight, len(files))

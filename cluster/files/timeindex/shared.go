@@ -11,7 +11,6 @@ import (
 	"github.com/winnowdb/winnow/cluster/files/sharedindex"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/planner/timecolumn"
-	"github.com/winnowdb/winnow/proto/buildinfo"
 )
 
 // This file keeps the records in a shared index too. All are kept, since only the reader knows which files are late.
@@ -33,7 +32,7 @@ func (x Index) With(shared *sharedindex.Index) Index {
 }
 
 func kindOf(parts ...any) sharedindex.Kind {
-	sum := sha256.Sum256(fmt.Appendln([]byte(buildinfo.Version), parts...))
+	sum := sha256.Sum256(fmt.Appendln([]byte(sharedindex.RevisionText(encodingRevision)), parts...))
 	return sharedindex.Kind(sum[:])
 }
 
@@ -45,7 +44,16 @@ func (x Index) Share(records []Record, allFiles bool) error {
 	if x.shared == nil {
 		return nil
 	}
-	kind := x.filesKind()
+	if err := x.addShared(x.filesKind(), records); err != nil {
+		return err
+	}
+	if allFiles && !x.IsShared() {
+		x.shared.Add(x.completeKind(), sharedindex.Key{}, nil, nil)
+	}
+	return nil
+}
+
+func (x Index) addShared(kind sharedindex.Kind, records []Record) error {
 	for _, r := range records {
 		f := sharedFile{r.Path, map[string]catalog.Value{}, r.Rows.From.Unix(), r.Rows.To.Unix(), r.Timeless}
 		for i, c := range x.partition {
@@ -63,15 +71,12 @@ func (x Index) Share(records []Record, allFiles bool) error {
 			x.shared.Add(kind, key, data, nil)
 		}
 	}
-	if allFiles && !x.IsShared() {
-		x.shared.Add(x.completeKind(), sharedindex.Key{}, nil, nil)
-	}
 	return nil
 }
 
 // findShared is Find for the shared index.
-func (x Index) findShared(wanted timecolumn.Wanted) (files []timecolumn.File, err error) {
-	found, err := x.shared.During(x.filesKind(), func(spans []sharedindex.Span) ([]bool, error) {
+func (x Index) findShared(kind sharedindex.Kind, wanted timecolumn.Wanted) (files []timecolumn.File, err error) {
+	found, err := x.shared.During(kind, func(spans []sharedindex.Span) ([]bool, error) {
 		extents := make([]timecolumn.Extent, len(spans))
 		for i, s := range spans {
 			extents[i] = timecolumn.Extent{Rows: timecolumn.Seconds(s.From, s.To), Timeless: true} // any may be

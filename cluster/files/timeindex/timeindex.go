@@ -7,6 +7,7 @@
 //
 // The index is one entry of the disk cache. It groups files by the day of their first row, and has a directory of the
 // groups, so a query reads only the part for its own times. It depends on neither the layout nor the slack.
+// ANALYZE also keeps the records in a shared index, and those of late files in the warehouse (LateFiles).
 //
 // Read Index first.
 package timeindex
@@ -73,10 +74,12 @@ func Of(cache *diskcache.Cache, t *catalog.Table) Index {
 	}
 	props := t.Properties()
 	maps.DeleteFunc(props, func(key, _ string) bool { return !serde.AffectsReading(key) && key != property.EventTime.Key })
+	key := diskcache.Key{
+		Table: name, Kind: diskcache.Statistics, Sum: sha256.Sum256(what), Revision: fmt.Sprint("times ", encodingRevision),
+	}
+	definition := xxh3.Hash(fmt.Append(nil, t.FullName(), t.Guessed, t.Format.Reader(), props, t.Columns))
 	return Index{
-		cache: cache, key: diskcache.Key{Table: name, Kind: diskcache.Statistics, Sum: sha256.Sum256(what)},
-		definition: xxh3.Hash(fmt.Append(nil, t.FullName(), t.Guessed, t.Format.Reader(), props, t.Columns)),
-		source:     source, partition: t.Partition,
+		cache: cache, key: key, definition: definition + sharedindex.DecoderRevision, source: source, partition: t.Partition,
 	}
 }
 
@@ -97,7 +100,7 @@ func YearIn(path string) int {
 
 // Find returns the files that have a wanted extent, among others.
 func (x Index) Find(wanted timecolumn.Wanted) (files []timecolumn.File, err error) {
-	if files, err = x.findShared(wanted); err != nil {
+	if files, err = x.findShared(x.filesKind(), wanted); err != nil {
 		return nil, err
 	}
 	entry := x.cache.Entry(x.key)

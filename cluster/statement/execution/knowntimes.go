@@ -29,12 +29,21 @@ func (s *Statement) timeIndex(t *catalog.Table) timeindex.Index {
 
 // Known implements optimize.Files.
 func (l lazyFiles) Known(ctx context.Context, scan *logical.Scan, wanted timecolumn.Wanted) ([]timecolumn.File, error) {
+	index := l.s.timeIndex(scan.Table)
+	isDeclared := property.TimeColumn.Get(scan.Table.Props) != ""
+	if isDeclared {
+		index.Inherit()
+	}
 	shared := l.s.indexOf(scan.Table).Open(ctx)
-	files, err := l.s.timeIndex(scan.Table).With(shared).Find(wanted)
+	files, err := index.With(shared).Find(wanted)
 	for _, w := range shared.Warnings() { // the scan reads other segments, so it would not notice
 		l.s.Warn(w)
 	}
-	return files, err
+	if err != nil || !isDeclared {
+		return files, err
+	}
+	late, err := timeindex.OpenLateFiles(ctx, l.s.executor.Set, l.s.executor.trash.Warehouse, scan.Table).Find(wanted, l.s.Warn)
+	return append(files, late...), err
 }
 
 // timeWatch is what one run learns about the times in its files.

@@ -79,6 +79,9 @@ func (s *Statement) analyze(
 		if err := s.timeIndex(t).With(a.Index).Share(seen.Records(), allFiles); err != nil {
 			return "", err
 		}
+		if err := s.keepLateFiles(ctx, t, seen.Records()); err != nil {
+			return "", err
+		}
 	}
 	if err := s.filterEveryLine(ctx, t, query); err != nil {
 		return "", err

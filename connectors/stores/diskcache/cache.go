@@ -23,7 +23,7 @@ const (
 	Columns    Kind = "columns"
 )
 
-// Key identifies a cache entry. Keys are specific to a build of winnow, so a lookup never finds an entry written by a different build.
+// Key identifies a cache entry. Without a Revision, a lookup finds only what the same build of winnow has written.
 type Key struct {
 	Table string   // as it is shown to users
 	Kind  Kind     // not Objects
@@ -31,6 +31,8 @@ type Key struct {
 	Pack  uint64   // the group of files
 	// Common makes the entry the same for all tables. It is listed under the one that has written it last.
 	Common bool
+	// Revision names the encoding and meaning of the contents. All builds that state the same one share the entry.
+	Revision string
 }
 
 // Member identifies the part of a cache entry that holds the data for one byte range of a source file.
@@ -132,8 +134,12 @@ func (c *Cache) name(k Key) string {
 		k.Table = commonTable
 	}
 	table := sha256.Sum256([]byte(k.Table))
+	writer := c.build
+	if k.Revision != "" {
+		writer = sha256.Sum256([]byte(k.Revision))
+	}
 	b := make([]byte, 0, 128)
-	b = append(append(append(b, c.build[:]...), table[:]...), k.Sum[:]...)
+	b = append(append(append(b, writer[:]...), table[:]...), k.Sum[:]...)
 	h := sha256.Sum256(binary.LittleEndian.AppendUint64(b, k.Pack))
 	copy(h[:], table[:tableHashBytes])
 	return hex.EncodeToString(h[:hashBytes]) + "." + string(k.Kind)

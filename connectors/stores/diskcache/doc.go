@@ -15,7 +15,7 @@
 // the least recently used first. This is correct as long as a key has everything that determines the contents:
 //
 //   - The build of winnow is in the name of each entry, so a change to a decoder or an encoding needs no migration.
-//     Only copies of objects, whose bytes are the same for all builds, outlive an upgrade.
+//     Only copies of objects, and entries with a Key.Revision, which a test of their owner pins, outlive an upgrade.
 //   - Key.Sum, which the caller computes, covers the definition and the computation. For a decoded column, that is
 //     scan.Identity, the column, and its selected fields or map keys. Filters are not in it, because columns are stored
 //     unfiltered. scan.Identity has the properties that are declared for readers, and the columns that can affect

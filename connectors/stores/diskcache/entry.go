@@ -6,8 +6,10 @@ import (
 	"errors"
 	"hash/crc32"
 	"io"
+	"iter"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/zeebo/xxh3"
 
@@ -80,6 +82,26 @@ func (c *Cache) Entry(k Key) *Entry {
 		c.used(name, e.info)
 	}
 	return e
+}
+
+// EntriesLike yields the intact entries that have the table and the kind of k, whichever build has written them. It
+// reads the whole folder. Each entry is closed before the next.
+func (c *Cache) EntriesLike(k Key) iter.Seq[*Entry] {
+	return func(yield func(*Entry) bool) {
+		ofTable := c.name(k)[:2*tableHashBytes]
+		files, _ := os.ReadDir(c.dir) // a miss, like any problem with the folder
+		for _, f := range files {
+			if !strings.HasPrefix(f.Name(), ofTable) || !strings.HasSuffix(f.Name(), "."+string(k.Kind)) {
+				continue
+			}
+			e, err := c.openEntry(f.Name())
+			stops := e != nil && err == nil && !yield(e)
+			e.Close()
+			if stops {
+				return
+			}
+		}
+	}
 }
 
 // openEntry opens the entry with the given file name. It returns nil if there is no such entry. If it returns an error, the entry is open but has no

@@ -85,6 +85,10 @@ func TestDefaultFolder(t *testing.T) {
 	if other.build[0]++; has(other, key(0)) {
 		t.Error("another build finds the entry")
 	}
+	first, second := Key{Revision: "1"}, Key{Revision: "2"}
+	if other.name(first) != c.name(first) || c.name(first) == c.name(second) {
+		t.Error("the name of an entry with a revision must depend on that, and not on the build")
+	}
 	if runtime.GOOS == "windows" {
 		return
 	}
