@@ -72,7 +72,7 @@ func StateOf(c *coord.Conn) State {
 // WithSettings returns the context in which to use the stores of an embedded client outside its statements. They need
 // the settings of the session, such as the one for public buckets.
 func WithSettings(ctx context.Context, c Client) context.Context {
-	if e, ok := c.(Embedded); ok {
+	if e, ok := Unguarded(c).(Embedded); ok {
 		return settings.NewContext(ctx, e.Conn.Session.Settings())
 	}
 	return ctx

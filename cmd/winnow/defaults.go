@@ -1,10 +1,13 @@
 package main
 
 import (
-	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
 	"os"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -12,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/statement/sessions"
 	"github.com/winnowdb/winnow/cmd/internal/configfile"
 	"github.com/winnowdb/winnow/cmd/internal/engineflags"
+	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
@@ -23,9 +27,34 @@ func registerEngine(cmd *cobra.Command, f *engineflags.Flags) {
 	cmd.PreRunE = configureEngine(f)
 }
 
+// registerReader is registerEngine for a command that only reads, or that returns f.NoWrites before it writes.
+func registerReader(cmd *cobra.Command, f *engineflags.Flags) {
+	f.Register(cmd.Flags())
+	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
+		tolerateAbsentConfig(cmd, f)
+		return configureEngine(f)(cmd, args)
+	}
+}
+
+// tolerateAbsentConfig lets a command read although the file of WINNOW_CONFIG is absent, as on a host that shares the
+// environment of a server. It must not write, because the file may demand an encryption key or strict mode.
+func tolerateAbsentConfig(cmd *cobra.Command, f *engineflags.Flags) {
+	file := os.Getenv("WINNOW_CONFIG")
+	if file == "" || f.ConfigFile != "" {
+		return
+	}
+	if _, err := os.Stat(file); !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR) {
+		return
+	}
+	absent := fmt.Sprintf("the file %s of WINNOW_CONFIG does not exist", file)
+	fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s, so its default settings do not apply\n", absent)
+	f.NoWrites = diag.Errorf(diag.Config, "writes are refused, because %s", absent).
+		WithHint("create the file, or unset WINNOW_CONFIG")
+}
+
 func configureEngine(f *engineflags.Flags) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, _ []string) error {
-		defaults, err := loadDefaults(cmd, f.ConfigFile, f.Pairs)
+		defaults, err := loadDefaults(cmd, f, f.Pairs)
 		f.SetDefaults(defaults)
 		return err
 	}
@@ -33,9 +62,9 @@ func configureEngine(f *engineflags.Flags) func(*cobra.Command, []string) error 
 
 // loadDefaults returns the default settings, with pairs from the command line. A named file also sets the flags of the
 // engine. That of WINNOW_CONFIG does not, since scripts that set it for winnow hive would get another warehouse.
-func loadDefaults(cmd *cobra.Command, named string, pairs []string) (map[string]string, error) {
+func loadDefaults(cmd *cobra.Command, flags *engineflags.Flags, pairs []string) (map[string]string, error) {
 	shared := pflag.NewFlagSet("", pflag.ContinueOnError)
-	if named != "" {
+	if flags.ConfigFile != "" {
 		engine := pflag.NewFlagSet("", pflag.ContinueOnError)
 		new(engineflags.Flags).Register(engine)
 		cmd.Flags().VisitAll(func(f *pflag.Flag) {
@@ -44,7 +73,10 @@ func loadDefaults(cmd *cobra.Command, named string, pairs []string) (map[string]
 			}
 		})
 	}
-	file, known := cmp.Or(named, os.Getenv("WINNOW_CONFIG")), pflag.NewFlagSet("", pflag.ContinueOnError)
+	file, known := flags.ConfigFile, pflag.NewFlagSet("", pflag.ContinueOnError)
+	if file == "" && flags.NoWrites == nil {
+		file = os.Getenv("WINNOW_CONFIG")
+	}
 	if file != "" {
 		known.AddFlagSet(serveCommand().Flags())
 		known.AddFlagSet(hiveCommand().Flags())
@@ -60,7 +92,8 @@ func loadDefaults(cmd *cobra.Command, named string, pairs []string) (map[string]
 // configure is configureEngine for a command with a shell. That also runs each --set as SET, which accepts more, such
 // as variables, and reports what is wrong.
 func (f *sqlFlags) configure(cmd *cobra.Command, _ []string) error {
-	defaults, err := loadDefaults(cmd, f.engine.ConfigFile, nil)
+	tolerateAbsentConfig(cmd, &f.engine)
+	defaults, err := loadDefaults(cmd, &f.engine, nil)
 	if f.server == "" {
 		defaults = withShellSettings(defaults, f.engine.Pairs)
 	}

@@ -64,7 +64,7 @@ func inferCommand() *cobra.Command {
 			return err
 		},
 	}
-	registerEngine(cmd, &f)
+	registerReader(cmd, &f)
 	cmd.Flags().StringVar(&name, "name", "", "name of the table (default: derived from the path)")
 	cmd.Flags().StringVar(&o.Sheet, "sheet", "", "worksheet to read from a workbook (default: the first visible one with data)")
 	return cmd

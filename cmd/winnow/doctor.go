@@ -47,6 +47,6 @@ func doctorCommand() *cobra.Command {
 			return err
 		},
 	}
-	registerEngine(cmd, &f)
+	registerReader(cmd, &f)
 	return cmd
 }

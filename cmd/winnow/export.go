@@ -66,7 +66,7 @@ func exportDDLCommand() *cobra.Command {
 			return errors.Join(ddlexport.Tables(cmd.Context(), conn, target, args, cmd.OutOrStdout()), instance.Close(conn))
 		},
 	}
-	registerEngine(cmd, &f)
+	registerReader(cmd, &f)
 	cmd.Flags().StringVar(&target, "for", "", "engine to write the DDL for: "+strings.Join(targets, ", "))
 	cmd.Flags().BoolVar(&secrets, "secrets", false, "with --for winnow: print passwords, keys and unknown properties in plain text instead of ***")
 	return cmd

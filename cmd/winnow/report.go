@@ -49,6 +49,7 @@ func reportShell(f *engineflags.Flags, vars []string, do func(e *instance.Engine
 		return err
 	}
 	sql := &sqlFlags{vars: vars, format: "tsv2", null: "NULL", guard: true}
+	sql.engine.NoWrites = f.NoWrites
 	cl := client.Embedded{Conn: e.Connect()}
 	defer instance.Close(cl.Conn)
 	sh, err := sql.shell(cl)
@@ -89,7 +90,7 @@ func reportShowCommand(use, short string, args int, query string) *cobra.Command
 			})
 		},
 	}
-	registerEngine(cmd, &f)
+	registerReader(cmd, &f)
 	return cmd
 }
 
@@ -140,7 +141,7 @@ func reportRunCommand() *cobra.Command {
 			})
 		},
 	}
-	registerEngine(cmd, &f)
+	registerReader(cmd, &f)
 	cmd.Flags().StringArrayVar(&vars, "hivevar", nil, "define a variable as k=v, for use as ${k} in statements; may be repeated")
 	cmd.Flags().StringVar(&at, "for", "", "the time to use for ${run.time} and ${run.date}, such as 2011-12-06 or '2011-12-06 06:30' (default: now)")
 	return cmd
@@ -186,6 +187,9 @@ func reportApplyCommand() *cobra.Command {
 		Example: "  winnow report apply daily.sql\n  winnow report apply reports/ --dry-run",
 		Args:    reportNames(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if f.NoWrites != nil && !dry {
+				return f.NoWrites
+			}
 			files, err := scheduler.ReadFiles(args[0])
 			if err != nil {
 				return err
@@ -206,7 +210,7 @@ func reportApplyCommand() *cobra.Command {
 			return tellFileErrors(err)
 		},
 	}
-	registerEngine(cmd, &f)
+	registerReader(cmd, &f)
 	cmd.Flags().BoolVar(&dry, "dry-run", false, "show what would change without changing anything")
 	return cmd
 }
@@ -281,6 +285,9 @@ func reportBackfillCommand() *cobra.Command {
 // backfill creates and executes runs of the named scheduled query for the scheduled times in a range. The arguments from and to are the bounds of the
 // range. If from is "", it creates a single run for the current time.
 func backfill(ctx context.Context, f *engineflags.Flags, name, from, to string, again bool) error {
+	if f.NoWrites != nil {
+		return f.NoWrites
+	}
 	e, err := f.Open(version, instance.Cluster{})
 	if err != nil {
 		return err

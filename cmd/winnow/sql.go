@@ -293,6 +293,9 @@ func (f *sqlFlags) runFile(ctx context.Context, sh *shell.Shell, name string) er
 }
 
 func (f *sqlFlags) shell(cl client.Client) (*shell.Shell, error) {
+	if f.engine.NoWrites != nil {
+		cl = client.ReadOnly{Client: cl, Refusal: f.engine.NoWrites}
+	}
 	opts := shell.Options{
 		Client: cl, Stores: f.set, Out: os.Stdout, Err: os.Stderr, Format: f.format, Header: !f.noHeader, Null: f.null, Guard: f.guard,
 		Quiet: f.quiet, Verbose: f.verbose, KeepGoing: f.keepGoing, Timeout: f.timeout,

@@ -125,7 +125,7 @@ func (s *Session) RefuseWrites(err error) {
 func (s *Session) CheckWrite(st ast.Statement) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if onlyReads(st) {
+	if OnlyReads(st) {
 		return nil
 	}
 	if !s.inTransaction {
@@ -135,13 +135,13 @@ func (s *Session) CheckWrite(st ast.Statement) error {
 		WithHint("end the transaction with COMMIT, or turn autocommit on: each statement is then atomic")
 }
 
-// onlyReads reports whether st leaves tables, files and the catalog as they are. EXECUTE is judged by the statement that it runs.
-func onlyReads(st ast.Statement) bool {
+// OnlyReads reports whether st leaves tables, files and the catalog as they are. EXECUTE is judged by the statement that it runs.
+func OnlyReads(st ast.Statement) bool {
 	switch st := st.(type) {
 	case *ast.Query, *ast.Tail, *ast.Show, *ast.ShowRights, *ast.Describe, *ast.Execute, *ast.KillQuery, *ast.Dfs, *ast.Refresh, *ast.ReloadFunctions, *ast.Source:
 		return true
 	case *ast.Explain:
-		return st.Mode != ast.ExplainAnalyze && st.Mode != ast.ExplainHTML || onlyReads(st.Statement)
+		return st.Mode != ast.ExplainAnalyze && st.Mode != ast.ExplainHTML || OnlyReads(st.Statement)
 	case *ast.Msck:
 		return !st.Repair && !st.Add && !st.Drop
 	}

@@ -24,6 +24,8 @@ type Flags struct {
 	instance.Config
 	ConfigFile string   // of --config
 	Pairs      []string // of --set, from the command line only
+	// NoWrites is the error for anything that would write, because the default settings are unknown. It is usually nil.
+	NoWrites error
 
 	set                *pflag.FlagSet // that the flags are registered in
 	cacheOn            string         // true or false; "": true

@@ -11,7 +11,6 @@ import (
 	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/inference/sample"
 	"github.com/winnowdb/winnow/cluster/logsearch"
-	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/compat"
@@ -137,20 +136,12 @@ func (c *formerNames) makeRoom(ctx context.Context, sql string) error {
 }
 
 // isOverFiles reports whether a table is temporary and external, so that dropping it loses nothing.
-func (c *formerNames) isOverFiles(ctx context.Context, table string) (_ bool, err error) {
-	rows, err := c.Client.Query(ctx, "show create table "+table)
+func (c *formerNames) isOverFiles(ctx context.Context, table string) (bool, error) {
+	start, err := client.DefinitionStart(ctx, c.Client, table)
 	if missingTable(err) != "" {
 		return false, nil
-	} else if err != nil {
-		return false, err
 	}
-	defer func() { err = errors.Join(err, rows.Close()) }()
-	rec, err := rows.Next(ctx)
-	if err != nil {
-		return false, err
-	}
-	defer rec.Release()
-	return strings.HasPrefix(datatype.Text(rec.Column(0), 0), "CREATE TEMPORARY EXTERNAL TABLE"), nil
+	return strings.HasPrefix(start, "CREATE TEMPORARY EXTERNAL TABLE"), err
 }
 
 // direct returns the client with which the shell was created.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/files/estimator"
 	"github.com/winnowdb/winnow/exec/output/render"
 	"github.com/winnowdb/winnow/planner/parse"
@@ -55,7 +56,7 @@ func (s *Shell) priceOf(ctx context.Context, sql string) (price, bool) {
 		return price{}, false
 	}
 	var p price
-	if c, ok := s.direct().(pricer); ok {
+	if c, ok := client.Unguarded(s.direct()).(pricer); ok {
 		s.aside.Lock()
 		defer s.aside.Unlock()
 		reads, err := c.Price(ctx, sql)

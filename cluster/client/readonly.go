@@ -1,0 +1,128 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/winnowdb/winnow/cluster/statement/sessions"
+	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/parse"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// ReadOnly is a Client that refuses the statements which change more than their session. It judges them before they
+// are sent, so it works with a server of any version. It prevents mistakes, and is no access control.
+type ReadOnly struct {
+	Client
+	Refusal error
+}
+
+// Query implements Client.
+func (c ReadOnly) Query(ctx context.Context, sql string, args ...any) (Rows, error) {
+	if err := c.check(ctx, sql); err != nil {
+		return nil, err
+	}
+	return c.Client.Query(ctx, sql, args...)
+}
+
+func (c ReadOnly) check(ctx context.Context, sql string) error {
+	switch strings.ToLower(parse.FirstWords(sql, 1)[0]) {
+	case "select", "show", "describe", "set", "use": // whatever their variables hold
+		return nil
+	}
+	text, err := c.substitute(sql)
+	if err != nil {
+		return err
+	}
+	list, err := parse.Parse(c.State().Dialect, text)
+	if err != nil && strings.Contains(text, unknownValue) {
+		return c.Refusal
+	}
+	for i := 0; i < len(list) && err == nil; i++ {
+		err = c.checkStatement(ctx, list[i])
+	}
+	return err
+}
+
+// unknownValue stands for a variable of a session on a server. It can be parsed as a name or a value.
+const unknownValue = "winnow_variable"
+
+func (c ReadOnly) substitute(sql string) (string, error) {
+	if e, ok := c.Client.(Embedded); ok {
+		return e.Conn.Session.Substitute(sql)
+	}
+	return parse.Substitute(sql, func(_, _ string) (string, bool) { return unknownValue, true })
+}
+
+func (c ReadOnly) checkStatement(ctx context.Context, st ast.Statement) error {
+	isAllowed := sessions.OnlyReads(st)
+	switch st := st.(type) {
+	case *ast.Prepare:
+		return c.checkStatement(ctx, st.Statement)
+	case *ast.Execute:
+		if st.Immediate != nil {
+			return c.check(ctx, *st.Immediate)
+		}
+	case *ast.CreateMacro, *ast.DropMacro:
+		isAllowed = true
+	case *ast.CreateFunction:
+		isAllowed = st.Temporary
+	case *ast.DropFunction:
+		isAllowed = st.Temporary
+	case *ast.CreateTable:
+		onlyDeclares := (st.External || st.LikeFile != nil) && st.As == nil
+		hasScratchFolder := st.Location == "" && st.Stored == nil
+		isAllowed = st.Temporary && (onlyDeclares || hasScratchFolder)
+	case *ast.DropTable:
+		return c.checkTemporary(ctx, st.Name)
+	case *ast.AlterTable:
+		switch st.Action.(type) {
+		case *ast.SetProps, *ast.UnsetProps, *ast.SetSerDe:
+			return c.checkTemporary(ctx, st.Name)
+		}
+	}
+	if !isAllowed {
+		return c.Refusal
+	}
+	return nil
+}
+
+func (c ReadOnly) checkTemporary(ctx context.Context, table ast.QName) error {
+	var quoted []string
+	for _, part := range table.Parts {
+		quoted = append(quoted, ast.QuoteName(part.Name))
+	}
+	start, err := DefinitionStart(ctx, c.Client, strings.Join(quoted, "."))
+	if err != nil && diag.KindOf(err) != diag.Unknown {
+		return err
+	}
+	if !strings.HasPrefix(start, "CREATE TEMPORARY ") {
+		return c.Refusal
+	}
+	return nil
+}
+
+// DefinitionStart returns the first row of SHOW CREATE TABLE, which tells the kind of a table. The name is SQL text.
+func DefinitionStart(ctx context.Context, c Client, table string) (_ string, err error) {
+	rows, err := c.Query(ctx, "show create table "+table)
+	if err != nil {
+		return "", err
+	}
+	defer func() { err = errors.Join(err, rows.Close()) }()
+	rec, err := rows.Next(ctx)
+	if err != nil {
+		return "", err
+	}
+	defer rec.Release()
+	return strings.Clone(datatype.Text(rec.Column(0), 0)), nil
+}
+
+// Unguarded returns c without its ReadOnly.
+func Unguarded(c Client) Client {
+	if guard, ok := c.(ReadOnly); ok {
+		return guard.Client
+	}
+	return c
+}
