@@ -9,12 +9,11 @@
 package winnowpb
 
 import (
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
-
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -5709,9 +5708,11 @@ type Write struct {
 	Replace           bool                   `protobuf:"varint,13,opt,name=replace,proto3" json:"replace,omitempty"` // INSERT OVERWRITE with a handler
 	File              bool                   `protobuf:"varint,20,opt,name=file,proto3" json:"file,omitempty"`       // location is the one file to write, also if there are no rows
 	// concatenate merges the files of the input, a Scan. Output: path, final, and the sources' names joined by slashes.
-	Concatenate   bool `protobuf:"varint,21,opt,name=concatenate,proto3" json:"concatenate,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Concatenate bool `protobuf:"varint,21,opt,name=concatenate,proto3" json:"concatenate,omitempty"`
+	// keep_protection is set with concatenate, so that a worker which would drop KMS keys and modes refuses the task.
+	KeepProtection bool `protobuf:"varint,22,opt,name=keep_protection,json=keepProtection,proto3" json:"keep_protection,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Write) Reset() {
@@ -5845,6 +5846,13 @@ func (x *Write) GetFile() bool {
 func (x *Write) GetConcatenate() bool {
 	if x != nil {
 		return x.Concatenate
+	}
+	return false
+}
+
+func (x *Write) GetKeepProtection() bool {
+	if x != nil {
+		return x.KeepProtection
 	}
 	return false
 }
@@ -7426,7 +7434,7 @@ const file_plan_proto_rawDesc = "" +
 	"\bExchange\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\rR\x05stage\x12-\n" +
 	"\bmerge_by\x18\x02 \x03(\v2\x12.winnow.v1.SortKeyR\amergeBy\x12\x16\n" +
-	"\x06hashed\x18\x03 \x01(\bR\x06hashed\"\xb6\x05\n" +
+	"\x06hashed\x18\x03 \x01(\bR\x06hashed\"\xdf\x05\n" +
 	"\x05Write\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\tR\x06format\x12@\n" +
 	"\n" +
@@ -7445,7 +7453,8 @@ const file_plan_proto_rawDesc = "" +
 	"\x03run\x18\f \x01(\v2\x0e.winnow.v1.RunR\x03run\x12\x18\n" +
 	"\areplace\x18\r \x01(\bR\areplace\x12\x12\n" +
 	"\x04file\x18\x14 \x01(\bR\x04file\x12 \n" +
-	"\vconcatenate\x18\x15 \x01(\bR\vconcatenate\x1a=\n" +
+	"\vconcatenate\x18\x15 \x01(\bR\vconcatenate\x12'\n" +
+	"\x0fkeep_protection\x18\x16 \x01(\bR\x0ekeepProtection\x1a=\n" +
 	"\x0fPropertiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1aD\n" +

@@ -193,13 +193,14 @@ func (m *taskMaker) halves(it *taskState) []*winnowpb.Split {
 func (m *taskMaker) queue(ctx context.Context, it *taskState) {
 	gatherSummaries(it.splits)
 	node := wire.ScanNode(m.stage.Stage, m.src)
-	if m.stage.Root.GetWrite().GetConcatenate() {
+	merges := m.stage.Root.GetWrite().GetConcatenate()
+	if merges {
 		m.overlap = min(m.overlap, m.q.overlapOfMerge(splits.StoredBytes(it.splits...)))
 		m.q.q.setOverlap(m.stage, m.overlap)
 	} else if m.overlap > 0 && scan.PlansReads(m.q.cfg.Set, node.GetScan(), it.splits[0]) {
 		m.q.q.setOverlap(m.stage, m.overlap)
 	}
-	if m.ahead {
+	if m.ahead && !merges { // a merge sends its own requests, whose responses tell it the keys of the files
 		ctx, it.endExpecting = context.WithCancel(ctx)
 		for _, split := range it.splits {
 			scan.Expect(ctx, m.q.cfg.Set, m.q.cfg.Cache, node, split)

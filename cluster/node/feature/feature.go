@@ -32,7 +32,7 @@ import (
 const Newest = 13
 
 // Revision counts the changes of the messages, so that two builds with the same Newest can tell which is older.
-const Revision = 2
+const Revision = 3
 
 // Feature is a behaviour of tasks.
 type Feature struct {

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/stores/protection"
 	"github.com/winnowdb/winnow/connectors/stores/storetest"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -53,6 +54,22 @@ func TestRealContract(t *testing.T) {
 	realAddr(t)
 	s := New(Config{}, sys.Host(""))
 	storetest.Run(t, func(t *testing.T) (connectors.Store, string) { return s, realRoot(t, s) })
+}
+
+func TestRealProtection(t *testing.T) {
+	s := New(Config{}, sys.Host(""))
+	path, want := realRoot(t, s)+"f", protection.OfFile(0o440, "ann", "audit", "")
+	w, err := s.CreateProtected(t.Context(), path, want)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = w.Write(noise(100))
+	if err := errors.Join(err, w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := s.ProtectionOf(t.Context(), connectors.Object{Path: path}); got != want || err != nil {
+		t.Errorf("got %v, %v; want %v", got, err, want)
+	}
 }
 
 func noise(n int) []byte {

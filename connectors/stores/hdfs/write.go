@@ -12,6 +12,7 @@ import (
 
 	"github.com/colinmarc/hdfs/v2"
 
+	"github.com/winnowdb/winnow/connectors/stores/protection"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -22,6 +23,11 @@ const closeFor = time.Minute
 // Create returns a writer for a new file, which replaces any existing file; see connectors.Store. It creates the parent folders. Until Close, the data
 // goes to a hidden file (.winnow-…) in the same folder. The writer is a connectors.Aborter.
 func (s *Store) Create(ctx context.Context, location string) (io.WriteCloser, error) {
+	return s.create(ctx, location, nil)
+}
+
+// create is Create for a file with the protection p, or with the default mode if p is nil.
+func (s *Store) create(ctx context.Context, location string, p *protection.Protection) (io.WriteCloser, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -57,6 +63,11 @@ func (s *Store) Create(ctx context.Context, location string) (io.WriteCloser, er
 		return nil, c.explain(err, location)
 	}
 	w.opened = made
+	if p != nil {
+		if err := w.protect(*p); err != nil {
+			return nil, errors.Join(err, w.Abort())
+		}
+	}
 	return w, nil
 }
 

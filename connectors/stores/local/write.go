@@ -24,6 +24,13 @@ const writeBuffer = 256 << 10
 // Create returns a writer for a new file, which replaces any existing file; see connectors.Store. It creates the parent folders. Until Close, the data
 // goes to a hidden file (.winnow-…) in the same folder. The writer is a connectors.Aborter.
 func (s *Store) Create(ctx context.Context, path string) (io.WriteCloser, error) {
+	return s.create(ctx, path, 0o666, func(*os.File) error { return nil })
+}
+
+// create is Create for a file with a mode, which the umask reduces. It calls prepare while the file is empty.
+func (s *Store) create(
+	ctx context.Context, path string, mode fs.FileMode, prepare func(*os.File) error,
+) (io.WriteCloser, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -42,12 +49,15 @@ func (s *Store) Create(ctx context.Context, path string) (io.WriteCloser, error)
 	}
 	for {
 		tmp := filepath.Join(filepath.Dir(file), fmt.Sprintf(".winnow-%016x", s.machine.Rand()))
-		f, err := os.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
+		f, err := os.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 		if errors.Is(err, fs.ErrExist) {
 			continue
 		}
 		if err != nil {
 			return nil, fault(err)
+		}
+		if err := prepare(f); err != nil {
+			return nil, errors.Join(err, f.Close(), os.Remove(tmp))
 		}
 		return &writer{ctx: ctx, machine: s.machine, f: f, buf: bufio.NewWriterSize(f, writeBuffer), to: file}, nil
 	}

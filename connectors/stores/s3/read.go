@@ -182,7 +182,11 @@ func (r *stream) open() error {
 	r.body = resp.Body
 	r.watch = time.AfterFunc(time.Hour, cancel)
 	r.watch.Stop()
-	return r.check(resp)
+	if err := r.check(resp); err != nil {
+		return err
+	}
+	noteEncryption(r.ctx, r.o.Path, resp.Header)
+	return nil
 }
 
 // check compares the headers of a response with the request. It detects servers that ignore the requested range or version, or that send an error

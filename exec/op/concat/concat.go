@@ -1,8 +1,8 @@
 // Package concat implements the operator of ALTER TABLE … CONCATENATE, which merges the files of a split.
 //
-// It fetches each file once, and appends it to the output for its kind: its codec and header, or its schema. It knows
-// little about formats. Instead, the ordinary scan reads each source and each stored output, and an output counts only
-// if it has the same rows as its sources. A file that cannot be merged stays, with a warning.
+// It fetches each file once, and appends it to the output for its kind: its protection, and its codec and header or its
+// schema. It knows little about formats. Instead, the ordinary scan reads each source and each stored output, and an
+// output counts only if it has the same rows as its sources. A file that cannot be merged stays, with a warning.
 //
 // Read New first, then text.go.
 package concat
@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"path"
 	"slices"
 	"strings"
@@ -21,6 +22,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/stores/protection"
 	"github.com/winnowdb/winnow/exec/format/columnar"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/format/textfile"
@@ -134,6 +136,9 @@ func (c *concat) addAll(ctx context.Context, ranges []*winnowpb.FileRange) (err 
 		o := connectors.Object{Path: f.Path, Size: f.Size, ETag: f.Etag, ModTime: time.Unix(0, f.ModTimeUnixNanos)}
 		files[i] = connectors.Range{Object: o, Len: o.Size}
 	}
+	if store, ok := c.store.(protection.Observer); ok {
+		ctx = store.ObserveProtection(ctx)
+	}
 	if ahead, ok := c.store.(connectors.Expecter); ok {
 		announced, forget := context.WithCancel(ctx)
 		defer forget()
@@ -160,16 +165,31 @@ func (c *concat) add(ctx context.Context, o connectors.Object) error {
 	} else if err != nil {
 		return err
 	}
+	kind := outputKind{contents: piece.Kind()}
+	c.Env.Slot.Without(func() { kind.protection, err = c.protectionOf(ctx, o) })
+	if errors.Is(err, fs.ErrNotExist) { // it has gone since it was read
+		return nil
+	} else if err != nil {
+		return err
+	}
 	c.Env.Counters.Add(&winnowpb.Stats{Files: 1, BytesRead: o.Size, RowsRead: rows.count})
-	out, err := c.outputFor(ctx, piece)
+	out, err := c.outputFor(ctx, kind)
 	if err != nil {
 		return err
 	}
 	out.sources = append(out.sources, path.Base(o.Path))
 	out.rows = out.rows.plus(rows)
+	if out.file == nil {
+		if err := c.begin(ctx, out, piece); err != nil {
+			return c.leaveIfUnprotectable(out, err)
+		}
+	}
 	more, err := out.joiner.Add(piece)
-	if err != nil || more && out.bytes < c.target {
-		return err
+	if err != nil {
+		return c.leaveIfUnprotectable(out, err)
+	}
+	if more && out.bytes < c.target {
+		return nil
 	}
 	out.full = true
 	return c.finish(ctx, out)

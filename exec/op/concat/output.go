@@ -10,14 +10,21 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/stores/protection"
 	"github.com/winnowdb/winnow/exec/format/columnar"
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
+// outputKind is equal for the files that can be merged with each other.
+type outputKind struct {
+	contents   string // see columnar.Piece.Kind
+	protection protection.Protection
+}
+
 // output is a merged file.
 type output struct {
-	kind        string
+	kind        outputKind
 	path, final string // where it is written, and where it belongs
 	slot        *slots.Slot
 	file        io.WriteCloser
@@ -25,6 +32,7 @@ type output struct {
 	joiner      columnar.Joiner
 	bytes       int64
 	full        bool
+	stored      bool     // the store has accepted the whole file
 	sources     []string // their names
 	rows        digest   // of the sources
 }
@@ -46,6 +54,7 @@ func (o *output) close() (err error) {
 	if err != nil {
 		return fmt.Errorf("write %s: %w", o.path, err)
 	}
+	o.stored = true
 	return nil
 }
 
@@ -57,9 +66,8 @@ func (o *output) abort() (err error) {
 	return err
 }
 
-// outputFor returns an open output for the kind of piece.
-func (c *concat) outputFor(ctx context.Context, piece columnar.Piece) (_ *output, err error) {
-	kind := piece.Kind()
+// outputFor returns the open output of a kind. A new one has no file before its first piece.
+func (c *concat) outputFor(ctx context.Context, kind outputKind) (*output, error) {
 	for i, out := range c.open {
 		if out.kind == kind {
 			c.open = append(slices.Delete(c.open, i, i+1), out)
@@ -76,17 +84,22 @@ func (c *concat) outputFor(ctx context.Context, piece columnar.Piece) (_ *output
 	if c.spec.Staging != "" {
 		out.path = c.spec.Staging + "/" + path.Base(final)
 	}
-	out.slot.Without(func() { out.file, err = c.store.Create(ctx, out.path) })
+	c.created++
+	c.open = append(c.open, out)
+	return out, nil
+}
+
+// begin creates the file of out, for pieces like the given one.
+func (c *concat) begin(ctx context.Context, out *output, piece columnar.Piece) (err error) {
+	out.slot.Without(func() { out.file, err = c.create(ctx, out) })
 	if err != nil {
-		return nil, fmt.Errorf("create %s: %w", out.path, err)
+		return fmt.Errorf("create %s: %w", out.path, err)
 	}
 	if connectors.UploadReporter(ctx) != nil {
 		out.local = newLocalCopy(c.Env.Machine)
 	}
-	c.created++
-	c.open = append(c.open, out)
 	out.joiner, err = piece.NewJoiner(out)
-	return out, err
+	return err
 }
 
 // finish stores and verifies an output, unless it would only be a copy of one file.
@@ -98,7 +111,7 @@ func (c *concat) finish(ctx context.Context, out *output) (err error) {
 		mark, _, _ := strings.Cut(c.spec.Name, "-")
 		wasMerged := strings.Contains(out.sources[0], mark+"-")
 		if !out.full && !isRemainder && !wasMerged {
-			c.leave(first, "no other file has its header, line ends, codec and schema")
+			c.leave(first, "no other file has its header, line ends, codec, schema, permissions and KMS key")
 		}
 		c.open = slices.DeleteFunc(c.open, isOut)
 		return out.abort()
@@ -107,7 +120,7 @@ func (c *concat) finish(ctx context.Context, out *output) (err error) {
 		return err
 	}
 	if err := out.joiner.Close(); err != nil {
-		return fmt.Errorf("write %s: %w", out.path, err)
+		return c.leaveIfUnprotectable(out, fmt.Errorf("write %s: %w", out.path, err))
 	}
 	c.open = slices.DeleteFunc(c.open, isOut)
 	store := c.storeAndVerify
@@ -116,7 +129,7 @@ func (c *concat) finish(ctx context.Context, out *output) (err error) {
 	}
 	same, err := store(ctx, out)
 	if err != nil {
-		return err
+		return c.leaveIfUnprotectable(out, err)
 	}
 	if !same {
 		c.leave(first, fmt.Sprintf("it and %d other files would have different rows as one file", len(out.sources)-1))

@@ -1,0 +1,66 @@
+//go:build unix
+
+package local
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"strconv"
+	"syscall"
+
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/stores/protection"
+)
+
+var _ protection.Store = (*Store)(nil)
+
+// ProtectionOf implements protection.Store.
+func (s *Store) ProtectionOf(_ context.Context, o connectors.Object) (p protection.Protection, _ error) {
+	file, err := name(o.Path)
+	if err != nil {
+		return p, err
+	}
+	info, err := os.Stat(file)
+	if err != nil {
+		return p, fault(err)
+	}
+	acl, err := aclOf(file)
+	stat := info.Sys().(*syscall.Stat_t)
+	return protection.OfFile(info.Mode(), fmt.Sprint(stat.Uid), fmt.Sprint(stat.Gid), acl), fault(err)
+}
+
+// CreateProtected implements protection.Store.
+func (s *Store) CreateProtected(ctx context.Context, path string, p protection.Protection) (io.WriteCloser, error) {
+	return s.create(ctx, path, protection.PrivateMode, func(f *os.File) error {
+		// A file system that gives all files the same mode and owner may refuse to set them.
+		if has, err := s.ProtectionOf(ctx, connectors.Object{Path: f.Name()}); err != nil || has == p {
+			return err
+		}
+		chmod := func(mode fs.FileMode) error {
+			if err := setACL(f, p.ACL); err != nil {
+				return err
+			}
+			return f.Chmod(mode)
+		}
+		return fault(p.Apply(func(owner, group string) error { return chown(f, owner, group) }, chmod))
+	})
+}
+
+func chown(f *os.File, owner, group string) error {
+	const unchanged = "-1"
+	uid, badOwner := strconv.Atoi(cmp.Or(owner, unchanged))
+	gid, badGroup := strconv.Atoi(cmp.Or(group, unchanged))
+	if err := cmp.Or(badOwner, badGroup); err != nil {
+		return err
+	}
+	err := f.Chown(uid, gid)
+	if errors.Is(err, syscall.EINVAL) { // the ID has no meaning in this container, or for the NFS server
+		return fs.ErrPermission
+	}
+	return err
+}
