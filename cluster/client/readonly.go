@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -32,7 +33,7 @@ func (c ReadOnly) check(ctx context.Context, sql string) error {
 	case "select", "show", "describe", "set", "use": // whatever their variables hold
 		return nil
 	}
-	text, err := c.substitute(sql)
+	text, err := c.substitute(ctx, sql)
 	if err != nil {
 		return err
 	}
@@ -46,14 +47,28 @@ func (c ReadOnly) check(ctx context.Context, sql string) error {
 	return err
 }
 
-// unknownValue stands for a variable of a session on a server. It can be parsed as a name or a value.
+// unknownValue stands for a variable that a server does not show. It can be parsed as a name or a value.
 const unknownValue = "winnow_variable"
 
-func (c ReadOnly) substitute(sql string) (string, error) {
+func (c ReadOnly) substitute(ctx context.Context, sql string) (string, error) {
 	if e, ok := c.Client.(Embedded); ok {
 		return e.Conn.Session.Substitute(sql)
 	}
-	return parse.Substitute(sql, func(_, _ string) (string, bool) { return unknownValue, true })
+	var failure error
+	text, err := parse.Substitute(sql, func(space, name string) (string, bool) {
+		for _, asked := range []string{"hivevar", "hiveconf"} {
+			if space != "" && space != asked {
+				continue
+			}
+			shown, err := FirstValue(ctx, c.Client, "set "+asked+":"+name)
+			failure = cmp.Or(failure, err)
+			if _, value, isDefined := strings.Cut(shown, "="); isDefined {
+				return value, true
+			}
+		}
+		return unknownValue, true
+	})
+	return text, cmp.Or(failure, err)
 }
 
 func (c ReadOnly) checkStatement(ctx context.Context, st ast.Statement) error {
@@ -94,7 +109,7 @@ func (c ReadOnly) checkTemporary(ctx context.Context, table ast.QName) error {
 	for _, part := range table.Parts {
 		quoted = append(quoted, ast.QuoteName(part.Name))
 	}
-	start, err := DefinitionStart(ctx, c.Client, strings.Join(quoted, "."))
+	start, err := FirstValue(ctx, c.Client, "show create table "+strings.Join(quoted, "."))
 	if err != nil && diag.KindOf(err) != diag.Unknown {
 		return err
 	}
@@ -104,9 +119,9 @@ func (c ReadOnly) checkTemporary(ctx context.Context, table ast.QName) error {
 	return nil
 }
 
-// DefinitionStart returns the first row of SHOW CREATE TABLE, which tells the kind of a table. The name is SQL text.
-func DefinitionStart(ctx context.Context, c Client, table string) (_ string, err error) {
-	rows, err := c.Query(ctx, "show create table "+table)
+// FirstValue returns the first value in the result of a statement, as text.
+func FirstValue(ctx context.Context, c Client, sql string) (_ string, err error) {
+	rows, err := c.Query(ctx, sql)
 	if err != nil {
 		return "", err
 	}

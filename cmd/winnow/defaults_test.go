@@ -129,3 +129,16 @@ func TestDefaultsOfServer(t *testing.T) {
 	node.Drain()
 	wantKMSKey(t, bucket, "catalog/", "usual")
 }
+
+func TestAbsentConfigWithServer(t *testing.T) {
+	dir := t.TempDir()
+	node := startNode(t, server.Loopback(enginetest.Config(dir)))
+	got := runShell(t, dir, "export WINNOW_SERVER="+node.Addresses().Flight+`
+		winnow sql -q -e 'create table t as select 7 n'
+		WINNOW_CONFIG=no.yaml winnow sql -q -k --no-header --hivevar name=t --set most=1 \
+			-e 'drop table ${name}; with a as (select n from ${name}) select * from a limit ${most}' 2>errors
+		grep -c 'writes are refused' errors`)
+	if got != "7\n1\n" {
+		t.Errorf("got %q, want the row and one refusal", got)
+	}
+}

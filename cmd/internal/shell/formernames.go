@@ -137,7 +137,7 @@ func (c *formerNames) makeRoom(ctx context.Context, sql string) error {
 
 // isOverFiles reports whether a table is temporary and external, so that dropping it loses nothing.
 func (c *formerNames) isOverFiles(ctx context.Context, table string) (bool, error) {
-	start, err := client.DefinitionStart(ctx, c.Client, table)
+	start, err := client.FirstValue(ctx, c.Client, "show create table "+table)
 	if missingTable(err) != "" {
 		return false, nil
 	}
