@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/files/sharedindex"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/cluster/statement/coord/coordtest"
+	"github.com/winnowdb/winnow/proto/buildinfo"
 )
 
 // TestStatisticsArePinned analyzes sample files. testdata/pinned.txtar says what to do if it fails.
@@ -22,6 +23,8 @@ func TestStatisticsArePinned(t *testing.T) {
 	if unicode.Version != "15.0.0" {
 		t.Errorf("words now follow Unicode %s: raise DecoderRevision", unicode.Version)
 	}
+	defer func(version string) { buildinfo.Version = version }(buildinfo.Version)
+	buildinfo.Version = "the next release"
 	files := map[string]string{}
 	for _, path := range []string{"../../../planner/infer/testdata/logs.txtar", "testdata/pinned.txtar"} {
 		archive, err := txtar.ParseFile(path)
