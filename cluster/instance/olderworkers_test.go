@@ -27,6 +27,8 @@ type failingWorker struct {
 	winnowpb.UnimplementedWorkerServiceServer
 	kind diag.Kind
 	told atomic.Uint32 // the protocol that the last query stated
+	// toldToProtect is set once a stage had the field that workers of 0.3.0 refuse.
+	toldToProtect atomic.Bool
 }
 
 func (w *failingWorker) Work(stream winnowpb.WorkerService_WorkServer) error {
@@ -34,6 +36,9 @@ func (w *failingWorker) Work(stream winnowpb.WorkerService_WorkServer) error {
 		req, err := stream.Recv()
 		if req.GetOpening() != nil {
 			w.told.Store(req.Opening.Protocol)
+		}
+		if req.GetStage().GetRoot().GetWrite().GetKeepProtection() {
+			w.toldToProtect.Store(true)
 		}
 		if req.GetRun() != nil {
 			done := &winnowpb.Done{Fault: &winnowpb.Fault{Kind: string(w.kind), Message: "refused"}}
@@ -116,5 +121,16 @@ func TestCoordinatorDoesNotOverruleWorker(t *testing.T) {
 		if _, _, err := enginetest.Rows(conn, "select x from t"); diag.KindOf(err) != kind {
 			t.Errorf("protocol %d: got %v, want %s", protocol, err, kind)
 		}
+	}
+}
+
+func TestOlderWorkerRefusesToMerge(t *testing.T) {
+	w := &failingWorker{kind: diag.Denied}
+	conn, dir := w.connect(t, feature.Newest)
+	enginetest.Write(t, dir, txtar.File{Name: "t/b", Data: []byte("2\n")})
+	answer(t, conn, "set winnow.force.overwrite=true")
+	answer(t, conn, "set winnow.merge.min.age=0")
+	if _, _, err := enginetest.Rows(conn, "alter table t concatenate"); !w.toldToProtect.Load() {
+		t.Errorf("a worker that drops keys and modes would accept the task; the statement gave %v", err)
 	}
 }

@@ -30,7 +30,9 @@ var banned = []struct {
 }{
 	{"cluster/node/worker", "planner", nil},
 	{"cluster/node/worker", "catalog", nil},
-	{"exec", "connectors", []string{"connectors", "connectors/sheet", "connectors/stores/diskcache", "connectors/sys"}},
+	{"exec", "connectors", []string{
+		"connectors", "connectors/sheet", "connectors/stores/diskcache", "connectors/stores/protection", "connectors/sys",
+	}},
 	{"planner", "connectors", nil},
 	// Types, dates, the list of formats, and the bounds and constants that manifests have.
 	{"catalog", "exec", []string{"exec/values/datatype", "exec/text/javatime", "exec/format/serde", "exec/prune/zonemap", "exec/expr"}},
