@@ -254,6 +254,9 @@ type DirMaker interface {
 // Warner is optionally implemented by the record reader that a Handler returns, to provide warnings for the user.
 type Warner interface{ Warnings() warning.List }
 
+// ColumnWarner is like Warner, for what matters only to the queries that use a column.
+type ColumnWarner interface{ ColumnWarnings(column int) warning.List }
+
 // Settler is a Store that identifies object versions by a coarse clock, so that two writes within one clock tick can produce the same version.
 type Settler interface {
 	// Settled reports whether o, listed at time at or later, is old enough that any further write would give it a different version.

@@ -95,6 +95,19 @@ func (f *Finder) Add(r Row) Role {
 	return role
 }
 
+// IsDataOnceCalculated reports whether the blank row or note that was just added would be data if all its formulas had
+// results.
+func (f *Finder) IsDataOnceCalculated(r Row) bool {
+	r.Cells = slices.Clone(r.Cells)
+	for i, c := range r.Cells {
+		if c.Formula != "" && c.Value.Kind == Empty {
+			r.Cells[i].Value.Kind = Number
+		}
+	}
+	s := f.shapeOf(r)
+	return !f.end.closed && !f.isBlank(s) && !f.isNote(s)
+}
+
 // isBlank reports whether a row has no values, apart from those of formulas that wait for data.
 func (f *Finder) isBlank(s shape) bool {
 	isComplete := f.head != nil && s.replaced >= max(2, len(f.head.Positions))

@@ -155,6 +155,20 @@ func (u *Upsert) Match(where string, row int, positions []int, cells []Cell) ([]
 	return update, nil
 }
 
+// Index returns the position among the new rows of one that Match has returned.
+func (u *Upsert) Index(cells []Cell) int {
+	key, _ := u.keyOf(cells)
+	return u.rows[key].before + u.rows[key].i
+}
+
+// KeyColumns returns the indexes of the key among the table's columns. u may be nil.
+func (u *Upsert) KeyColumns() []int {
+	if u == nil {
+		return nil
+	}
+	return u.key
+}
+
 // isLabel reports whether cell i is a heading or a remark, and not a key in another notation, such as 12/6/2011.
 func isLabel(cells []Cell, i int) bool {
 	filled := func(c Cell) bool { return !c.Blank() }

@@ -1,6 +1,43 @@
 package sheet
 
-import "testing"
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/apache/arrow/go/v15/arrow/array"
+)
+
+func TestUpdatedRowsAreNotAppended(t *testing.T) {
+	columns := Headers([]string{"k"})
+	rows := array.NewJSONReader(strings.NewReader(`{"k":"a"} {"k":"b"} {"k":"c"} {"k":"d"}`), Schema(columns), array.WithChunk(3))
+	defer rows.Release()
+	u, err := NewUpsert(t.Context(), map[string]string{"key.columns": "k"}, columns, rows, 100)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer u.Release()
+	for key, index := range map[string]int{"b": 1, "d": 3} {
+		cells, err := u.Match("S", index+2, []int{0}, []Cell{{Kind: Text, Text: key}})
+		if err != nil || cells == nil || u.Index(cells) != index {
+			t.Fatalf("%s is updated to %v: %v", key, cells, err)
+		}
+	}
+	rest, err := u.Rest()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer rest.Release()
+	var appended []string
+	for rest.Next() {
+		for i := range int(rest.Record().NumRows()) {
+			appended = append(appended, rest.Record().Column(0).ValueStr(i))
+		}
+	}
+	if !slices.Equal(appended, []string{"a", "c"}) || u.Updated() != 2 {
+		t.Errorf("%d rows are updated, and %q appended", u.Updated(), appended)
+	}
+}
 
 func TestKeysCompareAsValues(t *testing.T) {
 	text := func(s string) Cell { return Cell{Kind: Text, Text: s} }

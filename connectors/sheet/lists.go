@@ -9,15 +9,12 @@ import (
 
 // foldList finds the first list of all rows in a formula, such as B2+B3 or SUM(B2,B3), and writes it as a range,
 // which can grow.
-func (g Growth) foldList(formula string, refs []reference, at Place) (folded string, ok bool) {
-	for len(refs) > 1 && g.Rows > 0 {
+func (g Growth) foldList(formula string, refs, periods []reference, at Place) (folded string, ok bool) {
+	for len(refs) > 1 && g.Rows > 0 && !g.Fixed {
 		list, separator := leadingList(formula, refs)
 		refs = refs[len(list):]
-		all := list[0]
-		for _, r := range list {
-			all.Area, all.to, all.end = all.with(r.Area), r.to, r.end
-		}
-		if !g.listsAllRows(all, len(list), at) {
+		all := spanOf(list)
+		if !g.listsAllRows(all, len(list), at) || slices.Contains(periods, list[0]) {
 			continue
 		}
 		before, after := formula[:all.qualified], formula[all.end:]
@@ -33,6 +30,15 @@ func (g Growth) foldList(formula string, refs []reference, at Place) (folded str
 		}
 	}
 	return "", false
+}
+
+// spanOf returns one reference for the cells and the text of a whole list.
+func spanOf(list []reference) reference {
+	all := list[0]
+	for _, r := range list {
+		all.Area, all.to, all.end = all.With(r.Area), r.to, r.end
+	}
+	return all
 }
 
 // leadingList returns the first references that are different cells of one column, and the text between each two.

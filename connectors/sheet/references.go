@@ -1,6 +1,7 @@
 package sheet
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,8 +23,8 @@ func (a Area) HasRow(row int) bool { return a.Top <= row && row <= a.Bottom }
 // HasColumn reports whether the area includes a part of the column.
 func (a Area) HasColumn(column int) bool { return a.Left <= column && column <= a.Right }
 
-// with returns the area around a, which may be zero, and b.
-func (a Area) with(b Area) Area {
+// With returns the area around a, which may be zero, and b.
+func (a Area) With(b Area) Area {
 	if a == (Area{}) {
 		return b
 	}
@@ -48,13 +49,15 @@ func AppendColumn(dst []byte, column int) []byte {
 func CellName(column, row int) string { return string(AppendColumn(nil, column)) + strconv.Itoa(row) }
 
 // Growth is the addition of rows at the end of a region. It has one rule for all references: a range that covers the
-// region's rows also covers the new ones, and a reference to a cell that moves follows it.
+// region's rows also covers the new ones, unless it is a period, and a reference to a cell that moves follows it.
 type Growth struct {
 	Region
 	Sheet string // the name of the region's sheet
 	Rows  int
 	// Inserted means that the rows below the region move down. Otherwise the new rows fill them.
 	Inserted bool
+	Fixed    bool // the table has turned growth off for formulas, names, pivot tables and charts
+	Periods  Periods
 }
 
 // Place says where a formula is, before any row moves. It is zero for a formula that belongs to no sheet.
@@ -62,6 +65,22 @@ type Place struct {
 	Sheet       string
 	Column, Row int
 	Above       string // the formula of the cell above it
+	Name        string // what messages call a place that is not a cell
+}
+
+// PlaceOfName returns the place of a defined name.
+func PlaceOfName(name string) Place { return Place{Name: "the name " + name} }
+
+// Moved returns what a formula would become if a person inserted the rows: its references only follow their cells.
+func (g Growth) Moved(formula string, at Place) string {
+	g.Fixed, g.Periods = true, nil
+	return g.Formula(formula, at)
+}
+
+// HasGrown reports whether Formula, in turning before into after, has done more than to keep or move its ranges.
+func (g Growth) HasGrown(before, after string, at Place) bool {
+	g.Fixed = true
+	return after != before && after != g.Formula(before, at)
 }
 
 // Row returns the number that a row has afterwards.
@@ -75,24 +94,28 @@ func (g Growth) Row(row int) int {
 // Formula returns what a formula in A1 notation becomes.
 func (g Growth) Formula(formula string, at Place) string {
 	refs, _ := parse(formula)
-	if folded, ok := g.foldList(formula, refs, at); ok {
+	periods := g.periodsIn(formula, refs, at)
+	if folded, ok := g.foldList(formula, refs, periods, at); ok {
 		return g.Formula(folded, at)
 	}
 	above := counterparts(formula, refs, at.Above)
 	isHome := strings.EqualFold(at.Sheet, g.Sheet)
-	isOurs := func(r reference) bool { return r.sheet == "" && isHome || strings.EqualFold(r.sheet, g.Sheet) }
+	mayChange := func(r reference) bool {
+		return strings.EqualFold(cmp.Or(r.sheet, at.Sheet), g.Sheet) && !slices.Contains(periods, r)
+	}
 	grows := func(i int) bool {
 		r := refs[i]
 		isRange := r.isRange || isAggregated(formula, r)
 		isAcross := r.Top == r.Bottom && r.Left < r.Right
-		if !isOurs(r) || !isRange || isAcross && r.Bottom < g.First {
+		isHeading := isAcross && r.Bottom < g.First
+		if g.Fixed || !mayChange(r) || !isRange || isHeading {
 			return false
 		}
 		// A running sum or a moving average ends at the last row only because it is in that row.
 		inRow := isHome && (g.HasColumn(at.Column) || isAcross)
 		slides := inRow && r.Bottom == at.Row && !r.to.fixedRow
 		if above != nil {
-			slides = above[i].Bottom == r.Bottom-1
+			slides = above[i].Bottom == r.Bottom-1 && above[i].Top <= r.Top
 		}
 		isRemainder := inRow && r.Top == at.Row && r.Bottom == g.Last && r.to.fixedRow
 		return !slides && (g.Covers(r.Area) || isRemainder)
@@ -105,7 +128,7 @@ func (g Growth) Formula(formula string, at Place) string {
 		}
 	}
 	return replace(formula, refs, func(i int, r *reference) {
-		if isOurs(*r) {
+		if mayChange(*r) {
 			g.move(r, grows(i) && slices.Contains(paired, [2]int{r.Top, r.Bottom}))
 		}
 	})
@@ -125,10 +148,12 @@ func (g Growth) Ranges(list string) string {
 // Cells is like Ranges for what belongs to particular cells and never grows, such as a comment or a link.
 func (g Growth) Cells(list string) string { return g.moveAll(list, func(Area) bool { return false }) }
 
-// IsReadBy reports whether a formula names the region's sheet.
-func (g Growth) IsReadBy(formula string) bool {
-	refs, _ := parse(formula)
-	return slices.ContainsFunc(refs, func(r reference) bool { return strings.EqualFold(r.sheet, g.Sheet) })
+// Sources is like Ranges for the data of a chart or a pivot table.
+func (g Growth) Sources(list string) string {
+	if g.Fixed {
+		return g.Cells(list)
+	}
+	return g.Ranges(list)
 }
 
 func (g Growth) moveAll(list string, grows func(Area) bool) string {
@@ -183,6 +208,22 @@ func Continued(formula, above string, distance int) (string, bool) {
 		r.to.fixedRow = isFixed(r.Bottom, others[i].Bottom)
 	})
 	return fixed, ok
+}
+
+// Inputs returns the worksheets that a formula names, and its names, Excel tables and functions.
+func Inputs(formula string) (sheets, names []string) {
+	refs, words := parse(formula)
+	for _, r := range refs {
+		if r.sheet != "" {
+			sheets = append(sheets, r.sheet)
+		}
+	}
+	for _, word := range words {
+		if name, _, _ := strings.Cut(strings.TrimSuffix(word, "("), "["); name != "" {
+			names = append(names, name)
+		}
+	}
+	return sheets, names
 }
 
 // InputsInRow returns the cells that a formula reads, if all of them are in the given row of its own sheet.

@@ -71,6 +71,7 @@ func FuzzReferences(f *testing.F) {
 		f.Add(formula)
 	}
 	f.Fuzz(func(t *testing.T, formula string) {
+		NewSeries(twoMore).Add(formula, Place{Sheet: twoMore.Sheet})
 		twoMore.Formula(formula, Place{Sheet: twoMore.Sheet, Above: formula})
 		if got := Shift(formula, 0, 0); got != formula {
 			t.Errorf("%q becomes %q", formula, got)

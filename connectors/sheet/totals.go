@@ -92,7 +92,7 @@ func (f *Finder) summarized(c RowCell, row int) (all Area, ok bool) {
 		if r.HasRow(row) && r.to.hasRow {
 			return Area{}, false
 		}
-		all = all.with(r.Area)
+		all = all.With(r.Area)
 		ok = ok || r.isRange || isAggregated(c.Formula, r) || onlyAdds && all.Top < all.Bottom
 	}
 	_, isFilledDown := Continued(c.Formula, f.formulaAbove(c.Column), row-f.Last)

@@ -169,7 +169,8 @@ func quoted(names []string) string {
 // guessSheet infers a table from all cells of a worksheet. It returns nil if the sheet has no data.
 func guessSheet(ctx context.Context, book *xlsx.Workbook, name string, o infer.Options) (*infer.Guess, error) {
 	var rows infer.Sheet
-	var failed, unsaved, zero, computed cellCount
+	var failed, zero, computed cellCount
+	var unsaved sheet.Area // around the formulas without results
 	var totals, remarks []int
 	var notes []warning.Warning
 	for r, err := range book.Rows(ctx, name) {
@@ -192,7 +193,9 @@ func guessSheet(ctx context.Context, book *xlsx.Workbook, name string, o infer.O
 		for i, c := range r.Cells {
 			row.Cells[i] = infer.SheetCell{Text: c.Text, Numeric: c.Numeric, Failed: c.Error != "", Computed: c.Computed}
 			failed.add(c.Error != "", i, r.Number)
-			unsaved.add(c.Unsaved, i, r.Number)
+			if c.Unsaved {
+				unsaved = unsaved.With(sheet.Area{Left: i, Top: r.Number, Right: i, Bottom: r.Number})
+			}
 			computed.add(c.Computed, i, r.Number)
 			zero.add(c.Computed && c.Text == "0", i, r.Number)
 		}
@@ -210,17 +213,19 @@ func guessSheet(ctx context.Context, book *xlsx.Workbook, name string, o infer.O
 		const text = "the rows from row %d on are treated as notes and skipped" // the reader warns if they may be data
 		notes = append(notes, warning.Inferred.Newf(text, remarks[0]))
 	}
-	const calculate = "open the workbook in a spreadsheet program, and save it"
-	if unsaved.n > 0 {
-		notes = append(notes, warning.BadValues.Newf("formulas whose results are not in the file are NULL (%s): %s", unsaved, calculate))
-	}
 	if zero.n > 0 && zero.n == computed.n {
-		notes = append(notes, warning.Unsure.Newf("unsure: all formulas have the result 0 (%s), so they may not have been calculated: %s", zero, calculate))
+		notes = append(notes, warning.Unsure.Newf("unsure: all formulas have the result 0 (%s), so they may not have been calculated: %s", zero, xlsx.CalculateHint))
 	}
 	if failed.n > 0 {
 		notes = append(notes, warning.BadValues.Newf("cells that show an error are NULL (%s)", failed))
 	}
 	g, place := rows.Guess(o)
+	// The reader reports the formulas within the table, to the queries that use their columns.
+	table := sheet.Area{Left: place.Column, Top: place.Row, Right: place.Column + len(g.Columns) - 1, Bottom: sheet.MaxRows}
+	if unsaved.With(table) != table {
+		const text = "unsure: formulas above or beside the table have no results in the file, and may belong to it: "
+		notes = append(notes, warning.Unsure.New(text+xlsx.CalculateHint))
+	}
 	g.Handler, g.What, g.Notes = infer.FormatXLSX, "the sheet "+ast.Quote(name)+" of a workbook"+g.What, append(notes, g.Notes...)
 	g.Table = []infer.Prop{{Key: property.XLSXSheet.Key, Value: name}, {Key: property.XLSXStart.Key, Value: sheet.CellName(place.Column, place.Row)}}
 	if place.Totals {

@@ -152,7 +152,7 @@ func TestWorkbook(t *testing.T) {
 		{name: "no header", sheet: "1|a\n2|b", want: "column1,column2 bigint:string\n1|a\n2|b"},
 		{name: "odd header", sheet: "a|a||b, c\n1|2|3|4", want: "a,a_2,column3,b_c int:bigint:bigint:bigint\n1|2|3|4"},
 		{name: "formulas", sheet: "a|b\n1|=2\n=3|=4\n#N/A|#DIV/0!", want: "a,b bigint:bigint\n1|2\n3|4\n|", says: "error are NULL (A4 and 1 more)"},
-		{name: "formulas without results", sheet: "a|b\n1|=\n2|3", want: "a,b bigint:bigint\n1|\n2|3", says: "not in the file are NULL (B2)"},
+		{name: "formulas without results", sheet: "a|b\n1|=|=\n2|3", want: "a,b bigint:bigint\n1|\n2|3", says: "beside the table have no results"},
 		{name: "options", sheet: "a|b\n1|2\n'007|3", want: "x,column2 int:string\n7|3",
 			options: infer.Options{Skip: &two, Header: &no, Names: []string{"x"}, AllText: true, Types: []infer.StatedType{{Name: "x", Type: "int"}}}},
 	} {

@@ -19,6 +19,8 @@ import (
 	"github.com/winnowdb/winnow/connectors/sheet"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
+	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 const (
@@ -91,7 +93,7 @@ func (h *Handler) Append(ctx context.Context, props map[string]string, run conne
 	if err != nil {
 		return connectors.Added{}, err
 	}
-	return connectors.Added{Rows: a.added}, nil
+	return connectors.Added{Rows: a.added, Warnings: a.warnings}, nil
 }
 
 // write adds the records to the worksheet. After errHeaderClaimed it has added nothing.
@@ -100,12 +102,17 @@ func (a *appender) write(ctx context.Context, props map[string]string, records [
 	for _, r := range records {
 		a.total += int(r.NumRows())
 	}
-	keys, err := a.keysOf(ctx, 0, a.total) // duplicates can be in different chunks
+	keys, err := a.newKeys(ctx) // it refuses duplicates before anything is written
 	if err != nil {
 		return err
 	}
-	a.keyed = keys != nil
+	for _, i := range keys.KeyColumns() {
+		a.keyColumns = append(a.keyColumns, a.positions[i])
+	}
 	keys.Release()
+	if a.growsRanges, err = property.GrowRanges.Read(props); err != nil {
+		return err
+	}
 	if err := a.chooseFormats(ctx, props, records); err != nil {
 		return err
 	}
@@ -146,9 +153,14 @@ type appender struct {
 	table   map[string]string // its properties
 	records []arrow.Record    // all new rows
 	total   int               // their number
-	keyed   bool
-	plain   bool // they go below everything else, and nothing grows with them
-	scans   int  // of the worksheet so far
+	plain   bool              // they go below everything else, and nothing grows with them
+	scans   int               // of the worksheet so far
+
+	keyColumns    []int   // the columns of the worksheet that hold the key
+	survey        *survey // nil if the next chunk needs a scan
+	growsRanges   bool    // the table property
+	growthRefused bool    // the service has refused to extend ranges, for a protection that it has not listed
+	warnings      warning.List
 }
 
 // layOut locates the table's columns in the header, or starts a new header.
@@ -429,6 +441,9 @@ func (a *appender) sendAs(ctx context.Context, id int64) (free bool, attempts in
 			p = again
 		}
 		err := a.c.update(ctx, a.spreadsheet, a.request(id, p))
+		if err != nil {
+			a.survey = nil // another batch may have been applied, and people can move rows before the next attempt
+		}
 		var api *apiError
 		if errors.As(err, &api) && (api.Code == http.StatusBadRequest || api.Code == http.StatusConflict) {
 			// The id is taken: by an attempt that was still in flight, by another process of this run, or by chance by another run.
@@ -450,12 +465,18 @@ func (a *appender) sendAs(ctx context.Context, id int64) (free bool, attempts in
 		free = true
 		return err
 	})
+	if p.grows && isProtected(err) {
+		a.growthRefused = true
+		free, more, err := a.sendAs(ctx, id)
+		return free, attempts + more, err
+	}
 	var api *apiError
 	if p.grows && errors.As(err, &api) && api.Code == http.StatusBadRequest {
 		err = diag.Errorf(diag.KindOf(err), "cannot add rows to %s and extend the ranges that cover them: %w", a.where(), short{api}).
-			WithHint("let this account edit those formulas, pivot tables and charts, or give them open ranges such as C2:C")
+			WithHint("give them open ranges such as C2:C, or set the table property '%s'='false'", property.GrowRanges.Key)
 	}
-	if err == nil && free {
+	if err == nil && free && p.turn != 0 {
+		a.warnings.AddNew(p.rewrites.Warnings(a.where())...)
 		err = a.verify(ctx, p)
 	}
 	return free, attempts, err

@@ -2,6 +2,7 @@ package gsheets
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"net/url"
 
@@ -9,7 +10,7 @@ import (
 )
 
 // The service moves references when rows are inserted, but does not extend a range that ends above them. So whatever
-// covers the region is written again, after the rows and in the same batch. The alternative, to insert within the
+// covers the region is written again, in the batch with the first rows. The alternative, to insert within the
 // ranges and copy the last row up, would part that row from its comments, and pasting skips rows that a filter hides.
 
 // object is a message that goes back to the service with other ranges, and must keep the fields that winnow does not know.
@@ -18,12 +19,31 @@ type object = map[string]any
 // dependents is what can refer to the region, in all worksheets.
 type dependents struct {
 	NamedRanges []object
-	Sheets      []struct {
-		Properties sheetProperties
-		Charts     []object
-		Data       []struct {
-			RowData []struct{ Values []dependentCell }
+	Sheets      []dependentSheet
+
+	allProtected bool // nothing may be edited, whatever the protected ranges say
+}
+
+type dependentSheet struct {
+	Properties      sheetProperties
+	ProtectedRanges protections
+	Charts          []object
+	Data            []struct {
+		RowData []struct{ Values []dependentCell }
+	}
+}
+
+// cells yields the formulas and pivot tables of a worksheet.
+func (s dependentSheet) cells(yield func(sheet.Place, dependentCell) bool) {
+	var above []dependentCell
+	for i, row := range at(s.Data, 0).RowData {
+		for column, c := range row.Values {
+			place := sheet.Place{Sheet: s.Properties.Title, Column: column, Row: i + 1, Above: at(above, column).formula()}
+			if isComputed := c.formula() != "" || c.PivotTable != nil; isComputed && !yield(place, c) {
+				return
+			}
 		}
+		above = row.Values
 	}
 }
 
@@ -40,7 +60,8 @@ func (c dependentCell) formula() string {
 }
 
 func (t *tab) readDependents(ctx context.Context) (book *dependents, err error) {
-	const fields = "namedRanges(namedRangeId,range),sheets(properties(sheetId,title,gridProperties(rowCount,columnCount))," +
+	const fields = "namedRanges(namedRangeId,name,range),sheets(properties(sheetId,title,gridProperties(rowCount,columnCount))," +
+		"protectedRanges(range,namedRangeId,unprotectedRanges,warningOnly,requestingUserCanEdit)," +
 		"charts(chartId,spec),data.rowData.values(userEnteredValue.formulaValue,pivotTable))"
 	err = t.c.do(ctx, t.spreadsheet, func(ctx context.Context) error {
 		book = &dependents{}
@@ -49,35 +70,74 @@ func (t *tab) readDependents(ctx context.Context) (book *dependents, err error) 
 	return book, err
 }
 
-// grow returns the requests that extend ranges, once the worksheet with the ID home has the rows of g.
-func (d *dependents) grow(g sheet.Growth, home int64) (requests []update) {
-	named := func(a1 string) string { return g.Formula(a1, sheet.Place{Sheet: g.Sheet}) }
+// periods returns the ranges that keep their rows on the worksheet with the ID home.
+func (d *dependents) periods(g sheet.Growth, home int64, log *sheet.Rewrites) sheet.Periods {
+	series := sheet.NewSeries(g)
 	for _, name := range d.NamedRanges {
-		if name, ok := grownObject(name, g, home, named); ok {
-			requests = append(requests, update{UpdateNamedRange: &updateNamedRange{name, "range"}})
+		grownObject(name, g, home, func(a1 string) string {
+			series.Add(a1, placeOf(name, g))
+			return a1
+		})
+	}
+	for _, s := range d.Sheets {
+		for place, c := range s.cells {
+			series.Add(c.formula(), place)
+		}
+	}
+	return series.Periods(log)
+}
+
+// placeOf returns the place of a named range on the worksheet of g.
+func placeOf(name object, g sheet.Growth) sheet.Place {
+	place := sheet.PlaceOfName(fmt.Sprint(name["name"]))
+	place.Sheet = g.Sheet
+	return place
+}
+
+// grow returns the requests that extend ranges, once the worksheet with the ID home has room for the rows of g. They
+// also restore the periods that the service has moved.
+func (d *dependents) grow(g sheet.Growth, home int64, log *sheet.Rewrites) (requests []update) {
+	g.Periods = d.periods(g, home, log)
+	add := func(request update, place sheet.Place, grew, isProtected bool) {
+		if isProtected || d.allProtected {
+			log.Protected.Add(place)
+			return
+		}
+		requests = append(requests, request)
+		if grew {
+			log.Grown.Add(place)
+		}
+	}
+	for _, name := range d.NamedRanges {
+		place, grew := placeOf(name, g), false
+		name, changed := grownObject(name, g, home, func(a1 string) string {
+			grew = !g.HasPeriod(a1, place)
+			return g.Formula(a1, place)
+		})
+		if changed {
+			add(update{UpdateNamedRange: &updateNamedRange{name, "range"}}, place, grew, d.locksName(name))
 		}
 	}
 	for _, s := range d.Sheets {
 		for _, chart := range s.Charts {
-			if chart, ok := grownObject(chart, g, home, g.Ranges); ok {
-				requests = append(requests, update{UpdateChartSpec: chart})
+			if chart, ok := grownObject(chart, g, home, g.Sources); ok {
+				place := sheet.Place{Name: "a chart on " + s.Properties.Title}
+				add(update{UpdateChartSpec: chart}, place, true, s.ProtectedRanges.lockCharts())
 			}
 		}
-		var above []dependentCell
-		for i, row := range at(s.Data, 0).RowData {
-			for column, c := range row.Values {
-				place := sheet.Place{Sheet: s.Properties.Title, Column: column, Row: i + 1, Above: at(above, column).formula()}
-				if w, ok := c.grown(g, home, place); ok {
-					requests = append(requests, w.request(s.Properties.SheetID))
-				}
+		for place, c := range s.cells {
+			if w, ok := c.grown(g, home, place); ok {
+				grew := c.PivotTable != nil || g.HasGrown(c.formula(), w.data.Value.Formula, place)
+				isProtected := s.ProtectedRanges.lockCell(place.Column, place.Row)
+				place.Row = w.row
+				add(w.request(s.Properties.SheetID), place, grew, isProtected)
 			}
-			above = row.Values
 		}
 	}
 	return requests
 }
 
-// grown returns the new content of a cell, and whether one of its ranges has grown.
+// grown returns the new content of a cell, and whether it differs from what the service makes of it.
 func (c dependentCell) grown(g sheet.Growth, home int64, place sheet.Place) (w cellWrite, ok bool) {
 	w.column, w.row = place.Column, place.Row
 	if place.Sheet == g.Sheet {
@@ -86,13 +146,11 @@ func (c dependentCell) grown(g sheet.Growth, home int64, place sheet.Place) (w c
 	switch {
 	case c.PivotTable != nil:
 		w.fields = "pivotTable"
-		w.data.Pivot, ok = grownObject(c.PivotTable, g, home, g.Ranges)
+		w.data.Pivot, ok = grownObject(c.PivotTable, g, home, g.Sources)
 	case c.formula() != "":
-		moved := g // what the service does: no range covers a region without columns
-		moved.Left, moved.Right = -1, -1
 		formula := g.Formula(c.formula(), place)
 		w.fields, w.data.Value = valueField, &extendedValue{Formula: formula}
-		ok = formula != c.formula() && formula != moved.Formula(c.formula(), place)
+		ok = formula != g.Moved(c.formula(), place)
 	}
 	return w, ok
 }

@@ -3,14 +3,9 @@ package gsheets
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 
-	"github.com/apache/arrow/go/v15/arrow"
-	"github.com/apache/arrow/go/v15/arrow/array"
-
 	"github.com/winnowdb/winnow/connectors/sheet"
-	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // The fields of cells that requests set.
@@ -24,15 +19,18 @@ const (
 type placement struct {
 	requests []update
 	turn     int64 // the ID of the entry of its turn; 0 if the requests are right for any state of the sheet
-	matches  []matchedRow
-	grows    bool // it extends ranges
+	updates  []rowUpdate
+	appended []rowData
+	room     sheet.Growth // the rows that it makes room for: those of this chunk and of all later ones
+	grows    bool         // it extends ranges
+	rewrites sheet.Rewrites
 }
 
-// matchedRow is a row of the worksheet whose key is in the chunk.
-type matchedRow struct {
-	number int
-	id     string      // tells its new row from the others
-	writes []cellWrite // none if it has the new values
+// rowUpdate changes the row of the worksheet that has the key of a new row.
+type rowUpdate struct {
+	index  int // of the new row in the statement
+	old    dataRow
+	writes []cellWrite
 }
 
 // cellWrite is the new content of a cell.
@@ -42,168 +40,109 @@ type cellWrite struct {
 	fields      string
 }
 
-// place returns the placement of the current chunk. People can move rows at any time, so each attempt reads the
-// worksheet again, unless it has turned out that all rows can simply be appended.
+// place returns the placement of the current chunk.
 func (a *appender) place(ctx context.Context) (*placement, error) {
-	appended := &placement{}
-	if rows := withValues(a.rows); len(rows) > 0 {
-		appended.requests = []update{a.appendRows(rows)}
+	hasOnlyOwnRows := a.newHeader && (a.chunk == 0 || a.keyColumns == nil)
+	if !hasOnlyOwnRows && !a.plain && a.survey == nil {
+		if err := a.scan(ctx); err != nil {
+			return nil, err
+		}
+		a.plain = a.keyColumns == nil && a.survey.endsSheet && !a.hasBoundedRanges()
 	}
-	if a.plain || a.newHeader && (a.chunk == 0 || !a.keyed) {
-		return appended, nil
+	if a.survey != nil && a.survey.unclear != nil {
+		return nil, a.survey.unclear
 	}
-	turn, take, err := a.nextTurn(ctx)
-	if err != nil {
-		return nil, err
+	if !hasOnlyOwnRows && !a.plain {
+		return a.placeBySurvey()
 	}
-	book, err := a.refresh(ctx)
-	if err != nil {
-		return nil, err
-	}
-	s := newScanner(a.tab)
-	matches, rest, err := a.match(ctx, s)
-	if err := cmp.Or(err, s.finder.Err()); err != nil {
-		return nil, err
+	return &placement{requests: a.appendRows(slices.DeleteFunc(slices.Clone(a.rows), rowData.isEmpty))}, nil
+}
+
+// hasBoundedRanges reports whether any number of rows would make a range grow. Its spare rows cannot be relied on, as
+// another writer may have added them for its later chunks.
+func (a *appender) hasBoundedRanges() bool {
+	var log sheet.Rewrites
+	a.survey.book.grow(a.growth(maxCells), a.props.SheetID, &log)
+	return log.Warnings(a.where()) != nil
+}
+
+// placeBySurvey returns a placement that names rows by their numbers.
+func (a *appender) placeBySurvey() (*placement, error) {
+	s, p := a.survey, &placement{}
+	p.turn, p.requests = s.turns.take()
+	if s.book != nil {
+		if err := a.prepareSheet(p); err != nil {
+			return nil, err
+		}
 	}
 	var writes []cellWrite
-	for _, m := range matches {
-		writes = append(writes, m.writes...)
-	}
-	g := sheet.Growth{Region: s.finder.Region, Sheet: a.props.Title, Rows: a.total - a.before, Inserted: s.finder.Next != 0}
-	endsSheet := s.filled <= g.Last
-	a.plain = !a.keyed && endsSheet && len(book.grow(g, a.props.SheetID)) == 0
-	if a.plain {
-		return appended, nil
-	}
-	var room, grown []update
-	g.Rows = len(rest)
-	if g.Rows > 0 {
-		grown = book.grow(g, a.props.SheetID)
-		if endsSheet {
-			room = append(a.makeRoom(g), a.appendRows(rest))
-		} else {
-			room, writes = a.makeRoom(g), append(writes, a.writesOf(rest, g.Last+1)...)
+	for i, row := range a.rows {
+		old, isKnown := s.matches[a.before+i]
+		if !isKnown {
+			p.appended = append(p.appended, row)
+		} else if changes := a.changes(old, row); changes != nil {
+			p.updates = append(p.updates, rowUpdate{a.before + i, old, changes})
+			writes = append(writes, changes...)
 		}
 	}
-	return &placement{slices.Concat(take, room, grown, a.writeCells(writes)), turn, matches, len(grown) > 0}, nil
+	p.appended = slices.DeleteFunc(p.appended, rowData.isEmpty)
+	if s.endsSheet {
+		p.requests = append(p.requests, a.appendRows(p.appended)...)
+	} else {
+		writes = append(writes, a.writesOf(p.appended, s.Last+1)...)
+	}
+	p.requests = append(p.requests, a.writeCells(writes)...)
+	return p, nil
 }
 
-// withValues leaves out the empty rows. They are never read back, and their gap would make later rows look like notes.
-func withValues(rows []rowData) []rowData {
-	hasValue := func(c cellData) bool { return c.Value.cell().Kind != sheet.Empty }
-	return slices.DeleteFunc(slices.Clone(rows), func(r rowData) bool { return !slices.ContainsFunc(r.Values, hasValue) })
-}
-
-// refresh reads the dependents and the present size of the worksheet, and after the first scan its header again.
-func (a *appender) refresh(ctx context.Context) (*dependents, error) {
-	book, err := a.readDependents(ctx)
-	if err != nil {
-		return nil, err
-	}
-	for _, s := range book.Sheets {
-		if s.Properties.SheetID == a.props.SheetID && s.Properties.GridProperties != nil {
-			a.props = &s.Properties
-		}
-	}
-	a.scans++
-	if a.scans == 1 && !a.newHeader {
-		return book, nil
-	}
-	head, err := a.readHead(ctx, false)
-	if err != nil {
-		return nil, err
-	}
-	if head == nil || !slices.Equal(head.Positions, a.positions) {
-		return nil, diag.Errorf(diag.Conflict, "the columns of %s were moved during the INSERT, after %d rows", a.where(), a.before)
-	}
-	a.head = head
-	return book, nil
-}
-
-// match scans the worksheet. It returns the rows whose keys are in the chunk, and the chunk's other rows.
-func (a *appender) match(ctx context.Context, s *scanner) (matches []matchedRow, rest []rowData, err error) {
-	keys, err := a.keysOf(ctx, a.before, a.before+len(a.rows))
-	if err != nil {
-		return nil, nil, err
-	}
-	defer keys.Release()
-	old, where := make([]sheet.Cell, len(a.columns)), a.where()
-	for !s.done() {
-		rows, err := s.next(ctx)
-		if err != nil {
-			return nil, nil, err
-		}
-		if keys == nil {
-			continue
-		}
-		for _, row := range rows {
-			for i, p := range a.positions {
-				old[i] = row.cell(p)
-			}
-			cells, err := keys.Match(where, row.number, a.positions, old)
-			if err != nil {
-				return nil, nil, err
-			}
-			if cells != nil {
-				s.finder.Confirm(row.number)
-				matches = append(matches, matchedRow{row.number, fmt.Sprintf("%q", cells), a.changes(row.number, old, cells)})
-			}
-		}
-	}
-	if keys == nil {
-		return nil, withValues(a.rows), nil
-	}
-	rest, err = a.unmatched(keys)
-	return matches, rest, err
-}
-
-// keysOf returns the Upsert for a range of the new rows, or nil if the table has no key columns.
-func (a *appender) keysOf(ctx context.Context, from, to int) (*sheet.Upsert, error) {
-	var parts []arrow.Record
+// prepareSheet lets p make room and extend ranges for all rows that the statement has yet to add. That happens in the
+// first batch, while the formulas that were read are fresh, and so that they cover the rows wherever the statement ends.
+func (a *appender) prepareSheet(p *placement) error {
+	index, rows := 0, 0
 	for _, r := range a.records {
-		n := int(r.NumRows())
-		if from < n && to > 0 {
-			part := r.NewSlice(int64(max(from, 0)), int64(min(to, n)))
-			defer part.Release()
-			parts = append(parts, part)
-		}
-		from, to = from-n, to-n
-	}
-	rows, err := array.NewRecordReader(a.records[0].Schema(), parts)
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Release()
-	return sheet.NewUpsert(ctx, a.table, a.columns, rows, maxCell)
-}
-
-func (a *appender) unmatched(keys *sheet.Upsert) (rows []rowData, err error) {
-	rest, err := keys.Rest()
-	if err != nil {
-		return nil, err
-	}
-	defer rest.Release()
-	for err == nil && rest.Next() {
-		err = a.eachRow(rest.Record(), func(row rowData) error {
-			a.format(row)
-			rows = append(rows, row)
+		err := a.eachRow(r, func(row rowData) error {
+			if _, isKnown := a.survey.matches[index]; !isKnown && index >= a.before && !row.isEmpty() {
+				rows++
+			}
+			index++
 			return nil
 		})
+		if err != nil {
+			return err
+		}
 	}
-	return rows, err
+	if rows == 0 {
+		return nil
+	}
+	p.room = a.growth(rows)
+	a.survey.book.allProtected = a.growthRefused
+	grown := a.survey.book.grow(p.room, a.props.SheetID, &p.rewrites)
+	p.grows = len(grown) > 0
+	p.requests = slices.Concat(p.requests, a.makeRoom(p.room), grown)
+	return nil
 }
 
-// changes returns the writes that turn the old cells of a row into cells. A cell that has the right value is left
-// alone, with its links and rich text, and a number keeps its format.
-func (a *appender) changes(number int, old, cells []sheet.Cell) (writes []cellWrite) {
-	row := a.rowOf(cells)
-	a.format(row)
-	for i, p := range a.positions {
-		w := cellWrite{p, number, row.Values[p], formattedFields}
-		if w.data.Value.cell() == old[i] {
+// growth returns the growth of the surveyed region by a number of rows.
+func (a *appender) growth(rows int) sheet.Growth {
+	s := a.survey
+	hasRoom := a.chunk > 0 && s.Last+rows < s.Next // the first chunk has made it, perhaps in an earlier attempt
+	return sheet.Growth{Region: s.Region, Sheet: a.props.Title, Rows: rows, Inserted: s.Next > 0 && !hasRoom, Fixed: !a.growsRanges}
+}
+
+// isEmpty reports whether r is left out. It is never read back, and its gap would make later rows look like notes.
+func (r rowData) isEmpty() bool {
+	return !slices.ContainsFunc(r.Values, func(c cellData) bool { return c.Value.cell().Kind != sheet.Empty })
+}
+
+// changes returns the writes that turn old into row. A cell that has the right value is left alone, with its links and
+// rich text, and a number keeps its format.
+func (a *appender) changes(old dataRow, row rowData) (writes []cellWrite) {
+	for _, p := range a.positions {
+		w := cellWrite{p, old.number, row.Values[p], formattedFields}
+		if w.data.Value.cell() == old.cell(p) {
 			continue
 		}
-		if old[i].Kind == sheet.Number || w.data.Format == nil {
+		if old.cell(p).Kind == sheet.Number || w.data.Format == nil {
 			w.data.Format, w.fields = nil, valueField
 		}
 		writes = append(writes, w)
@@ -259,8 +198,11 @@ func (w cellWrite) request(sheetID int64) update {
 	}}
 }
 
-func (a *appender) appendRows(rows []rowData) update {
-	return update{AppendCells: &appendCells{SheetID: a.props.SheetID, Rows: rows, Fields: formattedFields}}
+func (a *appender) appendRows(rows []rowData) []update {
+	if len(rows) == 0 {
+		return nil
+	}
+	return []update{{AppendCells: &appendCells{SheetID: a.props.SheetID, Rows: rows, Fields: formattedFields}}}
 }
 
 // makeRoom returns the requests after which the rows that g adds exist and are free.

@@ -76,6 +76,10 @@ func TestRegion(t *testing.T) {
 			want: "k|n||=SUM(B2:B5);a|1||=SUM(B2:B);b|2||x;c|3||y;d|4", read: "a|1;b|2;c|3;d|4"},
 		{name: "running sum", old: "k|n|sum;a|1|=SUM(B$2:B2);b|2|=SUM(B$2:B3)", rows: "c|3",
 			want: "k|n|sum;a|1|=SUM(B$2:B2);b|2|=SUM(B$2:B3);c|3", read: "a|1;b|2;c|3"},
+		{name: "periods", old: "k|n||=SUM(B2:B3)|=SUM(B4:B5)|=MAX(B2:B3);a|1;b|2", rows: "c|3",
+			want: "k|n||=SUM(B2:B3)|=SUM(B4:B5)|=MAX(B2:B4);a|1;b|2;c|3", read: "a|1;b|2;c|3"},
+		{name: "periods above a total", old: "k|n||=SUM(B2:B3)|=SUM(B4:B5);a|1;b|2;;;Total|=SUM(B2:B5)", rows: "c|3",
+			want: "k|n||=SUM(B2:B3)|=SUM(B4:B5);a|1;b|2;c|3;;;Total|=SUM(B2:B6)", read: "a|1;b|2;c|3"},
 		{name: "data below a total", old: "k|n;a|1;b|2;Total|=SUM(B2:B3);c|3", rows: "d|4", refusal: "A5"},
 		{name: "a row apart", old: "k|n;a|1;b|2;;Target|500", rows: "c|3", refusal: "A5"},
 		{name: "a key apart", key: "k", old: "k|n;a|1;b|2;;c|1", rows: "c|3", want: "k|n;a|1;b|2;;c|3", read: "a|1;b|2;c|3"},
@@ -100,7 +104,7 @@ func TestRegion(t *testing.T) {
 			}
 			reads := f.Requests["get"] + f.Requests["values"] + f.Requests["search"]
 			if c.key != "" {
-				reads -= 5 // to verify the updates
+				reads -= 2 // to verify the updates
 			}
 			if err != nil || typed(tab) != c.want || f.Requests["batch"] != 1 || reads > 9 {
 				t.Errorf("%s, %v, in the requests %v", typed(tab), err, f.Requests)
@@ -126,12 +130,6 @@ func TestRangesGrow(t *testing.T) {
 		board.Charts = append(board.Charts, chart)
 		f.Names = map[string]sheetstest.Range{"all": rows(0, 2, 4), "some": rows(0, 2, 3), "open": rows(0, 2, 0), "other": rows(1, 2, 4)}
 
-		board.Protected = true
-		err := insert(t, handler(f), "", "d|4")
-		if err == nil || !strings.Contains(err.Error(), "extend the ranges") || typed(data) != old {
-			t.Errorf("with a protected formula: %s, %v", typed(data), err)
-		}
-		board.Protected = false
 		for _, rows := range []string{"d|4", "e|5;f|6"} {
 			if err := insert(t, handler(f), "", rows); err != nil {
 				t.Fatal(err)
@@ -191,8 +189,8 @@ func TestEditedDuringAnUpdate(t *testing.T) {
 		{"batch", "k|n;b|2;a|1", "overwritten other rows in B2"},
 		{"batch", "k|n;b|2", "overwritten other rows in B2"},
 		{"batch", "k|note|n;a||1;b||2", "cannot be verified"},
-		{"get", "k|n;b|2;a|5", "<nil>"},
-		{"get", "k|n;a|6;b|2", "<nil>"},
+		{"values", "k|n;b|2;a|5", "<nil>"},
+		{"values", "k|n;a|6;b|2", "<nil>"},
 	} {
 		f := newFake(t, "S")
 		f.Tabs[0].Cells = grid("k|n;a|1;b|2")

@@ -31,6 +31,7 @@ type scanner struct {
 type dataRow struct {
 	number int
 	values []any // by the column of the sheet
+	raw    []any // values before spellTimes
 }
 
 // cell returns the cell at one of Head.Positions.
@@ -58,7 +59,7 @@ func (s *scanner) next(ctx context.Context) (rows []dataRow, err error) {
 		return nil, err
 	}
 	for i := range max(len(values), len(entered)) {
-		row := dataRow{s.row + i, at(values, i)}
+		row := dataRow{s.row + i, at(values, i), slices.Clone(at(values, i))}
 		cells := s.cellsOf(row.values, at(entered, i))
 		if len(cells) == 0 {
 			continue

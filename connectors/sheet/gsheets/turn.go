@@ -22,26 +22,38 @@ const (
 var errOvertaken = diag.Errorf(diag.Conflict, "other statements keep changing the spreadsheet").
 	WithHint("run the statement again")
 
-// nextTurn returns the ID of the entry of the next turn, and the requests that take it.
-func (a *appender) nextTurn(ctx context.Context) (id int64, take []update, err error) {
+// turns is what a writer knows of the turns so far.
+type turns struct {
+	next  int
+	taken map[int]bool
+}
+
+func (a *appender) readTurns(ctx context.Context) (turns, error) {
 	entries, err := a.search(ctx, metadataLookup{Key: turnKey})
-	if err != nil {
-		return 0, nil, err
-	}
-	next := 0
+	t := turns{taken: map[int]bool{}}
 	for _, e := range entries {
 		if n, err := strconv.Atoi(e.Value); err == nil {
-			next = max(next, n+1)
+			t.taken[n] = true
+			t.next = max(t.next, n+1)
 		}
 	}
-	id = chunkID(turnKey, next, 0)
-	take = []update{createEntry(id, turnKey, strconv.Itoa(next))}
-	for _, e := range entries {
-		if e.Value == strconv.Itoa(next-keptTurns) {
-			take = append(take, deleteMark(e.ID))
-		}
+	return t, err
+}
+
+// take returns the ID of the entry of the next turn, and the requests that take it.
+func (t *turns) take() (id int64, requests []update) {
+	id = chunkID(turnKey, t.next, 0)
+	requests = []update{createEntry(id, turnKey, strconv.Itoa(t.next))}
+	if oldest := t.next - keptTurns; t.taken[oldest] {
+		requests = append(requests, deleteMark(chunkID(turnKey, oldest, 0)))
 	}
-	return id, take, nil
+	return id, requests
+}
+
+// advance records that the service has accepted the requests of take.
+func (t *turns) advance() {
+	t.taken[t.next] = true
+	t.next++
 }
 
 // checkTurn returns errOvertaken if another writer has taken the turn of p.

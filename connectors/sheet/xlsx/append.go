@@ -66,7 +66,7 @@ func (h *Handler) Append(ctx context.Context, props map[string]string, run conne
 	}
 	switch err := h.deliverLater(ctx, t); {
 	case err == nil:
-		return connectors.Added{Rows: n}, nil
+		return connectors.Added{Rows: n, Warnings: t.warnings}, nil
 	case diag.KindOf(err) != diag.Conflict:
 		// The rows could never be added, or the statement was cancelled.
 		return connectors.Added{}, errors.Join(err, t.store.(connectors.Remover).Remove(context.WithoutCancel(ctx), file))
@@ -196,7 +196,9 @@ func (h *Handler) add(ctx context.Context, t *target, run connectors.Run, rows a
 	if n == 0 && old != nil && run.ID == "" {
 		return 0, nil
 	}
-	b.growth = last.grow(int(spool.Rows)-seen.omitted, h.rowLimit)
+	if err := b.planGrowth(t, planned, int(spool.Rows)-seen.omitted, h.rowLimit); err != nil {
+		return 0, err
+	}
 	file, err := h.machine.Spill()
 	if err != nil {
 		return 0, err
@@ -210,7 +212,11 @@ func (h *Handler) add(ctx context.Context, t *target, run connectors.Run, rows a
 	if err := b.settle(t, w.sections); err != nil {
 		return 0, err
 	}
-	return n, t.replace(ctx, b, w.sections, file, old)
+	if err := t.replace(ctx, b, w.sections, file, old); err != nil {
+		return 0, err
+	}
+	t.warnings.AddNew(b.rewrites.Warnings(b.where(last.ref))...)
+	return n, nil
 }
 
 // checkOpen returns an error if another program has the workbook open. It detects this by the lock file that Excel and LibreOffice create next to an
@@ -269,17 +275,26 @@ func (p *section) rewriteFrom(offset int64, row int) {
 	}
 }
 
-// grow returns the growth of the region by as many of the rows as fit, and applies it to the formulas that they inherit.
-func (p *section) grow(rows, limit int) sheet.Growth {
-	if p.fresh {
-		return sheet.Growth{}
+// planGrowth lets the region of the last section grow by as many of the rows as fit, and applies that to the formulas
+// that they inherit.
+func (b *book) planGrowth(t *target, planned []*section, rows, limit int) error {
+	grows, err := property.GrowRanges.Read(t.props)
+	if err != nil {
+		return err
 	}
-	g := &p.growth
-	g.Rows = max(0, min(rows, limit-g.Last))
+	p := planned[len(planned)-1]
+	if !p.fresh {
+		p.growth.Rows = max(0, min(rows, limit-p.growth.Last))
+		p.growth.Fixed = !grows
+		b.growth = p.growth
+	}
+	if err := b.readFormulas(planned); err != nil {
+		return err
+	}
 	for i, c := range p.above {
-		p.above[i].formula = g.Formula(c.formula, sheet.Place{Sheet: g.Sheet, Column: i, Row: g.Last})
+		p.above[i].formula = b.growth.Formula(c.formula, sheet.Place{Sheet: p.ref.name, Column: i, Row: p.growth.Last})
 	}
-	return *g
+	return nil
 }
 
 // plan returns the sections of full worksheets in which rows are updated, and then the one that gets the new rows.

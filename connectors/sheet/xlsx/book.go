@@ -34,10 +34,13 @@ type book struct {
 	workbook string // the name of its part
 	sheets   []sheetRef
 	ours     []sheetRef // the worksheets that hold chart values; they are not tables and are not in sheets
+	names    []definedName
 	date1904 bool
 	isNew    bool // the workbook was created for this append
 
-	growth sheet.Growth // of the existing worksheet that gets rows; zero if there is none
+	growth     sheet.Growth // of the existing worksheet that gets rows; zero if there is none
+	dependents *dependents
+	rewrites   sheet.Rewrites
 
 	styles     *styles // read at the first use
 	stylesPart string  // "" if there is none
@@ -50,6 +53,13 @@ type book struct {
 type sheetRef struct {
 	name, part string
 	hidden     bool
+	tailAt     int64 // the offset after the rows in its XML, once readFormulas has run; 0 if it refers to nothing
+}
+
+// definedName is a name for a range or a formula.
+type definedName struct {
+	Name    string `xml:"name,attr"`
+	Formula string `xml:",chardata"`
 }
 
 // openBook opens the workbook o and reads its structure. It first copies o to a spill file, because a zip archive needs random access. The caller closes
@@ -153,11 +163,13 @@ func (b *book) readWorkbook() error {
 			State string     `xml:"state,attr"`
 			Attrs []xml.Attr `xml:",any,attr"`
 		} `xml:"sheets>sheet"`
+		Names []definedName `xml:"definedNames>definedName"`
 	}
 	var rels relationships
 	if err := errors.Join(b.unmarshal(b.workbook, &wb), b.unmarshal(relsOf(b.workbook), &rels)); err != nil {
 		return err
 	}
+	b.names = wb.Names
 	b.date1904 = wb.Properties.Date1904 == "1" || wb.Properties.Date1904 == "true"
 	for _, s := range wb.Sheets {
 		for _, a := range s.Attrs {

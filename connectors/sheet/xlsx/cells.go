@@ -97,7 +97,7 @@ func (w *Workbook) Rows(ctx context.Context, name string) iter.Seq2[Row, error] 
 				}
 				cells[c.column] = Cell{Text: c.value.String(), Error: c.failure, Computed: c.computed}
 				cells[c.column].Numeric = c.value.Kind == sheet.Number
-				cells[c.column].Unsaved = c.computed && c.failure == "" && c.value.Kind == sheet.Empty
+				cells[c.column].Unsaved = c.isUnsaved()
 			}
 			if !yield(Row{Number: l.row, Cells: cells, Role: l.role, Totals: region.isTableTotal(l.row)}, nil) {
 				return

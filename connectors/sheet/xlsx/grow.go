@@ -15,7 +15,7 @@ import (
 
 // settle updates the parts other than worksheets after rows were added, and marks formulas for recalculation.
 func (b *book) settle(t *target, sections []*section) error {
-	if err := b.moveReferences(); err != nil {
+	if err := b.moveReferences(t); err != nil {
 		return err
 	}
 	for _, p := range sections {
@@ -33,7 +33,7 @@ func (b *book) settle(t *target, sections []*section) error {
 }
 
 // moveReferences applies the growth to the workbook, its charts and pivot caches, and the parts of each worksheet.
-func (b *book) moveReferences() error {
+func (b *book) moveReferences(t *target) error {
 	if b.growth.Sheet == "" {
 		return nil
 	}
@@ -60,7 +60,10 @@ func (b *book) moveReferences() error {
 		}
 	}
 	for part, owner := range owners {
-		m := &mover{Growth: b.growth, owner: owner}
+		m := &mover{Growth: b.growth, book: b, owner: owner}
+		if isChart(part) && t.chart != "" { // the table asks for a chart of all its rows
+			m.Fixed = false
+		}
 		err := b.edit(part, func(data []byte) ([]byte, error) {
 			if strings.HasSuffix(part, ".vml") {
 				return noteShape().ReplaceAllFunc(data, m.moveNote), nil
@@ -81,6 +84,7 @@ func isChart(part string) bool {
 // mover finds the references in the XML of one part, and leaves it to sheet.Growth what becomes of them.
 type mover struct {
 	sheet.Growth
+	book  *book
 	owner string // the worksheet that the part belongs to; "" for the workbook
 	stale bool   // the values that the part has stored for its last reference may be out of date
 	below bool   // the current drawing begins below the region
@@ -90,12 +94,21 @@ func (m *mover) edits(e *element) []edit {
 	isSheetArea := e.is("definedName") && slices.Contains([]string{"_xlnm._FilterDatabase", "_xlnm.Print_Area"}, e.attr("name"))
 	isSeries := e.is("f") && m.owner == "" && !e.within("tx")
 	switch {
-	case isSeries, isSheetArea:
-		m.stale = m.IsReadBy(e.text)
+	case isSheetArea:
 		return e.withText(m.Ranges)
+	case isSeries:
+		// updateCharts looks after the values of winnow's own charts.
+		m.stale = m.book.dependents.readsAffected(e.text, chartDataName(m.Sheet))
+		return e.withText(m.Sources)
+	case e.is("definedName"):
+		at := sheet.PlaceOfName(e.attr("name"))
+		if m.HasGrown(e.text, m.formula(e.text), at) {
+			m.book.rewrites.Grown.Add(at)
+		}
+		return e.withText(m.formula)
 	case e.is("numCache", "strCache", "multiLvlStrCache") && m.stale && !e.within("tx"):
 		return []edit{{e.start, e.end, ""}}
-	case e.is("f", "formula", "formula1", "formula2", "definedName", "calculatedColumnFormula", "totalsRowFormula"):
+	case e.is("f", "formula", "formula1", "formula2", "calculatedColumnFormula", "totalsRowFormula"):
 		return e.withText(m.formula)
 	case e.is("cfvo"):
 		return e.withAttr("val", m.formula)
@@ -105,7 +118,7 @@ func (m *mover) edits(e *element) []edit {
 		// A source in this workbook can depend on the region through a name or through formulas.
 		m.stale = !slices.ContainsFunc(e.Attr, func(a xml.Attr) bool { return a.Name.Local == "id" })
 		if m.stale && strings.EqualFold(e.attr("sheet"), m.Sheet) {
-			return e.withAttr("ref", m.Ranges)
+			return e.withAttr("ref", m.Sources)
 		}
 	case e.is("pivotCacheDefinition") && m.stale:
 		return e.withAttr("refreshOnLoad", func(string) string { return "1" })
@@ -185,7 +198,7 @@ func (b *book) writeTail(out io.Writer, in io.Reader, p *section) error {
 	if err != nil {
 		return b.damaged(p.ref.part, err)
 	}
-	m, drawn := &mover{Growth: b.growth, owner: p.ref.name}, p.drawing == ""
+	m, drawn := &mover{Growth: b.growth, book: b, owner: p.ref.name}, p.drawing == ""
 	tail, err = rewrite(tail, func(e *element) []edit {
 		if next := followsDrawing(e); next != nil && !drawn {
 			drawn = true

@@ -8,11 +8,12 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/winnowdb/winnow/connectors/sheet"
 )
 
-// oldRows reads the existing rows of any worksheet, and returns their XML as it must be after a region has grown.
+// oldRows reads the existing rows of an affected worksheet, and returns their XML as it must be after a region has grown.
 //
 // Shared formulas become ordinary ones, since their cells may change in different ways. Results that may be out of date
 // are removed: Excel computes missing results, and LibreOffice shows a stored result even if it is stale.
@@ -20,6 +21,7 @@ type oldRows struct {
 	*scanner
 	part   io.ReadCloser
 	tape   *tape
+	book   *book
 	growth sheet.Growth
 	sheet  string
 	more   bool           // the scanner has a row
@@ -34,7 +36,7 @@ func (b *book) openOld(ref *sheetRef, offset int64, row int) (*oldRows, error) {
 		return nil, b.damaged(ref.part, err)
 	}
 	rows := sheet.NewMeter(&limited{r: part, left: maxPart}, b.memory)
-	r := &oldRows{part: part, growth: b.growth, sheet: ref.name, above: map[int]string{}}
+	r := &oldRows{part: part, book: b, growth: b.growth, sheet: ref.name, above: map[int]string{}}
 	r.tape = &tape{r: bufio.NewReaderSize(rows, 1<<16)}
 	r.scanner = &scanner{dec: xml.NewDecoder(r.tape), rows: rows, strings: b.strings, started: offset > 0, row: row - 1}
 	if _, err = io.CopyN(io.Discard, part, offset); err == nil {
@@ -78,7 +80,9 @@ func (r *oldRows) findStale(changed []int) {
 		}
 		inputs, ok := sheet.InputsInRow(c.formula.text, r.row)
 		isBlock := c.formula.ref != "" && c.formula.kind != "shared"
-		return !ok || isBlock || slices.ContainsFunc(inputs, isChanged)
+		isRenumbered := r.number() != r.row && strings.Contains(strings.ToUpper(c.formula.text), "ROW(")
+		return !ok || isBlock || isRenumbered || slices.ContainsFunc(inputs, isChanged) ||
+			r.book.dependents.readsAffected(c.formula.text, r.sheet)
 	}
 	r.stale = append(r.stale[:0], make([]bool, len(r.cells))...)
 	for known := -1; known < len(changed); {
@@ -128,9 +132,12 @@ func (r *oldRows) format() string {
 func (r *oldRows) appendCell(b []byte, i int) ([]byte, error) {
 	c := &r.cells[i]
 	text, formula := r.tape.text(c.at), c.formula.text
+	at := sheet.Place{Sheet: r.sheet, Column: c.column, Row: r.row, Above: r.above[c.column]}
 	if c.computed {
-		at := sheet.Place{Sheet: r.sheet, Column: c.column, Row: r.row, Above: r.above[c.column]}
 		formula = r.growth.Formula(formula, at)
+	}
+	if r.growth.HasGrown(c.formula.text, formula, at) {
+		r.book.rewrites.Grown.Add(sheet.Place{Sheet: r.sheet, Column: c.column, Row: r.number()})
 	}
 	keepsFormula := formula == c.formula.text && c.formula.kind != "shared"
 	if keepsFormula && c.placed && r.number() == r.row && !r.stale[i] {
@@ -140,12 +147,13 @@ func (r *oldRows) appendCell(b []byte, i int) ([]byte, error) {
 		switch {
 		case e.is("c"):
 			return e.withAttr("r", func(string) string { return sheet.CellName(c.column, r.number()) })
-		case e.is("v") && r.stale[i]:
+		case e.is("v", "is") && r.stale[i]:
 			return []edit{{e.start, e.end, ""}}
 		case e.is("f") && c.formula.kind == "shared" && formula != "":
 			return []edit{{e.start, e.end, fmt.Sprintf("<%s>%s</%[1]s>", qualified(e.Name), escapeXML(formula))}}
 		case e.is("f"):
-			return append(e.withText(func(string) string { return formula }), e.withAttrs(r.moveBlock, "ref", "r1", "r2")...)
+			move := func(cells string) string { return r.moveBlock(cells, c.formula.text, at) }
+			return append(e.withText(func(string) string { return formula }), e.withAttrs(move, "ref", "r1", "r2")...)
 		}
 		return nil
 	})
@@ -153,21 +161,23 @@ func (r *oldRows) appendCell(b []byte, i int) ([]byte, error) {
 }
 
 // moveBlock moves the cells of an array formula or of a what-if table. An array that is a column of the region grows.
-func (r *oldRows) moveBlock(cells string) string {
-	if r.sheet != r.growth.Sheet {
+func (r *oldRows) moveBlock(cells, formula string, at sheet.Place) string {
+	if cells == "" || r.sheet != r.growth.Sheet {
 		return cells
+	}
+	if r.growth.HasPeriod(formula, at) {
+		return r.growth.Cells(cells)
 	}
 	return r.growth.Formula(cells, sheet.Place{Sheet: r.sheet})
 }
 
 // copySheet copies a worksheet that gets no rows.
 func (b *book) copySheet(zw *zip.Writer, f *zip.File, ref *sheetRef) error {
-	refers, err := mayRefer(f)
-	if err != nil {
-		return b.damaged(f.Name, err)
-	}
-	if !refers {
+	if ref.tailAt == 0 {
 		return zw.Copy(f)
+	}
+	if !b.dependents.affected[sheetSource(ref.name)] {
+		return b.copyUnaffected(zw, f, ref)
 	}
 	r, err := b.openOld(ref, 0, 1)
 	if err != nil {
@@ -191,6 +201,29 @@ func (b *book) copySheet(zw *zip.Writer, f *zip.File, ref *sheetRef) error {
 		}
 	}
 	return b.writeTail(out, io.MultiReader(bytes.NewReader(r.tape.buf), r.tape.r), &section{ref: ref})
+}
+
+// copyUnaffected copies a worksheet whose cells do not depend on the new rows. Its links and rules can refer to them.
+func (b *book) copyUnaffected(zw *zip.Writer, f *zip.File, ref *sheetRef) error {
+	in, err := f.Open()
+	if err != nil {
+		return b.damaged(f.Name, err)
+	}
+	defer in.Close()
+	var oldTail, newTail bytes.Buffer
+	tail := io.MultiReader(skip{in, ref.tailAt}, io.TeeReader(in, &oldTail))
+	if err := b.writeTail(&newTail, tail, &section{ref: ref}); err != nil {
+		return err
+	}
+	if bytes.Equal(oldTail.Bytes(), newTail.Bytes()) {
+		return zw.Copy(f)
+	}
+	rows, err := f.Open()
+	if err != nil {
+		return b.damaged(f.Name, err)
+	}
+	defer rows.Close()
+	return writePart(zw, f.Name, io.MultiReader(io.LimitReader(rows, ref.tailAt), &newTail))
 }
 
 // mayRefer reports whether a worksheet may have a formula or a link, without parsing it.

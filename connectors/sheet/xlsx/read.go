@@ -58,6 +58,9 @@ type reader struct {
 	held     line                // the last row read; it holds the totals if no other row follows
 	record   arrow.Record
 	err      error
+
+	unsaved   []unsavedCells // for each column of the table
+	lacksRows bool           // skipUnsaved has warned
 }
 
 // head is the header of a worksheet.
@@ -247,6 +250,7 @@ func newReader(ctx context.Context, b *book, t *target, limit int) (*reader, err
 	r.columns, r.schema = columns, sheet.Schema(columns)
 	r.build = array.NewRecordBuilder(memory.DefaultAllocator, r.schema)
 	r.row, r.bad = make([]sheet.Cell, len(columns)), make([]connectors.Misfit, len(columns))
+	r.unsaved = make([]unsavedCells, len(columns))
 	return r, nil
 }
 
@@ -362,12 +366,16 @@ func (r *reader) nextData() (line, bool, error) {
 		if !more || l.role == sheet.DataRow {
 			return l, more, nil
 		}
+		if l.needsResults {
+			r.skipUnsaved(l)
+		}
 	}
 }
 
 // append adds a row to the record that is being built.
 func (r *reader) append(l line, batch *sheet.Batch) {
 	batch.Rows++
+	r.countUnsaved(l)
 	r.scan.pick(r.row, l, r.head)
 	for i, c := range r.row {
 		if r.start != nil && r.start.commas[i] && c.Kind == sheet.Number {

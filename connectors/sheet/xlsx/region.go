@@ -49,7 +49,11 @@ func (r *regionScanner) next() (l line, more bool, err error) {
 		if l.row < r.from {
 			continue
 		}
-		l.role = r.Add(r.describe(l))
+		row := r.describe(l)
+		l.role = r.Add(row)
+		if l.role == sheet.BlankRow || l.role == sheet.NoteRow {
+			l.needsResults = slices.ContainsFunc(l.cells, cell.isUnsaved) && r.IsDataOnceCalculated(row)
+		}
 		if l.role == sheet.BlankRow || l.role != sheet.NoteRow && r.held == nil {
 			return l, true, nil
 		}
@@ -111,6 +115,7 @@ func (r *regionScanner) isTableTotal(row int) bool {
 // sheetTable is an Excel table within a worksheet.
 type sheetTable struct {
 	area   sheet.Area
+	Name   string `xml:"displayName,attr"`
 	Ref    string `xml:"ref,attr"`
 	Totals int    `xml:"totalsRowCount,attr"` // rows at its end
 }
@@ -156,6 +161,7 @@ func (b *book) survey(t *target, p *section, s *scanner, h *head) error {
 			continue
 		}
 		s.pick(values, l, h)
+		t.checkKeys(l, p.positions, where)
 		if err := p.match(t.upsert, where, l, values); err != nil {
 			return err
 		}

@@ -78,6 +78,7 @@ func TestRegion(t *testing.T) {
 		"a list":              {rows: "x|1;y|2;All|=SUM(B2,B3)", want: "x|1;y|2;z|5;All|=SUM(B2:B4)"},
 		"a computed row":      {rows: "x|1;=H1|=1+2;y|2", data: "x|1 99|99 y|2", want: "x|1;=H1|=1+2!;y|2;z|5"},
 		"a total with a note": {rows: "x|1;y|2;All|=SUM(B2:B3)|ok", want: "x|1;y|2;z|5;All|=SUM(B2:B4)|ok"},
+		"a total with tax":    {rows: "x|1;y|2;Net|=SUM(B2:B3);Tax|=B4/5;All|=SUM(B4:B5)", want: "x|1;y|2;z|5;Net|=SUM(B2:B4);Tax|=B5/5;All|=SUM(B5:B6)"},
 		"a lone formula":      {rows: "x|1;y|2;|=B3*2", want: "x|1;y|2;z|5;|=B3*2"},
 		"notes":               {rows: "x|1;y|2;;Checked;by|Ann", want: "x|1;y|2;z|5;;Checked;by|Ann"},
 		"blank rows":          {rows: "x|1;;w;y|2", data: "x|1 w|NULL y|2", want: "x|1;;w;y|2;z|5"},

@@ -68,6 +68,8 @@ type line struct {
 	attrs []xml.Attr
 	cells []cell
 	role  sheet.Role
+	// needsResults marks a row that would be data if the file had the results of its formulas.
+	needsResults bool
 }
 
 // cell returns the cell in a column, which is empty if the row has none.
@@ -83,7 +85,7 @@ func (l line) cell(column int) cell {
 	return cell{}
 }
 
-func (c cell) isFilled() bool { return c.computed || c.failure != "" || c.value.Kind != sheet.Empty }
+func (c cell) isFilled() bool { return c.computed || c.hasValue() }
 
 func newScanner(r io.Reader, memory *budget.Buffers) *scanner {
 	rows := sheet.NewMeter(&limited{r: r, left: maxPart}, memory)

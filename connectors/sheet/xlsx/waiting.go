@@ -163,6 +163,7 @@ func (h *Handler) deliverOnce(ctx context.Context, t *target) error {
 		if err != nil {
 			return fmt.Errorf("cannot add the pending rows in %s: %w", o.Path, err)
 		}
+		t.warnings.AddNew(of.warnings...)
 		if err := remover.Remove(ctx, o.Path); err != nil {
 			return err
 		}

@@ -3,6 +3,7 @@
 //
 // Appending does not load the file into memory. The new rows are inserted into the XML of the worksheet, and the rest of the zip file is copied
 // (append.go), with its references moved as sheet.Growth says (old_rows.go for cells, grow.go for all others).
+// Worksheets that do not depend on the rows stay as they are (dependents.go).
 // The new file then replaces the old one through the store's Create. A new file has only the parts that every spreadsheet program
 // needs (create.go). No library is used: excelize takes 1.2 GB to add one row to a sheet of 200,000 × 5 cells, and slows every start of the binary down
 // by several milliseconds.
@@ -12,6 +13,7 @@ package xlsx
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -204,7 +206,7 @@ func (h *Handler) open(ctx context.Context, t *target) (*reader, error) {
 		b.close()
 		return nil, err
 	}
-	r.warnings = append(warnings, r.warnings...)
+	r.warnings = slices.Concat(warnings, t.warnings, r.warnings)
 	return r, nil
 }
 

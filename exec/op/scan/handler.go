@@ -81,6 +81,9 @@ func (h *handlerScan) countMisfits() {
 	h.counted = true
 	where, bad := m.Misfits()
 	for i, c := range h.spec.Columns {
+		if w, ok := h.rows.(connectors.ColumnWarner); ok {
+			h.env.Counters.Warn(w.ColumnWarnings(int(c))...)
+		}
 		m, f := cmp.Or(bad[c], h.unparsed[i]), h.schema.Field(i)
 		if m.Count == 0 {
 			continue

@@ -43,7 +43,7 @@ var (
 	OfORC = settings.ListOf(ORCByPosition, ORCRenames)
 	// OfSheets lists the properties that apply to the tables of the handlers that OfHandler names.
 	OfSheets = settings.ListOf(Headers, Formats, Period, XLSXSheet, XLSXHeaders, XLSXStart, XLSXTotals, Chart, CSVDelimiter, CSVMark,
-		SpreadsheetID, SpreadsheetName, Worksheet, SheetHeaders, Credentials, KeyColumns)
+		SpreadsheetID, SpreadsheetName, Worksheet, SheetHeaders, Credentials, KeyColumns, GrowRanges)
 )
 
 // OfHandler returns the properties that have an effect on a table that is STORED BY a handler.
@@ -51,13 +51,14 @@ func OfHandler(name string) settings.List {
 	switch name {
 	case "xlsx":
 		return settings.ListOf(Headers, Formats, Period, XLSXSheet, XLSXHeaders, XLSXStart, XLSXTotals, Chart, Mostly, Notation,
-			Currency, Mapping, Stated, KeyColumns)
+			Currency, Mapping, Stated, KeyColumns, GrowRanges)
 	case "csv":
 		return settings.ListOf(Headers, CSVDelimiter, CSVMark, KeyColumns)
 	case "html":
 		return settings.ListOf(Headers, KeyColumns)
 	}
-	return settings.ListOf(Headers, Formats, Period, SpreadsheetID, SpreadsheetName, Worksheet, SheetHeaders, Credentials, KeyColumns)
+	return settings.ListOf(Headers, Formats, Period, SpreadsheetID, SpreadsheetName, Worksheet, SheetHeaders, Credentials, KeyColumns,
+		GrowRanges)
 }
 
 // StatedName escapes a column name for use in the value of the Stated property, in which spaces and commas separate names.
@@ -300,6 +301,9 @@ var (
 	Credentials     = settings.Text("gsheet.credentials", "", "/etc/winnow/account.json",
 		"Google Sheets: the path of a service account key file; default: GOOGLE_APPLICATION_CREDENTIALS")
 )
+
+// GrowRanges applies to workbooks and Google Sheets.
+var GrowRanges = settings.Bool("ranges.grow", "true", "INSERT extends the formulas, names, pivot tables and charts that cover all rows")
 
 // KeyColumns has the names in lower case.
 var KeyColumns = settings.New(settings.Declaration{

@@ -90,7 +90,7 @@ func (f *Server) appendCells(a *appendCells) {
 func (f *Server) updateCells(u *updateCells) error {
 	r, t := u.Range, f.tab(u.Range.SheetID)
 	switch {
-	case t.Protected:
+	case slices.ContainsFunc(t.Protected, r.isLockedBy):
 		return errors.New("the cell is protected")
 	case int64(r.EndRow) > t.Rows || int64(r.EndColumn) > t.Cols || len(u.Rows) > r.EndRow-r.StartRow:
 		return errors.New("the range exceeds the grid, or the rows exceed the range")
@@ -105,6 +105,16 @@ func (f *Server) updateCells(u *updateCells) error {
 		}
 	}
 	return nil
+}
+
+func (r Range) isLockedBy(p Protection) bool {
+	return !p.WarningOnly && !p.CanEdit && r.overlaps(p.Range) && !slices.ContainsFunc(p.Except, r.overlaps)
+}
+
+func (r Range) overlaps(o Range) bool {
+	before := func(start, end int) bool { return end == 0 || start < end }
+	return before(r.StartRow, o.EndRow) && before(o.StartRow, r.EndRow) &&
+		before(r.StartColumn, o.EndColumn) && before(o.StartColumn, r.EndColumn)
 }
 
 func (f *Server) write(t *Tab, row, column int, c cell, fields string) {

@@ -64,6 +64,7 @@ type Range struct {
 
 type namedRange struct {
 	ID    string `json:"namedRangeId"`
+	Name  string `json:"name"`
 	Range Range  `json:"range"`
 }
 

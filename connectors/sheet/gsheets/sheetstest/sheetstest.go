@@ -41,7 +41,16 @@ type Tab struct {
 	Cells      [][]any
 	Formats    map[[2]int]Format // by row and column, from 0
 	Charts     []Chart
-	Protected  bool
+	Protected  []Protection
+}
+
+// Protection is a protected range.
+type Protection struct {
+	Range       Range   `json:"range"`
+	Except      []Range `json:"unprotectedRanges,omitempty"`
+	WarningOnly bool    `json:"warningOnly,omitempty"`
+	CanEdit     bool    `json:"requestingUserCanEdit,omitempty"`
+	Unlisted    bool    `json:"-"` // it is enforced, but not sent
 }
 
 // Formula is the value of a cell with a formula, whose result is always 1.
@@ -187,6 +196,9 @@ func (f *Server) spreadsheet(fields string) map[string]any {
 		if strings.Contains(fields, "charts") {
 			s["charts"] = t.Charts
 		}
+		if strings.Contains(fields, "protectedRanges") {
+			s["protectedRanges"] = slices.DeleteFunc(slices.Clone(t.Protected), func(p Protection) bool { return p.Unlisted })
+		}
 		if strings.Contains(fields, "rowData") {
 			s["data"] = []any{map[string]any{"rowData": t.computedCells()}}
 		}
@@ -194,7 +206,7 @@ func (f *Server) spreadsheet(fields string) map[string]any {
 	}
 	if strings.Contains(fields, "namedRanges") {
 		for id, r := range f.Names {
-			names = append(names, namedRange{id, r})
+			names = append(names, namedRange{id, id, r})
 		}
 	}
 	return map[string]any{"sheets": sheets, "namedRanges": names}
@@ -244,17 +256,20 @@ func trim(rows [][]any) [][]any {
 }
 
 func (f *Server) values(w http.ResponseWriter, a1 string, options url.Values, reply func(any)) {
-	m := regexp.MustCompile(`^'(.*)'!(\d+):(\d+)$`).FindStringSubmatch(a1)
+	m := regexp.MustCompile(`^'(.*)'!([A-Z]?)(\d+):([A-Z]?)(\d+)$`).FindStringSubmatch(a1)
 	for _, t := range f.Tabs {
 		if m != nil && strings.ReplaceAll(m[1], "''", "'") == t.Title {
-			from, _ := strconv.Atoi(m[2])
-			to, _ := strconv.Atoi(m[3])
+			from, _ := strconv.Atoi(m[3])
+			to, _ := strconv.Atoi(m[5])
 			if int64(to) > t.Rows {
 				apiError(w, 400, "Range exceeds grid limits.")
 				return
 			}
 			var rows [][]any
 			for _, row := range t.Cells[min(from-1, len(t.Cells)):min(to, len(t.Cells))] {
+				if m[2] != "" {
+					row = row[min(len(row), int(m[2][0]-'A')):min(len(row), int(m[4][0]-'A')+1)]
+				}
 				row = slices.Clone(row)
 				for i, v := range row {
 					row[i] = render(v, options)

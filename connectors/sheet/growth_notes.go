@@ -1,0 +1,85 @@
+package sheet
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
+)
+
+// Rewrites records what an INSERT has done to other people's formulas. Growth is a guess, so the user is told.
+type Rewrites struct {
+	Grown     Places
+	Ambiguous Places // equal formulas that stay as they are, although only some of them may be periods
+	Protected Places // what should have changed, but may not be edited
+}
+
+// Warnings returns the notes and warnings about the new rows of the worksheet that where names.
+func (r *Rewrites) Warnings(where string) (all warning.List) {
+	if r.Grown.listed != nil {
+		const text = "the ranges in %s were extended to the new rows of %s; '%s'='false' turns that off"
+		all.Add(warning.Workbook.Newf(text, r.Grown, where, property.GrowRanges.Key).AsNote())
+	}
+	if r.Ambiguous.listed != nil {
+		const text = "the ranges in %s were not extended to the new rows of %s, because another formula continues them: " +
+			"if one of them is a grand total, extend it once"
+		all.Add(warning.Workbook.Newf(text, r.Ambiguous, where).AsNote())
+	}
+	if r.Protected.listed != nil {
+		const text = "the ranges in %s are protected, and leave out the new rows of %s: " +
+			"give them open ends such as C2:C, or correct them and let this account edit them"
+		all.Add(warning.Workbook.Newf(text, r.Protected, where))
+	}
+	return all
+}
+
+// mostPlaces limits the length of a message.
+const mostPlaces = 50
+
+// Places lists cells and named objects for a message. Cells below one another become a range.
+type Places struct {
+	listed []placeRun
+	more   int
+}
+
+type placeRun struct {
+	Place
+	lastRow int
+}
+
+// Add adds a place, unless it is listed already.
+func (p *Places) Add(at Place) {
+	i := slices.IndexFunc(p.listed, func(run placeRun) bool {
+		sameColumn := run.Name == at.Name && run.Sheet == at.Sheet && run.Column == at.Column
+		return sameColumn && run.Row <= at.Row && at.Row <= run.lastRow+1
+	})
+	switch {
+	case i >= 0:
+		p.listed[i].lastRow = max(p.listed[i].lastRow, at.Row)
+	case len(p.listed) < mostPlaces:
+		p.listed = append(p.listed, placeRun{at, at.Row})
+	default:
+		p.more++
+	}
+}
+
+// String returns a list such as "Summary!B1, Data!C2:C9".
+func (p Places) String() string {
+	var names []string
+	for _, run := range p.listed {
+		name := run.Name
+		if name == "" {
+			name = run.Sheet + "!" + CellName(run.Column, run.Row)
+		}
+		if run.lastRow > run.Row {
+			name += ":" + CellName(run.Column, run.lastRow)
+		}
+		names = append(names, name)
+	}
+	if p.more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(names, ", "), p.more)
+	}
+	return strings.Join(names, ", ")
+}
