@@ -13,11 +13,11 @@ import (
 //
 // Add all formulas, each worksheet row by row, and then call Periods.
 type Series struct {
-	growth   Growth
-	uses     map[shapedRange]rangeUses
-	previous map[int]formulaCell         // the latest formula with ranges in each column
-	totals   []Area                      // the cells with formulas from the row Region.Next on
-	overlaps map[placedRange]shapedRange // the range that continues a moving or cumulative sum
+	growth     Growth
+	uses       map[shapedRange]rangeUses
+	previous   map[int]formulaCell         // the latest formula with ranges in each column
+	totals     []Area                      // the cells with formulas from the row Region.Next on
+	successors map[placedRange]shapedRange // the range in the next cell that continues each; see neighbourOf
 }
 
 // rangeUses describes the formulas that have the same shapedRange.
@@ -35,7 +35,7 @@ type formulaCell struct {
 func NewSeries(g Growth) *Series {
 	return &Series{
 		growth: g, uses: map[shapedRange]rangeUses{}, previous: map[int]formulaCell{},
-		overlaps: map[placedRange]shapedRange{},
+		successors: map[placedRange]shapedRange{},
 	}
 }
 
@@ -57,13 +57,13 @@ func (s *Series) Add(formula string, at Place) {
 	refs, _ := parse(formula)
 	ranges := g.rangesIn(formula, refs, at)
 	for i, r := range ranges {
-		if before, ok := s.overlappedBy(r, at); ok {
+		if before, ok := s.neighbourOf(r, at); ok {
 			ranges[i].step = r.Bottom - before.Bottom
 			if followsOwnRow := isHome && ranges[i].step == 1; followsOwnRow {
 				continue // Growth.Formula knows a running sum by its place
 			}
-			s.overlaps[before] = r.shapedRange
-			if isMoving := r.Top > before.Top; isMoving {
+			s.successors[before] = r.shapedRange
+			if isWindow := r.Top > before.Top; isWindow { // so it does not continue a total that ends above it
 				continue
 			}
 		}
@@ -73,15 +73,16 @@ func (s *Series) Add(formula string, at Place) {
 	s.previous[at.Column] = formulaCell{at, ranges}
 }
 
-// overlappedBy returns the range in the cell above or to the left that r continues as a moving or cumulative sum.
-func (s *Series) overlappedBy(r formulaRange, at Place) (placedRange, bool) {
+// neighbourOf returns the range in the cell above or to the left that r continues as a cumulative sum, or as
+// a window that overlaps it or skips rows.
+func (s *Series) neighbourOf(r formulaRange, at Place) (placedRange, bool) {
 	for _, cell := range []formulaCell{s.previous[at.Column], s.previous[at.Column-1]} {
 		if cell.Sheet != at.Sheet || cell.Name != "" || distance(cell.Place, at) != 1 {
 			continue
 		}
 		for _, before := range cell.ranges {
 			step := r.Bottom - before.Bottom
-			moves := r.height() == before.height() && r.Top <= before.Bottom
+			moves := r.height() == before.height() && r.Top != before.Bottom+1
 			// Months differ in length by a tenth. A larger step leads to a total with spare rows.
 			isEven := difference(step, before.step) <= before.step/8
 			accumulates := r.Top == before.Top && (step == 1 || isEven)
@@ -131,9 +132,11 @@ func (s *Series) Periods(log *Rewrites) Periods {
 			log.Ambiguous.Add(uses.last)
 		}
 	}
-	for r, next := range s.overlaps {
-		// A grand total can stand before the first period, which has rows that it does not have yet.
-		if !periods[next.anywhere()] && !s.includesTotal(next) {
+	for r, next := range s.successors {
+		// A grand total that stands before the first period looks cumulative until that period is full.
+		precedesPeriod := periods[next.anywhere()]
+		reachesBelow := g.Next > 0 && next.Bottom >= g.Next
+		if !precedesPeriod && !reachesBelow {
 			periods[r] = true
 		}
 	}

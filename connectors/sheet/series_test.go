@@ -49,6 +49,7 @@ func TestPeriodsKeepTheirRows(t *testing.T) {
 		"AVERAGE(D!B1:B4);;AVERAGE(D!B5:B9)",
 		`SUMIF(D!A2:A4,"x",D!B2:B4)/31+A9|SUMIF(D!A5:A7,"y",D!B5:B7)/28+B9`,
 		"SUM(D!B2:B4)/SUM(D!B2:B#);SUM(D!B5:B7)/SUM(D!B2:B#)",
+		"SUM(D!B2:B6);SUM(D!B9:B13);SUM(D!B2:B#)",
 		"D!B2+D!B3+D!B4;D!B5+D!B6",
 		"SUM(D!B$2:B4)|SUM(D!B$2:B7)|SUM(D!B$2:B10) / SUM(D!B2:B#)",
 		"SUM(D!B2:B4);SUM(D!B3:B5) / SUM(D!B2:B#)",

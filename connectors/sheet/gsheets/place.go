@@ -62,7 +62,7 @@ func (a *appender) place(ctx context.Context) (*placement, error) {
 // another writer may have added them for its later chunks.
 func (a *appender) hasBoundedRanges() bool {
 	var log sheet.Rewrites
-	a.survey.book.grow(a.growth(maxCells), a.props.SheetID, &log)
+	a.survey.book.grow(a.growth(sheet.MaxRows), a.props.SheetID, &log)
 	return log.Warnings(a.where()) != nil
 }
 
@@ -126,7 +126,9 @@ func (a *appender) prepareSheet(p *placement) error {
 func (a *appender) growth(rows int) sheet.Growth {
 	s := a.survey
 	hasRoom := a.chunk > 0 && s.Last+rows < s.Next // the first chunk has made it, perhaps in an earlier attempt
-	return sheet.Growth{Region: s.Region, Sheet: a.props.Title, Rows: rows, Inserted: s.Next > 0 && !hasRoom, Fixed: !a.growsRanges}
+	return sheet.Growth{
+		Region: s.Region, Sheet: a.props.Title, Rows: rows, Inserted: s.Next > 0 && !hasRoom, Fixed: !a.growsRanges,
+	}
 }
 
 // isEmpty reports whether r is left out. It is never read back, and its gap would make later rows look like notes.
