@@ -80,6 +80,9 @@ func (r *report) setWarnings(all warning.List) {
 	r.caveats = r.verdict.caveats(r.warnings)
 	all = append(r.verdict.gapWarnings(), all...)
 	r.e.Warnings, r.e.Incomplete = all.Grouped().Texts(), all.AffectsResult()
+	for _, note := range all.WithCode(warning.Workbook).Notes() { // they name the cells that the run has rewritten
+		r.e.Warnings = append(r.e.Warnings, note.String())
+	}
 }
 
 // addResult adds the result of a query to the report. If the rows will be attached to an email, the last argument is the path of a file that holds a
