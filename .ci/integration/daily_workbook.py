@@ -98,7 +98,8 @@ def libreoffice(profile: Path) -> Iterator[Any]:
         try:
             yield desktop
         finally:
-            desktop.terminate()
+            with contextlib.suppress(uno.getClass("com.sun.star.lang.DisposedException")):  # it can exit before it answers
+                desktop.terminate()
 
 
 class Book:
