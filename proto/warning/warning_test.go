@@ -72,3 +72,21 @@ func TestPolicy(t *testing.T) {
 		}
 	}
 }
+
+func TestRedacted(t *testing.T) {
+	warningsWith := func(password string) List {
+		path := "s3://key:" + password + "@b/logs"
+		return List{
+			BadValues.New("bad n in " + path).InFile(path + "/a").OnTable(path).OfColumn("n").Counting(2),
+			EmptyFile.New("empty").InFile(path + "/b").AsNote(),
+		}
+	}
+	original := warningsWith("secret")
+	got := original.Redacted(strings.NewReplacer("secret", "***").Replace)
+	if want := warningsWith("***"); !slices.Equal(got, want) {
+		t.Errorf("got %#v, want %#v", got, want)
+	}
+	if !slices.Equal(original, warningsWith("secret")) {
+		t.Errorf("the original has changed to %#v", original)
+	}
+}
