@@ -230,6 +230,75 @@ func TestCatchUp(t *testing.T) {
 	}
 }
 
+// runDue completes all runs that can be claimed at now, and returns their days.
+func runDue(t *testing.T, s State, now time.Time) string {
+	t.Helper()
+	var days []string
+	for {
+		q, e, err := Claim(s, now, 1, living{}, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if e == nil {
+			return strings.Join(days, " ")
+		}
+		e.Status = Done
+		if err := Cover(s, q, e); err != nil {
+			t.Fatal(err)
+		}
+		days = append(days, e.Clock.Format("02"))
+	}
+}
+
+// sixInBerlin returns 06:00 in the zone of query, on a day of January 2027.
+func sixInBerlin(day int) time.Time { return time.Date(2027, 1, day, 5, 0, 0, 0, time.UTC) }
+
+func TestRunIsDueAtItsExactTime(t *testing.T) {
+	s, due := &memory{}, sixInBerlin(2)
+	query(t, s, "q", "0 6 * * *", nil, sixInBerlin(1))
+	for _, attempt := range []string{"the first attempt", "the retry"} {
+		if got := runDue(t, s, due.Add(-time.Nanosecond)); got != "" {
+			t.Fatalf("%s is early", attempt)
+		}
+		q, e, err := Claim(s, due, 1, living{}, false)
+		if e == nil || err != nil {
+			t.Fatalf("%s is not due at %s: %v", attempt, due, err)
+		}
+		e.Fail(q, due, "no answer", true)
+		due = due.Add(time.Minute)
+	}
+}
+
+func TestCatchUpSkipsABackfilledRun(t *testing.T) {
+	s, now := &memory{}, sixInBerlin(4).Add(time.Hour)
+	q := query(t, s, "q", "0 6 * * *", nil, sixInBerlin(1))
+	q.Disabled = true
+	third := parse(t, q.When, q.Zone).Next(sixInBerlin(2))
+	if _, err := Backfill(s, q, []Time{third}, now, false); err != nil {
+		t.Fatal(err)
+	}
+	if got := runDue(t, s, now); got != "03" {
+		t.Fatalf("the backfill ran for the days %q", got)
+	}
+	q.Disabled = false
+	if got := runDue(t, s, now); got != "02 04" {
+		t.Errorf("the catch-up ran for the days %q", got)
+	}
+}
+
+func TestClockThatIsSetBackRepeatsNoRun(t *testing.T) {
+	s := &memory{}
+	q := query(t, s, "q", "0 6 * * *", nil, sixInBerlin(1))
+	for _, day := range []int{4, 1} {
+		if err := Enter(s, q, sixInBerlin(day)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := runDue(t, s, sixInBerlin(5)); got != "02 03 04 05" {
+		t.Errorf("it ran for the days %q", got)
+	}
+}
+
 // TestChange: a report that is moved to another time of the day runs once on that day.
 func TestChange(t *testing.T) {
 	for _, c := range []struct{ old, new, at, want string }{
