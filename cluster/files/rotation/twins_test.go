@@ -85,6 +85,13 @@ func TestWhichFileIsSkipped(t *testing.T) {
 		"cut second frame": {files: files{"a": a, "a.zst": zst(a) + zst(b)[:300]}},
 		"cut beside empty": {files: files{"a": "", "a.gz": gz(b)[:30]}},
 
+		"equal forms":       {files{"a": a, "a.gz": gz(a)}, "", "a.gz"},
+		"longer plain":      {files{"a": a + b, "a.gz": gz(a)}, "", "a.gz"},
+		"longer compressed": {files{"a": a, "a.gz": gz(a + b)}, "", "a"},
+		"longest of three":  {files{"a": a, "a.gz": gz(a + b + a), "a.zst": zst(a + b)}, "", "a a.zst"},
+
+		"longer log":       {files{"a.log": a + b, "a.log.1": a}, "", "a.log.1"},
+		"longer rotation":  {files: files{"a.log": a, "a.log.1": a + b}},
 		"copy of idle log": {files{"a.log": a, "a.log.1": a, "a.log.2": b}, "a.log.1", "a.log.1"},
 		"written again":    {files{"a.log": a, "a.log.1": a}, "a.log", ""},
 		"older is equal":   {files{"a.log": a, "a.log.1": b, "a.log.2": a}, "a.log.2", ""},
