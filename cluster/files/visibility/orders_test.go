@@ -9,6 +9,7 @@ import (
 )
 
 // TestRequestOrdersOfReaders lists a table, as a whole and by partition, while other warehouses write, stall and die.
+// The readers do not stall, since a listing can miss a write that fits between two looks; see the package comment.
 func TestRequestOrdersOfReaders(t *testing.T) {
 	writetest.Run(t, scaletest.Count(t, uint64(50)), func(t *testing.T, w *writetest.World) {
 		if !w.Job(writetest.Change{Rows: []int{100, 101, 200}}).Run(t.Context()) {

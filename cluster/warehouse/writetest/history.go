@@ -119,6 +119,8 @@ func (w *World) CheckTidy() {
 // check checks the laws. Each read returns the rows of a serial order of whole writes. That order has all writes that
 // were acknowledged or seen before the read, and none that was refused. The files of other programs stay.
 func (w *World) check() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	for _, r := range w.reads {
 		if !r.followsFrom([]int{foreignRow}, w.writes) {
 			w.t.Errorf("no serial order of the writes gives the rows %v", r.rows)

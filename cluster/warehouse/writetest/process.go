@@ -9,8 +9,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Stall is how long a stalled process stands still. Others take it for dead meanwhile.
-const Stall = 12 * time.Second
+// stallTime is how long a stalled process stands still. Others take it for dead meanwhile.
+const stallTime = 12 * time.Second
 
 var errCutOff = diag.Errorf(diag.Unavailable, "the process is killed or stalled")
 
@@ -39,10 +39,12 @@ func (w *World) Process(name string) *Process {
 	return p
 }
 
-// PlanFaults may stall the idle process, kill it, or both, within the given number of steps.
+// PlanFaults may stall the process, kill it, or both, within the given number of steps.
 func (p *Process) PlanFaults(steps int) {
+	p.world.mu.Lock()
+	defer p.world.mu.Unlock()
 	rnd := p.world.Rand
-	stall := func() { p.stalledUntil = time.Now().Add(Stall) }
+	stall := func() { p.stalledUntil = time.Now().Add(stallTime) }
 	kill := func() { p.killed = true }
 	for _, fault := range []func(){stall, stall, kill} {
 		if rnd.IntN(3) == 0 {
@@ -51,8 +53,10 @@ func (p *Process) PlanFaults(steps int) {
 	}
 }
 
-// Revive ends the faults of the idle process.
+// Revive ends the faults of the process.
 func (p *Process) Revive() {
+	p.world.mu.Lock()
+	defer p.world.mu.Unlock()
 	p.killed = false
 	clear(p.faults)
 }
