@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"errors"
 	"os"
@@ -19,6 +20,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/cmd/internal/shell"
+	"github.com/winnowdb/winnow/connectors/sheet/gsheets/sheetstest"
 	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
 	"github.com/winnowdb/winnow/proto/compat"
 )
@@ -48,7 +50,7 @@ func TestManual(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := runPage(t, text, func(_, _, _ string) {})
+			got := newWorkspace(t).runPage(t, text, func(_, _, _ string) {})
 			if *update {
 				err = os.WriteFile(page, got, 0o644)
 			} else if !bytes.Equal(got, text) {
@@ -70,22 +72,47 @@ func pagesOf(t *testing.T, tree string) []string {
 	return append(pages, tree+"/README.md")
 }
 
-// runPage returns the page with the current results of its statements. It calls each for every result that is shown.
-func runPage(t *testing.T, page []byte, each func(input, got, shown string)) []byte {
-	if !bytes.Contains(page, []byte("```sql\n")) && !shownOutput.Match(page) {
-		return page
+// workspace is the folder and the mock services in which the examples of one page run.
+type workspace struct {
+	dir     string
+	bucket  *s3test.Server
+	sheets  *sheetstest.Server
+	program string // the binary of a release that runs the examples, or "" for the present code
+}
+
+func newWorkspace(t *testing.T) workspace {
+	w := workspace{dir: t.TempDir(), bucket: enginetest.StartBucket(t), sheets: sheetstest.New("Errors")}
+	t.Cleanup(w.sheets.Close)
+	t.Setenv("WINNOW_GSHEETS_ENDPOINT", w.sheets.URL)
+	t.Chdir(w.dir)
+	return w
+}
+
+// connect returns a function like show, for the statements of a page.
+func (w workspace) connect(t *testing.T, page []byte) func(sql string) (printed string, failed bool) {
+	if w.program != "" {
+		return func(sql string) (string, bool) {
+			out, err := exec.Command(w.program, "sql", "-q", "--format", "table", "-e", sql).CombinedOutput()
+			return string(out), err != nil
+		}
 	}
-	dir := t.TempDir()
-	t.Chdir(dir)
-	bucket := enginetest.StartBucket(t)
-	f := enginetest.Config(dir)
+	f := enginetest.Config(w.dir)
 	f.Compatibility = os.Getenv(compat.Variable)
 	if bytes.Contains(page, []byte("--metastore thrift://")) {
 		server := metastoretest.Start(t, false)
-		server.AddDatabase("sales", dir+"/sales.db")
+		server.AddDatabase("sales", w.dir+"/sales.db")
 		f.Metastore = server.URI()
 	}
 	conn := enginetest.ConnectTo(t, enginetest.Open(t, f, instance.Cluster{}))
+	return func(sql string) (string, bool) { return show(t, client.Embedded{Conn: conn}, sql) }
+}
+
+// runPage returns the page with the current results of its statements. It calls each for every result that is shown.
+func (w workspace) runPage(t *testing.T, page []byte, each func(input, got, shown string)) []byte {
+	if !bytes.Contains(page, []byte("```sql\n")) && !shownOutput.Match(page) {
+		return page
+	}
+	runSQL := w.connect(t, page)
 	var out []byte
 	at, printed, printedTo, failed := 0, "", -1, false
 	blocks := fence.FindAllSubmatchIndex(page, -1)
@@ -99,19 +126,19 @@ func runPage(t *testing.T, page []byte, each func(input, got, shown string)) []b
 		failed = false
 		switch {
 		case shown:
-			printed = strings.ReplaceAll(printed, dir, "/data") // the folder that the reader stands in
+			printed = strings.ReplaceAll(printed, w.dir, "/data") // the folder that the reader stands in
 			each(string(page[blocks[i-1][4]:blocks[i-1][5]]), printed, string(body))
 			out = slices.Concat(out, page[at:m[4]], []byte(printed))
 			at = m[5]
 		case info == "sql":
-			printed, failed = show(t, client.Embedded{Conn: conn}, string(body))
+			printed, failed = runSQL(strings.ReplaceAll(string(body), "SPREADSHEET_ID", "id")) // the ID in the mock
 			printedTo = m[1]
 		case info == "sh" && i+1 < len(blocks) && blocks[i+1][2] == blocks[i+1][3] && len(bytes.TrimSpace(page[m[1]:blocks[i+1][0]])) == 0:
-			printed, printedTo = runShell(t, dir, string(body)), m[1]
+			printed, printedTo = runShellWith(t, cmp.Or(w.program, os.Args[0]), w.dir, string(body)), m[1]
 		case info == "":
 			t.Errorf("this block has no language and does not follow a command:\n%s", body)
 		case kind == "text" && name != "":
-			place(t, dir, bucket, name, body)
+			place(t, w.dir, w.bucket, name, body)
 		}
 	}
 	if failed {
@@ -123,9 +150,14 @@ func runPage(t *testing.T, page []byte, each func(input, got, shown string)) []b
 // runShell returns what commands print; winnow is this very program.
 func runShell(t *testing.T, dir, commands string) string {
 	t.Helper()
+	return runShellWith(t, os.Args[0], dir, commands)
+}
+
+func runShellWith(t *testing.T, program, dir, commands string) string {
+	t.Helper()
 	cmd := exec.Command("sh", "-c", `winnow() { WINNOW_TEST_MAIN=1 "$WINNOW_TEST_PROGRAM" "$@"; }`+"\n"+commands)
 	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), "WINNOW_TEST_PROGRAM="+os.Args[0], "TZ=UTC")
+	cmd.Env = append(os.Environ(), "WINNOW_TEST_PROGRAM="+program, "TZ=UTC")
 	out, err := cmd.CombinedOutput()
 	if e := (*exec.ExitError)(nil); err != nil && !errors.As(err, &e) { // the output shows a failure
 		t.Fatal(err)
@@ -146,6 +178,9 @@ func place(t *testing.T, dir string, bucket *s3test.Server, name string, data []
 			t.Fatal(err)
 		}
 		data = packed.Bytes()
+	}
+	if strings.HasSuffix(name, ".xlsx") {
+		data = workbookOf(t, string(data))
 	}
 	if key, ok := strings.CutPrefix(name, "s3://b/"); ok {
 		bucket.Put(key, data)

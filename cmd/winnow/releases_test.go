@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"flag"
 	"os"
@@ -23,14 +24,14 @@ const correctedFile = "testdata/compat/corrected.txt"
 
 // TestReleases runs the SQL cases and the manual of each release on the present code, at the compatibility level of
 // that release. Every difference in what the changelog promises must be listed as a correction, and every
-// listed one must exist.
+// listed one must exist. That includes the files and cells that the examples leave; see traces_test.go.
 func TestReleases(t *testing.T) {
 	commits := strings.Fields(*releases)
 	if len(commits) == 0 {
 		t.Skip("needs the git history: .ci/run released_cases")
 	}
 	corrected, failure := corrections(t), failurePattern(t)
-	var statements, examples atomic.Int64
+	var statements, examples, traces atomic.Int64
 	for _, release := range commits {
 		commit, level, _ := strings.Cut(release, "=")
 		differs := func(t *testing.T, file, input, got, want string) {
@@ -58,26 +59,34 @@ func TestReleases(t *testing.T) {
 		}
 		for name, s := range suites {
 			s.level = level
+			if compat.Level(level) == compat.Default { // go test runs the present cases at this level
+				s.skips = func(file string) bool { return isUnchanged(tree, file) }
+			}
 			t.Run(commit+"/"+name, func(t *testing.T) { s.each(t, root, check) })
 		}
 		if _, err := os.Stat(filepath.Join(tree, "docs", "upgrade.md")); err != nil {
 			continue // a development build
 		}
+		recorded := readTraces(t, commit)
 		for _, page := range pagesOf(t, tree) {
 			file := strings.TrimPrefix(page, tree+"/")
 			t.Run(commit+"/"+file, func(t *testing.T) {
 				t.Setenv(compat.Variable, level)
-				text, err := os.ReadFile(page)
-				if err != nil {
-					t.Fatal(err)
-				}
-				runPage(t, text, func(input, got, want string) {
+				w := newWorkspace(t)
+				w.replay(t, page, recorded[file+sequelSuffix], func(input, got, want string) {
 					examples.Add(1)
 					if !showsPlan.MatchString(input) && promised(got) != promised(want) {
 						firstLine, _, _ := strings.Cut(input, "\n")
 						differs(t, file, firstLine, got, want)
 					}
 				})
+				if want, isRecorded := recorded[file]; isRecorded {
+					got := w.traces(t)
+					traces.Add(int64(strings.Count(want, "\n")))
+					for _, difference := range changedTraces(got, want) {
+						differs(t, file, difference, got, want)
+					}
+				}
 			})
 		}
 	}
@@ -86,8 +95,8 @@ func TestReleases(t *testing.T) {
 			t.Errorf("%s lists a result that has not changed:\n%s", correctedFile, key)
 		}
 	}
-	t.Logf("%d statements and %d examples of %d releases, %d corrected results",
-		statements.Load(), examples.Load(), len(commits), len(corrected))
+	t.Logf("%d statements, %d examples and %d files and cells of %d releases, %d corrected results",
+		statements.Load(), examples.Load(), traces.Load(), len(commits), len(corrected))
 }
 
 var (
@@ -143,6 +152,13 @@ func corrections(t *testing.T) map[string]*atomic.Bool {
 		}
 	}
 	return listed
+}
+
+// isUnchanged reports whether a file in the tree of a release is known to be the same in the present one.
+func isUnchanged(tree, file string) bool {
+	released, noReleased := os.ReadFile(file)
+	present, noPresent := os.ReadFile("../.." + strings.TrimPrefix(file, tree))
+	return noReleased == nil && noPresent == nil && bytes.Equal(released, present)
 }
 
 // treeOf extracts the cases and the manual of a commit.

@@ -34,13 +34,15 @@ const testdata = "../../testdata"
 
 // suite is a set of cases that run on the same kind of engine.
 type suite struct {
-	files   string // a pattern below testdata
-	zone    string // "": UTC
-	level   string // of compatibility; "": the default
-	logins  bool   // statements name their user, and root is the administrator
-	hints   bool   // errors are recorded with their hints
-	partial bool   // results are patterns, which -update leaves alone
-	serial  bool   // prepare changes the environment
+	files string // a pattern below testdata
+	zone  string // "": UTC
+	level string // of compatibility; "": the default
+
+	skips   func(file string) bool // leaves out files; may be nil
+	logins  bool                   // statements name their user, and root is the administrator
+	hints   bool                   // errors are recorded with their hints
+	partial bool                   // results are patterns, which -update leaves alone
+	serial  bool                   // prepare changes the environment
 	prepare func(*testing.T, *stage)
 
 	cluster    instance.Cluster // its workers; the zero value has none
@@ -101,6 +103,9 @@ func (s suite) eachFile(t *testing.T, root string, run func(t *testing.T, file s
 		t.Fatal(err)
 	}
 	for _, file := range files {
+		if s.skips != nil && s.skips(file) {
+			continue
+		}
 		t.Run(strings.TrimSuffix(filepath.Base(file), filepath.Ext(file)), func(t *testing.T) {
 			if !s.serial {
 				t.Parallel()
