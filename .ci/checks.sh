@@ -89,7 +89,6 @@ stage heavy
 check race program:gcc race 'go test with the race detector'
 check torture_caches $torture 'torture caches 2000 10000' 'random queries with and without caches'
 check hive_suite "$bin" 'suite hive_suite' "Hive's own query tests (external data)"
-check fuzz '' '.ci/fuzz "$(amount 1s 10s)"' 'every fuzz target, briefly'
 check torture_history $torture 'torture history 60 200' 'random changes to tables, compared with a model'
 check offload_hive "$offload server:hive_server clients:base" 'offload hive hive_server 10' 'queries offloaded to Hive have the same results'
 check offload_trino "$offload server:presto" 'offload trino presto 4' 'queries offloaded to Trino have the same results, also with faults'
@@ -106,7 +105,7 @@ check torture_schedulers $torture 'torture killed-schedulers 12' 'scheduled repo
 check torture_lost_disks $torture 'torture lost-disks 4' 'a take-over after a lost disk loses and repeats no row'
 check torture_writes $torture 'torture killed-writes 60' 'killed writers tear and lose nothing'
 check older_workers 'commit:28bf8d9' 'older_workers 28bf8d9 be8371b' 'workers of earlier releases change no answer (git history)'
-check released_cases '' 'released_cases fc78a00=0.1 731670b=0.1 be8371b=0.1 28bf8d9=0.2' 'the SQL cases and the manual of each release still hold (git history)'
+check released_cases '' 'released_cases fc78a00=0.1 731670b=0.1 be8371b=0.1 28bf8d9=0.2 0c4a832=0.2' 'the SQL cases and the manual of each release still hold, and leave the same files and cells (git history)'
 check tpc "$bin bench:tpc" 'python3 .ci/bench/tpc_check.py "$winnow" "$scratch"' 'the results of TPC-H and TPC-DS'
 check dbt "$bin venv:dbt" 'integration dbt_project "$(venv dbt)/dbt"' 'a dbt project with the Trino adapter'
 check athena_api "$hosts venv:athena" 'use_venv athena; integration athena_api' "boto3, the AWS CLI, PyAthena, awswrangler and dbt-athena on Athena's API"
@@ -128,6 +127,9 @@ check grep "$bin" 'integration grep' 'an outage is found at the shell, and winno
 check hive_values "$bin" 'suite hive_values' "Hive's values of expressions and SerDes"
 check athena_values "$bin" 'suite athena_values' "Athena's values of expressions"
 check old_warehouses "$bin" 'bash .ci/suites/old_warehouses.sh "$winnow"' 'warehouses and backups that earlier versions wrote'
+
+stage long
+check fuzz '' '.ci/fuzz "$(amount 1s 10s)"' 'every fuzz target, briefly (go test runs their seed inputs)'
 
 stage named
 check vulnerabilities "$bin" 'integration vulnerabilities' 'known vulnerabilities in the binary (downloads the current database)'
