@@ -73,6 +73,7 @@ var harmless = words("a access after age agg analyzed application app area array
 var harmlessSpaces = []string{
 	"hive.", "mapred.", "mapreduce.", "tez.", "yarn.", "dfs.", "io.", "spark.sql.", "parquet.", "orc.", "avro.", "projection.", "mapping.",
 	"column.", "serialization.", "winnow.", "xlsx.", "csv.", "skip.", "column_stats", "transient_", "key.columns",
+	"ranges.grow",
 }
 
 // receivers is the property of scheduled queries that lists webhooks, whose paths are secret.
