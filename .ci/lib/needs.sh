@@ -105,7 +105,11 @@ need_program() {
 }
 
 # A module of the system's Python, for those that pip cannot install.
-need_module() { /usr/bin/python3 -c "import $1" || install_packages "python3-$1"; }
+need_module() {
+  # The package of uno brings a soffice without Calc, which need_program would take for the whole program.
+  [ "$1" != uno ] || need_program soffice
+  /usr/bin/python3 -c "import $1" || install_packages "python3-$1"
+}
 
 install_packages() {
   command -v apt-get || { echo "apt-get is missing: install what Debian calls $*"; return 1; }
