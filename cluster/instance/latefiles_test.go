@@ -60,6 +60,13 @@ func TestLateFilesMoveWithManagedTable(t *testing.T) {
 		analyzeTimes + "; alter table t rename to u")
 	processIn(t, dir).has("u"+ofThirdDay, "10")
 	p.restored().has("u"+ofThirdDay, "10")
+
+	for _, segment := range p.paths(p.Coord.Trash().Warehouse + "/.late-files") {
+		p.check(os.Truncate(segment, 10))
+	}
+	p = processIn(t, dir)
+	p.do("set winnow.strict=true")
+	p.fails("select * from u"+ofThirdDay, "late rows may be missing")
 }
 
 func TestWarehouseCannotKeepLateFiles(t *testing.T) {

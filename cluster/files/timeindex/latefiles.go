@@ -78,7 +78,7 @@ func (l LateFiles) Find(wanted timecolumn.Wanted, warn warning.Func) (files []ti
 		}
 	}
 	for _, w := range l.index.shared.Warnings() {
-		warn(w)
+		warn(warning.DamagedFile.New("late rows may be missing: " + w.Text))
 	}
 	return files, nil
 }
