@@ -66,6 +66,7 @@ type DropPartitions struct {
 	Database, Name string
 	Values         [][]Value
 	FilesStay      bool // their folders are meant to remain unread
+	OnlyAdopted    bool // partitions that are not PartitionSpec.Adopted stay
 }
 
 // ReplacePartition changes the values or the location of one partition.

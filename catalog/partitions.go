@@ -298,7 +298,7 @@ func ChangePartitions(t *Table, get func([]Value) *PartitionSpec, c Change) (put
 		put, err = added(t, get, c)
 	case DropPartitions:
 		for _, v := range c.Values {
-			if get(v) != nil {
+			if have := get(v); have != nil && (have.Adopted || !c.OnlyAdopted) {
 				drop = append(drop, v)
 			}
 		}

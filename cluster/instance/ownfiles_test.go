@@ -99,6 +99,9 @@ func TestDropSparesWhatTheTableFound(t *testing.T) {
 		"earlier run, renamed":  create + insert + "JOB;" + declare + "alter table t rename to u; drop table u =>; FOLDER x",
 		"renamed by others": "create table r AT as select 1 a; alter table r rename to s; JOB;" +
 			"create table if not exists s (a int) AT; alter table s rename to t; JOB;" + declare + takes,
+		"filled by path": create + "insert overwrite directory '$/x' select 1;" + takes,
+		"renamed partition": "DELIVER x/k=1/a.log 1; create table t (a int) partitioned by (k int) AT;" +
+			"insert into t values (2, 1); alter table t partition (k = 1) rename to partition (k = 2);" + spares,
 		"made managed": "create external table t AT as select 1 a;" +
 			"alter table t set tblproperties ('EXTERNAL'='FALSE');" + takes,
 		"merged runs": create + insert + "JOB;" + declare + insert + merge + takes,
@@ -108,6 +111,7 @@ func TestDropSparesWhatTheTableFound(t *testing.T) {
 		"0.3.0":                old + "LABEL d.t;" + create + takes,
 		"0.3.0, other table":   old + "LABEL d.orders;" + declare + rename + "create or replace table t (a int) AT;" + spares,
 		"0.2.0":                old + "create table x (a int) AT; drop table x =>; FOLDER x",
+		"0.2.0, rebuilt":       old + declare + insert + "JOB; drop table if exists t;" + create + "FOLDER x",
 		"0.2.0, guest":         old + declare + insert + "JOB;" + declare + spares,
 		"0.2.0, dropped first": old + "drop table if exists t;" + create + "ROWS t 1;" + spares,
 		"0.2.0, other table":   old + declare + rename + spares,
@@ -135,7 +139,7 @@ func TestJobsContinueTheirTable(t *testing.T) {
 
 		"partitions":        second + "insert into t values (2, 2) =>; EXPIRE x; JOB;" + create + "ROWS t 1 2",
 		"add":               second + add + "=>; ROWS t 1; FAILS " + add + "=> already exists",
-		"add when emptied":  second + "truncate table t;" + add + "=>; ROWS t",
+		"add when emptied":  second + "truncate table t; select * from t =>;" + add + "=>; ROWS t",
 		"add elsewhere":     second + "DELIVER y/a 2;" + add + " location '$/y'; ROWS t 2",
 		"add after a write": second + "insert into t values (2, 1); FAILS " + add + " location '$/y' => already exists",
 		"merged":            second + "insert into t values (2, 1); alter table t concatenate; JOB;" + create + "ROWS t 1 2",

@@ -36,9 +36,10 @@ func sourceName(p string) string {
 }
 
 // copyIn copies files of one store into a folder of the table. The store makes the copies if it can, or else the
-// workers, or this process. discarded means that the transaction removes the sources.
+// workers, or this process. discarded means that the transaction removes the sources. mark follows the stamp in the
+// names of the copies.
 func (t *transaction) copyIn(
-	ctx context.Context, table *catalog.Table, files []connectors.Object, folder string, discarded bool,
+	ctx context.Context, table *catalog.Table, files []connectors.Object, folder string, discarded bool, mark string,
 ) (copies []written, err error) {
 	staging, name, err := t.into(ctx, table, folder)
 	if err != nil || len(files) == 0 {
@@ -47,7 +48,7 @@ func (t *transaction) copyIn(
 	defer func() { t.add(copies) }() // after an error too, so that they are removed
 	paths := make([]string, len(files))
 	for i, o := range files {
-		paths[i] = fmt.Sprintf("%s/%s-%d-%s", cmp.Or(staging, folder), name, i, originalName(o))
+		paths[i] = fmt.Sprintf("%s/%s-%d-%s", cmp.Or(staging, folder), name+mark, i, originalName(o))
 	}
 	copied, err := t.s.copyInStore(ctx, files, paths, discarded)
 	if err != nil {
@@ -62,7 +63,7 @@ func (t *transaction) copyIn(
 		}
 	}
 	if t.s.usesWorkers(rest) && haveRoom(paths) {
-		more, err := t.copyOnWorkers(ctx, table, rest, folder)
+		more, err := t.copyOnWorkers(ctx, table, rest, folder, mark)
 		return append(copies, more...), err
 	}
 	for i := 0; i < len(files) && err == nil; i++ {
@@ -120,12 +121,13 @@ func (s *Statement) makeFolder(ctx context.Context, folder string) error {
 
 // copyOnWorkers has a target of its own, in which all files that no task reports are from lost attempts.
 func (t *transaction) copyOnWorkers(
-	ctx context.Context, table *catalog.Table, files []connectors.Object, location string,
+	ctx context.Context, table *catalog.Table, files []connectors.Object, location, mark string,
 ) (_ []written, err error) {
 	s, to := t.s, &logical.Write{Table: table, Location: location}
 	if to.Staging, to.Name, err = t.into(ctx, table, location); err != nil {
 		return nil, err
 	}
+	to.Name += mark
 	folder := cmp.Or(to.Staging, to.Location)
 	if err := s.makeFolder(ctx, folder); err != nil { // by which a worker knows that it has the same disk
 		return nil, err

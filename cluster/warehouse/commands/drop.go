@@ -211,7 +211,7 @@ func (s *Statement) spareFound(
 		return files, nil, nil
 	}
 	leaving, staying, err = s.splitOwn(ctx, t, files)
-	s.warnKept(t, staying, ": declare such a table as EXTERNAL, or set winnow.force.overwrite=true to drop them too")
+	s.warnKept(t, staying, ": winnow.force.overwrite=true drops them too, and EXTERNAL keeps them without a warning")
 	return leaving, staying, err
 }
 
@@ -220,7 +220,7 @@ func (s *Statement) warnKept(t *catalog.Table, kept []connectors.Object, remedy 
 	if len(kept) == 0 {
 		return
 	}
-	const text = "files that winnow did not write for %s stay in place, such as %s (%d in all)%s"
+	const text = "files that winnow is not known to have written for %s stay in place, such as %s (%d in all)%s"
 	s.Warn(warning.FilesKept.Newf(text, t.FullName(), kept[0].Path, len(kept), remedy).
 		OnTable(t.FullName()).InFile(kept[0].Path))
 }

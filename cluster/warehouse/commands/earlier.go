@@ -25,9 +25,7 @@ type output struct {
 	anyManaged bool
 }
 
-func exportTo(folder string) output {
-	return output{stamps: []string{ownership.ExternalStamp("export", folder)}}
-}
+func exportTo(folder string) output { return output{stamps: []string{ownership.ExportStamp(folder)}} }
 
 func outputOf(t *catalog.Table) output {
 	if t.Catalog == "" && t.Kind == catalog.Managed {

@@ -83,7 +83,7 @@ func (s *Statement) load(ctx context.Context, st *ast.Load) error {
 	if err := s.fill(ctx, tx, t, st.Overwrite, to); err != nil {
 		return err
 	}
-	copies, err := tx.copyIn(ctx, t, files, folderOf(to.PartitionSpec), false)
+	copies, err := tx.copyIn(ctx, t, files, folderOf(to.PartitionSpec), false, "")
 	if err != nil {
 		return err
 	}

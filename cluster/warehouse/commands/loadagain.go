@@ -116,7 +116,7 @@ func (t *transaction) warnLoadedAgain(
 	isRetry := st.Overwrite && !slices.ContainsFunc(filesource.Spread(sources, maxFingerprints), isNew)
 	counts := func(o connectors.Object) bool { return !isRetry || !filled[connectors.Parent(o.Path)] }
 	loadedAgain := func(source connectors.Object) warning.Warning {
-		return warning.NoEffect.Newf("%s was loaded into %s before, and is loaded again: LOAD DATA does not move "+
+		return warning.NoEffect.Newf("%s was loaded into %s before, so this load repeats it: LOAD DATA does not move "+
 			"its source files, so remove them after each load", source.Path, table.FullName()).
 			OnTable(table.FullName()).InFile(source.Path)
 	}

@@ -8,6 +8,8 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/discover"
+	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/ddl"
@@ -297,7 +299,16 @@ func (s *Statement) copyPartition(ctx context.Context, tx, copies *transaction, 
 		return err
 	}
 	s.sharesFiles = true
-	if _, err := copies.copyIn(ctx, into, files, to, true); err != nil {
+	if s.sparesOthers(t) && s.sparesOthers(into) { // DROP must know the rows of others under their new names
+		var found []connectors.Object
+		if files, found, err = s.splitOwn(ctx, t, files); err != nil {
+			return err
+		}
+		if _, err := copies.copyIn(ctx, into, found, to, true, ownership.ForeignMark); err != nil {
+			return err
+		}
+	}
+	if _, err := copies.copyIn(ctx, into, files, to, true, ""); err != nil {
 		return err
 	}
 	return s.discard(ctx, tx, t, p)

@@ -224,10 +224,15 @@ func (s *Statement) truncate(ctx context.Context, st *ast.Truncate) error {
 		tx.change(catalog.Unchanged{Table: t})
 	}
 	tx.outdate(t, parts...)
+	adopted := catalog.DropPartitions{Database: t.Database, Name: t.Name, OnlyAdopted: true}
 	for _, p := range parts {
 		if err := s.replace(ctx, tx, t, folderOf(p)); err != nil {
 			return err
 		}
+		adopted.Values = append(adopted.Values, p.Values)
+	}
+	if s.registersOutside(t) { // only their rows made them partitions
+		tx.change(adopted)
 	}
 	return tx.commit(ctx)
 }

@@ -200,7 +200,7 @@ func (s *Statement) filesQuietly(ctx context.Context, t *catalog.Table) ([]conne
 
 // clearEarlier removes the files of an earlier table from the folder of a new managed table, if that table was dropped
 // or if rebuilds is set. They stay if another managed table reads them. External tables see an overwrite. filled is set
-// if the statement gives the table rows. Otherwise it may only want to read the folder, and removes no more than DROP.
+// if the statement gives the table rows. A table that may only want to read the folder removes no more than DROP.
 func (t *transaction) clearEarlier(
 	ctx context.Context, table *catalog.Table, owners []catalog.Owner, rebuilds, filled bool,
 ) error {
@@ -230,7 +230,8 @@ func (t *transaction) clearEarlier(
 	} else if c.visible, err = s.earlierFiles(ctx, table, c.visible, dropped != nil); err != nil {
 		return err
 	}
-	if mayOnlyRead := !filled && !returns; mayOnlyRead && s.sparesOthers(table) {
+	writesHere := filled || returns || ownership.MatchStamps(c.visible, table) == ownership.SameName
+	if !writesHere && s.sparesOthers(table) {
 		if c.visible, _, err = s.spareFound(ctx, cmp.Or(dropped, table), c.visible); err != nil {
 			return err
 		}

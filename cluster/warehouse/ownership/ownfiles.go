@@ -76,18 +76,27 @@ func (e evidence) isOwn(file string) (bool, error) {
 	if marks.ForeignRows || err != nil {
 		return false, err
 	}
-	hasOwnStamp := slices.Contains(e.stamps, marks.Stamp)
 	switch {
-	case marks.Stamp != "" && byThisWarehouse:
-		return hasOwnStamp || slices.Contains(e.externalStamps, marks.Stamp), nil
-	case marks.Stamp != "": // another label means that the file's warehouse has renamed its table
-		return hasOwnStamp && e.label != OtherName, nil
 	case byThisWarehouse:
-		commit, err := e.writes.Commit(catalog.WriteOf(file), file)
-		sinceCreation := commit.Number > e.table.ID // the catalog has one counter for both
-		return !commit.Export && (sinceCreation || e.label != OtherName), err
-	case e.label == Unlabeled: // up to version 0.2.0, only the folder's name tells its table
-		return ByWinnow(file) && NamesFolder(e.table), nil
+		return e.wasWrittenForTable(file, marks.Stamp)
+	case e.label == OtherName: // the file's warehouse may have renamed its table
+		return false, nil
+	case marks.Stamp != "":
+		return slices.Contains(e.stamps, marks.Stamp), nil
 	}
-	return ByWinnow(file) && e.label == SameName, nil
+	// Up to version 0.2.0 there was no label, so only the folder's name tells its table.
+	return ByWinnow(file) && (e.label == SameName || NamesFolder(e.table)), nil
+}
+
+// wasWrittenForTable is isOwn for a file of this warehouse.
+func (e evidence) wasWrittenForTable(file, stamp string) (bool, error) {
+	commit, err := e.writes.Commit(catalog.WriteOf(file), file)
+	sinceCreation := commit.Number > e.table.ID // the catalog has one counter for both
+	switch {
+	case commit.Export: // scripts for Hive fill a table by writing to its folder
+		return sinceCreation && stamp == ExportStamp(e.table.Location), err
+	case stamp == "":
+		return sinceCreation || e.label != OtherName, err
+	}
+	return slices.Contains(e.stamps, stamp) || slices.Contains(e.externalStamps, stamp), err
 }

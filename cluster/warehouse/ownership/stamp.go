@@ -19,17 +19,20 @@ import (
 //   - the number of the target within its statement;
 //   - the fingerprints of the sources of LOAD DATA, with 14 digits each;
 //   - a ManagedStamp or an ExternalStamp; managed tables have none inside the warehouse, or up to version 0.3.0;
-//   - ForeignMark, in some merged files.
+//   - ForeignMark, in some merged or moved files.
 
-// ForeignMark follows the stamp in the name of a merged file whose sources were not all written for its table.
+// ForeignMark follows the stamp in the name of a merged or moved file whose sources were not all written for its table.
 const ForeignMark = "x"
 
-// ExternalStamp returns the stamp for an export, an external table or a table in a metastore. It depends on the
-// location, so that a copy of a file in another table does not match.
+// ExternalStamp returns the stamp for an external table or a table in a metastore. It depends on the location, so that
+// a copy of a file in another table does not match.
 func ExternalStamp(name, location string) string {
 	sum := sha256.Sum256([]byte(name + "\x00" + new(catalog.Resolver).Folder(location)))
 	return fmt.Sprintf("t%x", sum[:4])
 }
+
+// ExportStamp returns the stamp for the files that are written to a folder by its path.
+func ExportStamp(folder string) string { return ExternalStamp("export", folder) }
 
 // ManagedStamp returns the stamp for a managed table with the given full name, whose folder can move. It is decimal,
 // so that version 0.3.0 takes it for a part of the target's number, and still finds the files of earlier runs.
