@@ -91,9 +91,24 @@ func (h *Handler) Append(ctx context.Context, props map[string]string, run conne
 		err = a.write(ctx, props, records)
 	}
 	if err != nil {
-		return connectors.Added{}, err
+		return connectors.Added{}, a.withRewrites(err)
 	}
 	return connectors.Added{Rows: a.added, Warnings: a.warnings}, nil
+}
+
+// withRewrites adds to err the cells that earlier batches have changed, because a repeated run does not name them.
+func (a *appender) withRewrites(err error) error {
+	if len(a.warnings) == 0 {
+		return err
+	}
+	failure := diag.Errorf(diag.KindOf(err), "%w", err)
+	if cause := (*diag.Error)(nil); errors.As(err, &cause) {
+		failure.Msg, failure.Hint = cause.Msg, cause.Hint
+	}
+	for _, w := range a.warnings {
+		failure.Msg += "; before that, " + w.Text
+	}
+	return failure
 }
 
 // write adds the records to the worksheet. After errHeaderClaimed it has added nothing.

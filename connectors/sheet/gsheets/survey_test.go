@@ -88,6 +88,9 @@ func TestRepeatedRunUsesItsRoom(t *testing.T) {
 		if (err != nil) != fails {
 			t.Fatal(err)
 		}
+		if fails && !strings.Contains(err.Error(), "S!B2011 were extended") {
+			t.Error(err)
+		}
 	}
 	if got := typed(f.Tabs[0]); got != withTotal(rows) {
 		t.Errorf("the sheet ends in %s", got[len(got)-99:])
