@@ -12,7 +12,8 @@ import (
 // Rewrites records what an INSERT has done to other people's formulas. Growth is a guess, so the user is told.
 type Rewrites struct {
 	Grown     Places
-	Ambiguous Places // equal formulas that stay as they are, although only some of them may be periods
+	Stretched Places // ranges within which rows were inserted
+	Ambiguous Places // ranges that keep their rows as periods, although they may be totals
 	Protected Places // what should have changed, but may not be edited
 }
 
@@ -22,14 +23,18 @@ func (r *Rewrites) Warnings(where string) (all warning.List) {
 		const text = "the ranges in %s were extended to the new rows of %s; '%s'='false' turns that off"
 		all.Add(warning.Workbook.Newf(text, r.Grown, where, property.GrowRanges.Key).AsNote())
 	}
+	if r.Stretched.listed != nil {
+		const text = "the ranges in %s became longer, because the new rows of %s were inserted within them"
+		all.Add(warning.Workbook.Newf(text, r.Stretched, where).AsNote())
+	}
 	if r.Ambiguous.listed != nil {
-		const text = "the ranges in %s were not extended to the new rows of %s, because another formula continues them: " +
-			"if one of them is a grand total, extend it once"
-		all.Add(warning.Workbook.Newf(text, r.Ambiguous, where).AsNote())
+		const text = "the ranges in %s were not extended to the new rows of %s, because they look like periods: " +
+			"if one of them is a grand total, give it an open range such as B:B"
+		all.Add(warning.Workbook.Newf(text, r.Ambiguous, where))
 	}
 	if r.Protected.listed != nil {
-		const text = "the ranges in %s are protected, and leave out the new rows of %s: " +
-			"give them open ends such as C2:C, or correct them and let this account edit them"
+		const text = "the ranges in %s are protected, and were not adjusted to the new rows of %s: " +
+			"a total may leave out rows, and a period may have shifted; correct them, and let this account edit them"
 		all.Add(warning.Workbook.Newf(text, r.Protected, where))
 	}
 	return all

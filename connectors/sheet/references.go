@@ -83,6 +83,27 @@ func (g Growth) HasGrown(before, after string, at Place) bool {
 	return after != before && after != g.Formula(before, at)
 }
 
+// Stretches reports whether the rows are inserted within a range of a formula, which gains them even without growth.
+func (g Growth) Stretches(formula string, at Place) bool {
+	if !g.Inserted || g.Rows == 0 {
+		return false
+	}
+	refs, _ := parse(formula)
+	periods := g.periodsIn(formula, refs, at)
+	return slices.ContainsFunc(refs, func(r reference) bool {
+		spansNewRows := r.Top <= g.Last && g.Row(r.Bottom) > r.Bottom
+		return spansNewRows && strings.EqualFold(cmp.Or(r.sheet, at.Sheet), g.Sheet) && !slices.Contains(periods, r)
+	})
+}
+
+// PlaceAfter returns where a formula is afterwards.
+func (g Growth) PlaceAfter(at Place) Place {
+	if strings.EqualFold(at.Sheet, g.Sheet) {
+		at.Row = g.Row(at.Row)
+	}
+	return at
+}
+
 // Row returns the number that a row has afterwards.
 func (g Growth) Row(row int) int {
 	if g.Inserted && row > g.Last {
@@ -226,11 +247,15 @@ func Inputs(formula string) (sheets, names []string) {
 	return sheets, names
 }
 
-// InputsInRow returns the cells that a formula reads, if all of them are in the given row of its own sheet.
-func InputsInRow(formula string, row int) (inputs []Area, ok bool) {
+// InputsInRow returns the cells that a formula reads on its own worksheet, home, if all of them are in the given row.
+func InputsInRow(formula, home string, row int) (inputs []Area, ok bool) {
 	refs, words := parse(formula)
 	for _, r := range refs {
-		if r.sheet != "" || r.Top != row || r.Bottom != row {
+		maySpanHome := strings.Contains(r.sheet, ":")
+		if isElsewhere := !maySpanHome && !strings.EqualFold(cmp.Or(r.sheet, home), home); isElsewhere {
+			continue
+		}
+		if maySpanHome || r.Top != row || r.Bottom != row {
 			return nil, false
 		}
 		inputs = append(inputs, r.Area)

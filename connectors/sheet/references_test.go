@@ -58,9 +58,9 @@ func TestShift(t *testing.T) {
 func TestInputsInRow(t *testing.T) {
 	for formula, want := range map[string]bool{
 		"A5*$B5+LOG10(B5)": true, `"x"&A5`: true, "Hits[[#This Row],[Bytes]]*2": true, "A4+A5": false, "B5/SUM(B:B)": false,
-		"A5*rate": false, "SUM(Hits[Bytes])": false, "Data!A5": false, "OFFSET(A5,1,0)": false,
+		"A5*rate": false, "SUM(Hits[Bytes])": false, "Data!A4": true, "home!A4": false, "OFFSET(A5,1,0)": false,
 	} {
-		if _, got := InputsInRow(formula, 5); got != want {
+		if _, got := InputsInRow(formula, "Home", 5); got != want {
 			t.Errorf("%s: %v", formula, got)
 		}
 	}

@@ -8,43 +8,41 @@ import (
 )
 
 // Series finds the ranges that stand for particular rows, such as those of a quarter, although they may happen to
-// cover all rows so far. The sign is that a formula of the same shape continues them: SUM(B5:B7) anywhere in the
-// spreadsheet continues SUM(B2:B4), and so do SUM(B2:B7) and SUM(B3:B5) in the next cell.
+// cover all rows so far. The sign is that another range in the same function continues them: SUM(B5:B7) anywhere in
+// the spreadsheet continues SUM(B2:B4), and so do cumulative and moving sums in the same row or column of cells.
 //
 // Add all formulas, each worksheet row by row, and then call Periods.
 type Series struct {
-	growth     Growth
-	uses       map[shapedRange]rangeUses
-	previous   map[int]formulaCell         // the latest formula with ranges in each column
-	totals     []Area                      // the cells with formulas from the row Region.Next on
-	successors map[placedRange]shapedRange // the range in the next cell that continues each; see neighbourOf
+	growth  Growth
+	uses    map[shapedRange][]Place   // at most mostUses for each range
+	latest  map[track][2]formulaRange // the last two ranges of each track
+	totals  []Area                    // the cells with formulas from the row Region.Next on
+	running map[placedRange]bool      // the cumulative and moving sums; false for one that may also be a total
 }
 
-// rangeUses describes the formulas that have the same shapedRange.
-type rangeUses struct {
-	count       int
-	first, last Place
+// mostUses limits the memory for a formula that fills a column.
+const mostUses = 1000
+
+// track identifies the comparable ranges in one column of cells, or in the current row.
+type track struct {
+	shapedRange
+	column int // or currentRow
 }
 
-type formulaCell struct {
-	Place
-	ranges []formulaRange
-}
+const currentRow = -1
 
 // NewSeries returns a Series for the region of g.
 func NewSeries(g Growth) *Series {
 	return &Series{
-		growth: g, uses: map[shapedRange]rangeUses{}, previous: map[int]formulaCell{},
-		successors: map[placedRange]shapedRange{},
+		growth: g, uses: map[shapedRange][]Place{}, latest: map[track][2]formulaRange{}, running: map[placedRange]bool{},
 	}
 }
 
 func (a Area) height() int { return a.Bottom - a.Top + 1 }
 
-// atRow returns a key that is equal for all ranges that differ from r only in their rows.
+// atRow returns a key that is equal for all ranges with the columns and the function of r.
 func (r shapedRange) atRow(row int) shapedRange {
-	r.Top, r.Bottom = row, row
-	return r
+	return shapedRange{Area: Area{r.Left, row, r.Right, row}, function: r.function}
 }
 
 // Add enters the formula of a cell or of a name.
@@ -55,57 +53,93 @@ func (s *Series) Add(formula string, at Place) {
 		s.totals = append(s.totals, Area{at.Column, at.Row, at.Column, at.Row})
 	}
 	refs, _ := parse(formula)
-	ranges := g.rangesIn(formula, refs, at)
-	for i, r := range ranges {
-		if before, ok := s.neighbourOf(r, at); ok {
-			ranges[i].step = r.Bottom - before.Bottom
-			if followsOwnRow := isHome && ranges[i].step == 1; followsOwnRow {
-				continue // Growth.Formula knows a running sum by its place
-			}
-			s.successors[before] = r.shapedRange
-			if isWindow := r.Top > before.Top; isWindow { // so it does not continue a total that ends above it
-				continue
-			}
+	for _, r := range g.rangesIn(formula, refs, at) {
+		slidesDown, slidesRight := s.follow(r, at.Column), s.follow(r, currentRow)
+		// A moving sum does not continue a total that happens to end above it.
+		if slides := slidesDown || slidesRight; !slides && len(s.uses[r.shapedRange]) < mostUses {
+			s.uses[r.shapedRange] = append(s.uses[r.shapedRange], r.at)
 		}
-		uses := s.uses[r.shapedRange]
-		s.uses[r.shapedRange] = rangeUses{uses.count + 1, cmp.Or(uses.first, at), at}
 	}
-	s.previous[at.Column] = formulaCell{at, ranges}
 }
 
-// neighbourOf returns the range in the cell above or to the left that r continues as a cumulative sum, or as
-// a window that overlaps it or skips rows.
-func (s *Series) neighbourOf(r formulaRange, at Place) (placedRange, bool) {
-	for _, cell := range []formulaCell{s.previous[at.Column], s.previous[at.Column-1]} {
-		if cell.Sheet != at.Sheet || cell.Name != "" || distance(cell.Place, at) != 1 {
-			continue
-		}
-		for _, before := range cell.ranges {
-			step := r.Bottom - before.Bottom
-			moves := r.height() == before.height() && r.Top != before.Bottom+1
-			// Months differ in length by a tenth. A larger step leads to a total with spare rows.
-			isEven := difference(step, before.step) <= before.step/8
-			accumulates := r.Top == before.Top && (step == 1 || isEven)
-			if r.atRow(0) == before.atRow(0) && step > 0 && (moves || accumulates) {
-				return before.in(cell.Place), true
-			}
+// push adds r to the track of the ranges that begin in the row top, or in any row for 0. It returns the two before r.
+func (s *Series) push(r formulaRange, top, column int) (a, b formulaRange) {
+	key := track{r.atRow(top), column}
+	key.index = r.index
+	before := s.latest[key]
+	s.latest[key] = [2]formulaRange{before[1], r}
+	return before[0], before[1]
+}
+
+// follow enters the cumulative or moving sums that lead to r, and reports whether r slides along the rows.
+func (s *Series) follow(r formulaRange, column int) (slides bool) {
+	g := s.growth
+	keep := func(sum formulaRange, isCertain bool) {
+		if reachesBelow := g.Next > 0 && r.Bottom >= g.Next; !reachesBelow {
+			s.running[sum.placedRange] = s.running[sum.placedRange] || isCertain
 		}
 	}
-	return placedRange{}, false
+	if _, b := s.push(r, 0, column); distance(b.at, r.at) == 1 && r.Bottom > b.Bottom {
+		isWindow := r.height() == b.height() && r.Top != b.Bottom+1
+		addsRow := r.Bottom == b.Bottom+1 && (isWindow || r.Top == b.Top)
+		switch {
+		case addsRow && strings.EqualFold(r.at.Sheet, g.Sheet): // Growth.Formula knows a running sum by its place
+			return true
+		case isWindow:
+			keep(b, r.Top > b.Bottom) // a total that was filled down without $ overlaps its copy
+			keep(r, false)
+			return true
+		case addsRow:
+			keep(r, false)
+		}
+	}
+	if r.Top > max(g.First, g.Group) {
+		return false
+	}
+	switch a, b := s.push(r, r.Top, column); {
+	case areEvenlySpaced(a.at, b.at, r.at) && isEven(b.Bottom-a.Bottom, r.Bottom-b.Bottom):
+		keep(a, true)
+		keep(b, true)
+		keep(r, false)
+	// Without the $, two sums are as likely a total so far and a total with spare rows.
+	case b.isAnchored && r.isAnchored && inLine(b.at, r.at) && isEven(b.height(), r.Bottom-b.Bottom):
+		keep(b, false)
+		keep(r, false)
+	}
+	return false
 }
+
+// isEven reports whether two numbers of rows suit periods of one kind. Months differ in length by a tenth.
+func isEven(a, b int) bool { return a > 0 && difference(a, b) <= a/8 }
 
 func difference(a, b int) int { return max(a-b, b-a) }
 
-func distance(a, b Place) int { return difference(a.Row, b.Row) + difference(a.Column, b.Column) }
+// farApart is the distance of places that are not cells of one worksheet.
+const farApart = MaxRows + MaxColumns
+
+func distance(a, b Place) int {
+	if areCells := a.Row > 0 && b.Row > 0; !areCells || a.Sheet != b.Sheet {
+		return farApart
+	}
+	return difference(a.Row, b.Row) + difference(a.Column, b.Column)
+}
+
+func inLine(a, b Place) bool {
+	return distance(a, b) < farApart && (a.Row == b.Row || a.Column == b.Column)
+}
+
+func areEvenlySpaced(a, b, c Place) bool {
+	return inLine(a, b) && inLine(b, c) && b.Row-a.Row == c.Row-b.Row && b.Column-a.Column == c.Column-b.Column
+}
 
 // Periods returns the ranges that continue one another. It enters those that may also be totals in log.
 func (s *Series) Periods(log *Rewrites) Periods {
 	g, periods := s.growth, Periods{}
 	ranges := slices.DeleteFunc(slices.Collect(maps.Keys(s.uses)), s.includesTotal)
 	slices.SortFunc(ranges, func(a, b shapedRange) int {
-		return cmp.Or(a.Top-b.Top, a.Bottom-b.Bottom, a.Left-b.Left, cmp.Compare(a.shape, b.shape))
+		return cmp.Or(a.Top-b.Top, a.Bottom-b.Bottom, a.Left-b.Left, cmp.Compare(a.shape, b.shape), a.index-b.index)
 	})
-	endingAt := map[shapedRange][]shapedRange{}
+	endingAt, successors := map[shapedRange][]shapedRange{}, map[shapedRange][]placedRange{}
 	for _, r := range ranges {
 		candidates := endingAt[r.atRow(r.Top-1)]
 		if leadsFromRegion := r.Top <= g.Last || candidates != nil; leadsFromRegion {
@@ -114,49 +148,105 @@ func (s *Series) Periods(log *Rewrites) Periods {
 		if candidates == nil {
 			continue
 		}
-		// The third quarter continues the second, and not the grand total that ends in the same row.
 		before := slices.MinFunc(candidates, func(a, b shapedRange) int {
-			return difference(a.height(), r.height()) - difference(b.height(), r.height())
+			return slices.Compare(s.unlikeness(a, r), s.unlikeness(b, r))
 		})
 		periods[before.anywhere()] = true
 		// People end a range directly above the total so that inserted rows extend it.
 		if isOpenEnded := r.Top <= g.Last && r.Bottom == g.Next-1; !isOpenEnded {
 			periods[r.anywhere()] = true
 		}
-		wouldGrow := !g.Fixed && g.Covers(before.Area) && before.Bottom < g.Last+g.Rows
-		uses := s.uses[before]
-		if total, ok := uses.totalBeside(s.uses[r]); ok && before.Top <= g.First {
-			periods[before.in(total)] = false
-		} else if wouldGrow && uses.count > s.uses[r].count {
-			log.Ambiguous.Add(uses.first)
-			log.Ambiguous.Add(uses.last)
+		for _, at := range s.uses[r] {
+			successors[before] = append(successors[before], r.in(at))
 		}
 	}
-	for r, next := range s.successors {
-		// A grand total that stands before the first period looks cumulative until that period is full.
-		precedesPeriod := periods[next.anywhere()]
-		reachesBelow := g.Next > 0 && next.Bottom >= g.Next
-		if !precedesPeriod && !reachesBelow {
-			periods[r] = true
+	for r := range s.running {
+		periods[r] = true
+	}
+	for _, r := range ranges {
+		if wouldGrow := !g.Fixed && g.Overlaps(r.Area) && g.Covers(r.Area) && r.Bottom < g.Last+g.Rows; !wouldGrow {
+			continue
+		}
+		for _, at := range s.uses[r] {
+			isCertain, isRunning := s.running[r.in(at)]
+			switch role := s.roleOf(r.in(at), successors); {
+			case isCertain, role == firstPeriod:
+			case role == grandTotal && !isRunning:
+				periods[r.in(at)] = false
+			default:
+				log.Ambiguous.Add(g.PlaceAfter(at))
+			}
 		}
 	}
 	return periods
 }
 
-// totalBeside finds the grand total, which equals the first period when that is full. Nobody lists a period twice: of
-// two equal formulas in line with the next period, the total is the one further from it.
-func (u rangeUses) totalBeside(next rangeUses) (Place, bool) {
-	a, b, c := u.first, u.last, next.first
-	inColumn := a.Column == c.Column && b.Column == c.Column
-	inRow := a.Row == c.Row && b.Row == c.Row
-	inLine := a.Sheet == c.Sheet && b.Sheet == c.Sheet && inColumn != inRow // names have neither
-	if u.count != 2 || next.count != 1 || !inLine {
-		return Place{}, false
+// unlikeness ranks the ranges that end above r. The height counts most, because the third quarter continues the
+// second, and not the grand total that ends in the same row. Then an equal formula wins, or else the nearest.
+func (s *Series) unlikeness(before, r shapedRange) []int {
+	apart := distance(s.uses[before][0], s.uses[r][0])
+	if before.shape == r.shape && before.index == r.index {
+		apart = -1
 	}
-	if distance(a, c) > distance(b, c) {
-		return a, true
+	return []int{difference(before.height(), r.height()), apart}
+}
+
+// rangeRole is the meaning of a range that covers all rows.
+type rangeRole int
+
+const (
+	periodOrTotal rangeRole = iota
+	firstPeriod
+	grandTotal
+)
+
+// roleOf tells the first period from the grand total, which has the same formula when that period is full.
+func (s *Series) roleOf(r placedRange, successors map[shapedRange][]placedRange) rangeRole {
+	equals, seconds := s.uses[r.shapedRange], successors[r.shapedRange]
+	if seconds == nil {
+		return grandTotal
 	}
-	return b, true
+	second := seconds[0]
+	adjacent := slices.IndexFunc(equals, func(at Place) bool {
+		return distance(at, second.at) <= 1 && at.Row <= second.at.Row && at.Column <= second.at.Column
+	})
+	isAlike := r.shape == second.shape || adjacent >= 0
+	switch {
+	case !isAlike, difference(r.height(), second.height()) > r.height()/2: // such as the rest of the year
+		return periodOrTotal
+	case len(equals) <= len(seconds):
+		return firstPeriod
+	case len(seconds) > 1:
+		return periodOrTotal
+	}
+	// Three evenly spaced periods show which of the equal formulas is the first.
+	for _, third := range successors[second.shapedRange] {
+		i := slices.IndexFunc(equals, func(at Place) bool { return areEvenlySpaced(at, second.at, third.at) })
+		if i < 0 {
+			continue
+		}
+		first := equals[i]
+		headsList := distance(first, second.at) == 1 && areEvenlySpaced(r.at, first, second.at)
+		switch {
+		case r.at == first:
+			return firstPeriod
+		case headsList, distance(r.at, first) > distance(first, second.at):
+			return grandTotal
+		}
+		return periodOrTotal
+	}
+	// The cell before the second period can also be a year to date, with the first period ahead of it.
+	mayBeFirst := func(at Place) bool {
+		isAhead := inLine(at, second.at) && distance(at, equals[adjacent]) < distance(at, second.at)
+		return at != equals[adjacent] && (isAhead || distance(at, equals[adjacent]) == 1)
+	}
+	switch {
+	case adjacent < 0, slices.ContainsFunc(equals, mayBeFirst):
+		return periodOrTotal
+	case r.at == equals[adjacent]:
+		return firstPeriod
+	}
+	return grandTotal
 }
 
 // includesTotal reports whether r reads a formula below the region, as the sum of a subtotal and its tax does.

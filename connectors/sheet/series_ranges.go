@@ -26,15 +26,16 @@ func (r shapedRange) anywhere() placedRange { return r.in(Place{}) }
 // shapedRange is a range on the region's worksheet, together with what a formula does with it.
 type shapedRange struct {
 	Area
-	shape string // the functions and operators of the formula
-	index int    // the position of the range among the formula's inputs
+	function string // the innermost call around the range
+	shape    string // the functions and operators of the formula
+	index    int    // the position of the range among those of the formula
 }
 
 // formulaRange is a shapedRange in the text of a formula: one reference, or a list such as B2+B3+B4.
 type formulaRange struct {
-	shapedRange
+	placedRange
 	firstRef, refs int
-	step           int // the rows that it adds to the range which it continues, or else all its rows
+	isAnchored     bool // only its first row is fixed, as people write a cumulative sum: B$2:B4
 }
 
 // HasPeriod reports whether a formula has a range that keeps its rows.
@@ -70,7 +71,8 @@ func (g Growth) rangesIn(formula string, refs []reference, at Place) (ranges []f
 		isRange := all.isRange || isAggregated(formula, all) || (len(list) > 1 && len(list) == all.height())
 		isOwnRow := strings.EqualFold(at.Sheet, g.Sheet) && all.Top == at.Row && all.Bottom == at.Row
 		if isRange && !isOwnRow && strings.EqualFold(cmp.Or(all.sheet, at.Sheet), g.Sheet) {
-			ranges = append(ranges, formulaRange{shapedRange{Area: all.Area, index: len(between)}, i, len(list), all.height()})
+			r := shapedRange{Area: all.Area, function: openCall(formula[:all.qualified]), index: len(ranges)}
+			ranges = append(ranges, formulaRange{r.in(at), i, len(list), all.from.fixedRow && !all.to.fixedRow})
 		}
 		between = append(between, formula[done:all.qualified])
 		done = all.end
@@ -84,6 +86,22 @@ func (g Growth) rangesIn(formula string, refs []reference, at Place) (ranges []f
 		ranges[i].shape = shape
 	}
 	return ranges
+}
+
+// openCall returns the innermost function that the beginning of a formula leaves open, or "".
+func openCall(text string) string {
+	calls := []string{""}
+	for at := 0; at < len(text); {
+		end := wordEnd(text, at)
+		switch {
+		case strings.HasPrefix(text[end:], "("):
+			calls = append(calls, cmp.Or(text[at:end], calls[len(calls)-1]))
+		case strings.HasPrefix(text[end:], ")") && len(calls) > 1:
+			calls = calls[:len(calls)-1]
+		}
+		at = end + 1
+	}
+	return strings.ToUpper(calls[len(calls)-1])
 }
 
 // withoutConstants removes what may differ between the formulas of a series, such as the days in SUM(B2:B32)/31.

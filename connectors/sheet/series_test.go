@@ -52,7 +52,15 @@ func TestPeriodsKeepTheirRows(t *testing.T) {
 		"SUM(D!B2:B6);SUM(D!B9:B13);SUM(D!B2:B#)",
 		"D!B2+D!B3+D!B4;D!B5+D!B6",
 		"SUM(D!B$2:B4)|SUM(D!B$2:B7)|SUM(D!B$2:B10) / SUM(D!B2:B#)",
-		"SUM(D!B2:B4);SUM(D!B3:B5) / SUM(D!B2:B#)",
+		"SUM(D!B2:B4)|SUM(D!B$2:B4)|SUM(D!B5:B7)|SUM(D!B$2:B7)|SUM(D!B8:B10)|SUM(D!B$2:B10)",
+		"SUM(D!B2:B4);SUM(D!B2:B4);;SUM(D!B5:B7);SUM(D!B2:B7);;SUM(D!B8:B10);SUM(D!B2:B10)",
+		quarters + " / SUM(D!B2:B#)",
+		"SUM(D!B2:B4);SUM(D!B5:B7) / SUM(D!B2:B#)",
+		"SUM(D!B2:B#);SUM(D!B2:B13)",
+		"SUM(D!B2:B#);SUM(D!B2:B10)",
+		`AVERAGE(D!B2:B4);IFERROR(AVERAGE(D!B5:B7),"")`,
+		"SUM(D!B2:B4);A1+SUM(D!B5:B7) / SUM(D!B2:B#)",
+		"SUM(D!B5:B7)-SUM(D!B2:B4) / SUM(D!B2:B#)",
 		"SUM(D!B2:B#);SUM(D!B2:B100);SUM(D!B:B);SUM(E!B5:B7)",
 	} {
 		upTo := func(row int) string { return strings.ReplaceAll(text, "#", fmt.Sprint(row)) }
@@ -75,6 +83,8 @@ func TestPeriodsAndInsertedRows(t *testing.T) {
 	}{
 		{4, 11, "SUM(D!B2:B4);SUM(D!B5:B7);SUM(D!B8:B10)", ""},
 		{5, 12, "SUM(D!B2:B4);SUM(D!B5:B7);SUM(D!B8:B10)", ""},
+		{5, 20, "SUM(D!B$2:B4);SUM(D!B$2:B7);SUM(D!B$2:B10)", ""},
+		{49, 0, "SUM(D!B2:B49);SUM(D!B2:B100)", "SUM(D!B2:B50);SUM(D!B2:B101)"},
 		{6, 8, "SUM(D!B2:B4);SUM(D!B5:B7)", "SUM(D!B2:B4);SUM(D!B5:B8)"},
 		{4, 6, "SUM(D!B7:B8);SUM(D!B9:B10)", "SUM(D!B8:B9);SUM(D!B10:B11)"},
 	} {
@@ -86,10 +96,21 @@ func TestPeriodsAndInsertedRows(t *testing.T) {
 }
 
 func TestPeriodOrTotalIsNamed(t *testing.T) {
-	const text = "SUM(D!B2:B4);SUM(D!B5:B7) / SUM(D!B2:B4)"
-	var log Rewrites
-	got := growAll(Growth{Region: Region{Right: 1, First: 2, Last: 4}, Sheet: "D", Rows: 1}, text, &log)
-	if notes := fmt.Sprint(log.Warnings("D")); got != text || !strings.Contains(notes, "S0!A1, S1!A1 were not") {
-		t.Error(got, notes)
+	for _, c := range []struct{ text, named string }{
+		{"SUM(D!B2:B4)|SUM(D!B$2:B4)|SUM(D!B5:B7)", "S0!A1, S0!B1"},
+		{"SUM(D!B2:B4);SUM(D!B$2:B4);;;SUM(D!B5:B7)", "S0!A1:A2"},
+		{"SUM(D!B2:B4) / SUM(D!B5:B7) / SUM(D!B2:B4)", "S0!A1, S2!A1"},
+		{"SUM(D!B2:B4);;SUM(D!B5:B7);SUM(D!B2:B4)", "S0!A1, S0!A4"},
+		{"SUM(D!B2:B4);SUM(D!B5:B13)", "S0!A1"},
+		{"SUM(D!B2:B4);SUM(D!B3:B5)", "S0!A1"},
+		{"SUMIF(D!A2:A4,C1,D!B2:B4);SUMIF(D!A3:A5,C2,D!B3:B5)", "S0!A1"},
+		{"SUM(D!B$2:B4);SUM(D!B$2:B7)", "S0!A1"},
+		{"SUM(D!B2:B2);SUM(D!B2:B3);SUM(D!B2:B4)", "S0!A3"},
+	} {
+		var log Rewrites
+		got := growAll(Growth{Region: Region{Right: 1, First: 2, Last: 4}, Sheet: "D", Rows: 1}, c.text, &log)
+		if got != c.text || log.Ambiguous.String() != c.named || log.Warnings("D")[0].IsNote() {
+			t.Errorf("%s becomes %s %v", c.text, got, log.Warnings("D"))
+		}
 	}
 }

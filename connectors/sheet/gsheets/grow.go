@@ -112,6 +112,9 @@ func (d *dependents) grow(g sheet.Growth, home int64, log *sheet.Rewrites) (requ
 		place, grew := placeOf(name, g), false
 		name, changed := grownObject(name, g, home, func(a1 string) string {
 			grew = !g.HasPeriod(a1, place)
+			if g.Stretches(a1, place) {
+				log.Stretched.Add(place)
+			}
 			return g.Formula(a1, place)
 		})
 		if changed {
@@ -126,6 +129,9 @@ func (d *dependents) grow(g sheet.Growth, home int64, log *sheet.Rewrites) (requ
 			}
 		}
 		for place, c := range s.cells {
+			if g.Stretches(c.formula(), place) {
+				log.Stretched.Add(g.PlaceAfter(place))
+			}
 			if w, ok := c.grown(g, home, place); ok {
 				grew := c.PivotTable != nil || g.HasGrown(c.formula(), w.data.Value.Formula, place)
 				isProtected := s.ProtectedRanges.lockCell(place.Column, place.Row)

@@ -21,7 +21,7 @@ func TestProtectedFormulasDoNotStopRows(t *testing.T) {
 	}{
 		"a worksheet":  {protection{}, 3, 3, neither, ""},
 		"a range":      {protection{Range: first}, 3, 4, "Board!A2 were extended.*Board!A1 are protected", ""},
-		"an exception": {protection{Except: []sheetstest.Range{first}}, 4, 3, "Board!A2 are protected", ""},
+		"an exception": {protection{Except: []sheetstest.Range{first}}, 4, 3, "Board!A2 are protected.*shifted", ""},
 		"other cells":  {protection{Range: sheetstest.Range{StartColumn: 1}}, 4, 4, both, ""},
 		"a warning":    {protection{WarningOnly: true}, 4, 4, both, ""},
 		"an editor":    {protection{CanEdit: true}, 4, 4, both, ""},

@@ -64,6 +64,30 @@ func TestOnlyDependentsLoseTheirResults(t *testing.T) {
 	}
 }
 
+func TestComputedColumnsKeepTheirResults(t *testing.T) {
+	for formula, keeps := range map[string]bool{
+		"B2*Last!$B$2": true, "VLOOKUP(One!A2,Last!A:B,2)": true,
+		"B2*After!$A$2": false, "B2*one!B4": false, "SUM(Before:One!B4)": false,
+	} {
+		h, _ := newHandler()
+		file := linkedBook(t, "", grid("", ""), grid("x|1|="+formula+";y|2", ""), grid("=One!B4", ""), grid("", ""))
+		appendRows(t, h, tableOfOne(file), "z|5")
+		if got := partText(t, file, gridPart); strings.Contains(got, "<v>99") != keeps {
+			t.Errorf("%s: %s", formula, got)
+		}
+	}
+}
+
+func TestStretchedRangesAreNamed(t *testing.T) {
+	h, _ := newHandler()
+	summary, rows := grid("=MAX(One!B3:B5);=SUM(One!B:B)", ""), grid("x|1;y|2;;;Total|=SUM(B2:B3)", "")
+	props := tableOfOne(linkedBook(t, "", summary, rows, grid("", ""), grid("", "")))
+	added, err := h.Append(t.Context(), props, connectors.Run{}, rowsOf(t, props, "z|5"))
+	if err != nil || !strings.Contains(fmt.Sprint(added.Warnings), "in Before!A2 became longer") {
+		t.Error(added.Warnings, err)
+	}
+}
+
 func TestRulesOfUnrelatedSheetsFollow(t *testing.T) {
 	h, _ := newHandler()
 	before := grid("=B9", "<dataValidation><formula1>One!A2:A3</formula1></dataValidation>")

@@ -104,6 +104,8 @@ func (m *mover) edits(e *element) []edit {
 		at := sheet.PlaceOfName(e.attr("name"))
 		if m.HasGrown(e.text, m.formula(e.text), at) {
 			m.book.rewrites.Grown.Add(at)
+		} else if m.Stretches(e.text, at) {
+			m.book.rewrites.Stretched.Add(at)
 		}
 		return e.withText(m.formula)
 	case e.is("numCache", "strCache", "multiLvlStrCache") && m.stale && !e.within("tx"):

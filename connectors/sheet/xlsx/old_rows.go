@@ -78,9 +78,11 @@ func (r *oldRows) findStale(changed []int) {
 		if !c.computed {
 			return slices.ContainsFunc(r.arrays, func(a sheet.Area) bool { return a.HasColumn(c.column) })
 		}
-		inputs, ok := sheet.InputsInRow(c.formula.text, r.row)
+		inputs, ok := sheet.InputsInRow(c.formula.text, r.sheet, r.row)
 		isBlock := c.formula.ref != "" && c.formula.kind != "shared"
-		isRenumbered := r.number() != r.row && strings.Contains(strings.ToUpper(c.formula.text), "ROW(")
+		// A range such as Rates!B:B can stand for its cell in the formula's row.
+		mayUseRowNumber := strings.Contains(strings.ToUpper(c.formula.text), "ROW(") || strings.Contains(c.formula.text, "!")
+		isRenumbered := r.number() != r.row && mayUseRowNumber
 		return !ok || isBlock || isRenumbered || slices.ContainsFunc(inputs, isChanged) ||
 			r.book.dependents.readsAffected(c.formula.text, r.sheet)
 	}
@@ -137,7 +139,9 @@ func (r *oldRows) appendCell(b []byte, i int) ([]byte, error) {
 		formula = r.growth.Formula(formula, at)
 	}
 	if r.growth.HasGrown(c.formula.text, formula, at) {
-		r.book.rewrites.Grown.Add(sheet.Place{Sheet: r.sheet, Column: c.column, Row: r.number()})
+		r.book.rewrites.Grown.Add(r.growth.PlaceAfter(at))
+	} else if r.growth.Stretches(c.formula.text, at) {
+		r.book.rewrites.Stretched.Add(r.growth.PlaceAfter(at))
 	}
 	keepsFormula := formula == c.formula.text && c.formula.kind != "shared"
 	if keepsFormula && c.placed && r.number() == r.row && !r.stale[i] {
