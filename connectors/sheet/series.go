@@ -216,7 +216,7 @@ func (s *Series) roleOf(r placedRange, successors map[shapedRange][]placedRange)
 		return periodOrTotal
 	case len(equals) <= len(seconds):
 		return firstPeriod
-	case len(seconds) > 1:
+	case len(seconds) > 1, !inLine(r.at, second.at): // away from the periods, it can also be a copy of the first
 		return periodOrTotal
 	}
 	// Three evenly spaced periods show which of the equal formulas is the first.
