@@ -19,9 +19,10 @@ func (x Index) Inherit() {
 		return
 	}
 	var records []Record
-	hasEntries := false
 	for entry := range x.cache.EntriesLike(x.key) {
-		hasEntries = true
+		if ofFormerColumn := entry.Has(diskcache.Member{Name: inheritedMember}); ofFormerColumn {
+			continue
+		}
 		for r := range recordsIn(entry) {
 			if len(r.Values) == len(x.partition) {
 				r.Version = 0 // its times may be those of another column
@@ -29,10 +30,8 @@ func (x Index) Inherit() {
 			}
 		}
 	}
-	if hasEntries {
-		x.Add(x.unknown(records))
-		x.cache.Revise(x.key, func(_ *diskcache.Entry, w *diskcache.Writer) { write(w, inheritedMember, nil) })
-	}
+	x.Add(x.unknown(records))
+	x.cache.Revise(x.key, func(_ *diskcache.Entry, w *diskcache.Writer) { write(w, inheritedMember, nil) })
 }
 
 // unknown returns the records of the files about which the index has none.
