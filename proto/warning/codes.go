@@ -76,7 +76,6 @@ var (
 	ExistingFiles    = advice("EXISTING_FILES", "existing files do not fit a new or changed definition")
 	ExpiredLogin     = advice("EXPIRED_LOGIN", "a Hive session has outlasted its credentials")
 	FileName         = advice("FILE_NAME", "the compression of a file differs from its name")
-	FilesKept        = advice("FILES_KEPT", "DROP has left files in the folder of a managed table; shown even with -q")
 	Following        = advice("FOLLOWING", "TAIL cannot see or follow all files")
 	FragileSession   = advice("FRAGILE_SESSION", "the client loses its database and settings when it reconnects")
 	GuessedEncoding  = advice("GUESSED_ENCODING", "a file was read as Windows-1252")

@@ -20,9 +20,14 @@ func (w Warning) IsNote() bool {
 	return w.Note || w.Code == Inferred || w.Code == RenamedColumn || w.Code == ConvertedToUTC
 }
 
-// ShownWhenQuiet reports whether a shell prints w although it hides warnings, because a script that relies on the
-// statement's usual effect has no other way to notice.
-func (w Warning) ShownWhenQuiet() bool { return w.Code == FilesKept }
+// KeptByDrop returns the warning that a DROP has left files of a table in place. No other OldFiles names a table.
+func KeptByDrop(table, format string, args ...any) Warning {
+	return OldFiles.Newf(format, args...).OnTable(table)
+}
+
+// ShownWhenQuiet reports whether a shell prints w although it hides warnings. That is so for KeptByDrop, because a
+// script that relies on an empty folder has no other way to notice.
+func (w Warning) ShownWhenQuiet() bool { return w.Code == OldFiles && w.Table != "" }
 
 // errorKinds has the error code for a warning of each class.
 var errorKinds = map[Class]diag.Kind{RowsMissing: diag.BadFile, ValuesChanged: diag.BadValue, Advice: diag.Config}

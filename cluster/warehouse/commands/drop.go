@@ -83,11 +83,12 @@ func (s *Statement) drop(ctx context.Context, change catalog.Change, database st
 	defer tx.end()
 	err := tx.dropAll(ctx, change, database, tables)
 	refusedByStorage := diag.KindOf(err) == diag.Denied && !tx.tried && !errors.Is(err, ownership.ErrTakenOver)
-	if !refusedByStorage || !slices.ContainsFunc(tables, s.managedOutside) {
+	outside := slices.IndexFunc(tables, s.managedOutside)
+	if !refusedByStorage || outside < 0 {
 		return err
 	}
 	tx.end()
-	s.Warn(warning.FilesKept.Newf("the files stay in place: %v", err))
+	s.Warn(warning.KeptByDrop(tables[outside].FullName(), "the files stay in place: %v", err))
 	return s.Apply(ctx, change)
 }
 
@@ -97,8 +98,8 @@ func (t *transaction) dropAll(ctx context.Context, change catalog.Change, databa
 		if empties {
 			err = t.discardTable(ctx, t.s.original(table), database)
 		} else if t.s.sparesOthers(table) {
-			t.s.Warn(warning.FilesKept.Newf("all files of %s stay in %s", table.FullName(), table.Location).
-				OnTable(table.FullName()).InFile(table.Location))
+			name := table.FullName()
+			t.s.Warn(warning.KeptByDrop(name, "all files of %s stay in %s", name, table.Location).InFile(table.Location))
 		}
 		if err != nil {
 			return err
@@ -221,8 +222,8 @@ func (s *Statement) warnKept(t *catalog.Table, kept []connectors.Object, remedy 
 		return
 	}
 	const text = "files that winnow is not known to have written for %s stay in place, such as %s (%d in all)%s"
-	s.Warn(warning.FilesKept.Newf(text, t.FullName(), kept[0].Path, len(kept), remedy).
-		OnTable(t.FullName()).InFile(kept[0].Path))
+	name, first := t.FullName(), kept[0].Path
+	s.Warn(warning.KeptByDrop(name, text, name, first, len(kept), remedy).InFile(first))
 }
 
 // leaving returns the records of the files of c and of their indexes, and cleans up after killed runs.
