@@ -265,6 +265,8 @@ func InputsInRow(formula, home string, row int) (inputs []Area, ok bool) {
 		case isOfThisRow(w):
 			inputs = append(inputs, Area{0, row, MaxColumns - 1, row})
 		case w == "TRUE", w == "FALSE":
+		case (w == "SUMIF(" || w == "AVERAGEIF(") && len(inputs) < len(refs):
+			return nil, false // the last argument is stretched to the size of the first, which can be on another worksheet
 		case w == "OFFSET(", w == "INDIRECT(", !strings.HasSuffix(w, "("):
 			return nil, false
 		}

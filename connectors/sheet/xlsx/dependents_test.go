@@ -67,7 +67,7 @@ func TestOnlyDependentsLoseTheirResults(t *testing.T) {
 func TestComputedColumnsKeepTheirResults(t *testing.T) {
 	for formula, keeps := range map[string]bool{
 		"B2*Last!$B$2": true, "VLOOKUP(One!A2,Last!A:B,2)": true,
-		"B2*After!$A$2": false, "B2*one!B4": false, "SUM(Before:One!B4)": false,
+		"B2*After!$A$2": false, "B2*one!B4": false, "SUM(Before:One!B4)": false, "SUMIF(Last!A1:A3,1,B2)": false,
 	} {
 		h, _ := newHandler()
 		file := linkedBook(t, "", grid("", ""), grid("x|1|="+formula+";y|2", ""), grid("=One!B4", ""), grid("", ""))
