@@ -29,7 +29,7 @@ type needs struct {
 // ableWorkers returns the workers that may run tasks of the query. The caller holds q.needs.mu.
 func (q *Query) ableWorkers(alive []member.Worker) []member.Worker {
 	n := &q.needs
-	if !n.ofPlan && !member.AllHave(alive, feature.Newest) {
+	if !n.ofPlan && !member.AllHave(alive, feature.Next) {
 		n.protocol = max(n.protocol, q.cfg.Needs.Protocol, feature.Needed(q.plan))
 		n.ofPlan = true
 	}

@@ -34,6 +34,10 @@ const Newest = 13
 // Revision counts the changes of the messages, so that two builds with the same Newest can tell which is older.
 const Revision = 3
 
+// Next is the protocol of the features that were added while Newest could not be raised. Only workers with this
+// Revision have them; see member.Release.Has.
+const Next = Newest + 1
+
 // Feature is a behaviour of tasks.
 type Feature struct {
 	Name     string
@@ -59,7 +63,7 @@ var all = []Feature{
 	{"numbers and times in the text cells of workbooks", 13, parsesCells},
 	{"leading NUL bytes are skipped", 13, skipsHoles},
 	{"times under keys that the sample lacked", 13, readsOwnTime},
-	{"key columns and the data region of sheets", 13, usesSheet},
+	{"key columns, the data region and the missing results of sheets", Next, usesSheet},
 	{"a reader for each file", 13, detectsFormats},
 	{"payloads that are not parsed", 13, readsProperty(property.PayloadSkip.Key)},
 	{"INSERT converts as CAST does", 13, calls(funcs.Assign)},
@@ -82,7 +86,7 @@ func Needed(plan *winnowpb.Plan) (protocol int) {
 				protocol = f.Protocol
 			}
 		}
-		return protocol < Newest
+		return protocol < Next
 	}
 	visit(plan.Session)
 	for _, stage := range plan.Stages[:len(plan.Stages)-1] { // the last runs on the coordinator

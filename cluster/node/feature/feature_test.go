@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/winnowdb/winnow/cluster/node/member"
 	"github.com/winnowdb/winnow/cluster/node/worker"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -18,7 +19,7 @@ func TestFeaturesAreCurrent(t *testing.T) {
 		t.Errorf("Newest is %d, but the protocol is %d", Newest, worker.Protocol)
 	}
 	for _, f := range all {
-		if f.Protocol > Newest {
+		if f.Protocol > Next {
 			t.Errorf("%s: raise Newest to %d", f.Name, f.Protocol)
 		}
 		if f.Protocol < worker.Protocol {
@@ -35,6 +36,16 @@ func TestIgnoredKeysArePinned(t *testing.T) {
 	slices.Sort(keys)
 	if got := fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(keys, " ")))); got != pinned {
 		t.Errorf("the keys have the digest %s; pinned is %s", got, pinned)
+	}
+}
+
+// A worker of 0.3.0 has the protocol Newest, but reads a formula without a result as NULL without a warning.
+func TestWorkbookNeedsThisRevision(t *testing.T) {
+	scan := &winnowpb.Node{Op: &winnowpb.Node_HandlerScan{HandlerScan: &winnowpb.HandlerScan{Handler: "xlsx"}}}
+	needed := Needed(&winnowpb.Plan{Stages: []*winnowpb.Stage{{Root: scan}, {}}})
+	released, current := member.Release{Protocol: 12, Features: 13}, member.Release{Protocol: 12, Features: 13, Current: true}
+	if released.Has(needed) || !current.Has(needed) {
+		t.Errorf("a scan of a workbook needs protocol %d", needed)
 	}
 }
 
