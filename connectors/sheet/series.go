@@ -89,7 +89,7 @@ func (s *Series) follow(r formulaRange, column int) (slides bool) {
 			keep(b, r.Top > b.Bottom) // a total that was filled down without $ overlaps its copy
 			keep(r, false)
 			return true
-		case addsRow:
+		case addsRow && r.shape == b.shape:
 			keep(r, false)
 		}
 	}

@@ -82,6 +82,7 @@ func TestPeriodsAndInsertedRows(t *testing.T) {
 		{4, 11, "SUM(D!B2:B4);SUM(D!B5:B7);SUM(D!B8:B10)", ""},
 		{5, 12, "SUM(D!B2:B4);SUM(D!B5:B7);SUM(D!B8:B10)", ""},
 		{5, 20, "SUM(D!B$2:B4);SUM(D!B$2:B7);SUM(D!B$2:B10)", ""},
+		{4, 5, "SUM(D!B2:B3)|SUM(D!B2:B4*3)", "SUM(D!B2:B3)|SUM(D!B2:B5*3)"},
 		{49, 0, "SUM(D!B2:B49);SUM(D!B2:B100)", "SUM(D!B2:B50);SUM(D!B2:B101)"},
 		{6, 8, "SUM(D!B2:B4);SUM(D!B5:B7)", "SUM(D!B2:B4);SUM(D!B5:B8)"},
 		{4, 6, "SUM(D!B7:B8);SUM(D!B9:B10)", "SUM(D!B8:B9);SUM(D!B10:B11)"},
