@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/planner/effort"
 	"github.com/winnowdb/winnow/planner/fragment"
@@ -33,7 +32,7 @@ type Config struct {
 	SplitBytes     int64
 	BroadcastBytes int64
 	RulesOff       []string
-	Row            func(ctx context.Context, n logical.Node) ([]expr.Expr, bool, error) // optimize.Env.Row
+	Rows           optimize.RowsFunc
 	Files          optimize.Files
 	Warn           warning.Func        // optimize.Env.Warn
 	WarnValues     warning.Func        // optimize.Env.WarnValues
@@ -47,7 +46,7 @@ type Planned struct {
 	Plan    *winnowpb.Plan
 	// WriterBytes is the least size of the input files of a scan task that writes files.
 	WriterBytes int64
-	// Before holds the plans that Config.Row ran while this plan was built, and Read holds their counters. The caller of Plan sets both.
+	// Before holds the plans that Config.Rows ran while this plan was built, and Read holds their counters. The caller of Plan sets both.
 	Before []logical.Node
 	Read   *winnowpb.Stats
 }
@@ -77,7 +76,7 @@ func Plan(ctx context.Context, n logical.Node, session *funcs.Session, cfg Confi
 	sizes.record(&cfg)
 	env := &optimize.Env{
 		Source: cfg.Source, Session: session, Size: cfg.Size, Sizes: cfg.Sizes, Slots: cfg.Slots, BroadcastBytes: cfg.BroadcastBytes, Workers: cfg.Workers,
-		Statistics: cfg.Statistics, Row: cfg.Row, Files: cfg.Files, Warn: cfg.Warn, WarnValues: cfg.WarnValues,
+		Statistics: cfg.Statistics, Rows: cfg.Rows, Files: cfg.Files, Warn: cfg.Warn, WarnValues: cfg.WarnValues,
 		NewID: func() uint32 { last++; return last }, Meter: effort.New(ctx, cfg.Memory), IsSheet: cfg.IsSheet,
 	}
 	n, err := optimize.Run(ctx, env, n, cfg.RulesOff, cfg.EachRule)

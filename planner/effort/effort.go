@@ -53,3 +53,13 @@ func (m *Meter) Add(terms int) error {
 
 // Err returns an error if planning must stop.
 func (m *Meter) Err() error { return m.Add(0) }
+
+// Spare returns the number of terms that optional work may add. It is a small share of the limits, so that such work
+// does not make a statement fail.
+func (m *Meter) Spare() int {
+	const share = 16
+	if m == nil {
+		return MaxTerms / share
+	}
+	return max(0, int(budget.Lower(MaxTerms, m.memory.Limit()/TermBytes))/share-m.terms)
+}

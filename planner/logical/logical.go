@@ -123,6 +123,9 @@ type Scan struct {
 	Columns []ScanColumn
 	// Filters are conjuncts over the columns. Conditions that read only partition columns are not here: pruning has applied them.
 	Filters []expr.Expr
+	// Stated holds the conditions that the scan had before the rules "unshare" and "keys" added others, or is nil. Only
+	// they prune by the dates in paths, which can miss late rows, and only they warn of rows without a time.
+	Stated *Conditions
 	// Source is set for a system table, until the plan is optimized.
 	Source Source
 	// Job is set if the rows come from a job on the files of another table. Table has a handler, so rules see no files.
@@ -152,6 +155,12 @@ type Scan struct {
 	// groups.
 	ColocateBy []uint32
 	At         diag.Span
+}
+
+// Conditions are conjuncts over the columns of a scan.
+type Conditions struct {
+	Own   []expr.Expr // its filters
+	Outer []expr.Expr // those above it, which may not be moved into it
 }
 
 // TimeInputs returns the IDs of the columns from which n computes the event time.

@@ -5,8 +5,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"github.com/winnowdb/winnow/exec/expr"
-	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -14,7 +15,7 @@ import (
 
 // computeBounds evaluates single-row join inputs during planning, if their values can prune partitions, as in day > (select max(day) from done). Each
 // such input, which has at most one row, is replaced by its values, so later rules see constants. An input whose evaluation fails stays in the plan, so
-// that the error occurs at the same point as without this rule. If Env.Row is nil, only constant inputs are replaced, and scans that depend on other
+// that the error occurs at the same point as without this rule. If Env.Rows is nil, only constant inputs are replaced, and scans that depend on other
 // inputs are marked as Narrowed.
 func computeBounds(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	if !slices.ContainsFunc(Partitions(n), mayBePruned) {
@@ -95,33 +96,28 @@ func (b *bounder) step(ctx context.Context, n logical.Node, inputs []logical.Nod
 				delete(b.tried, in.Fields()[0].ID)
 				shared := findShared(n)
 				shared.inputs[s.ID] = values
-				return markNarrowed(shared.put(n), narrowed)
+				return markNarrowed(shared.put(n), narrowed), nil
 			}
 		} else if values, err := b.compute(ctx, n, in); err != nil {
 			return nil, err
+		} else if values != nil && len(values.Rows) > 1 {
+			return markNarrowed(replace(n, in, values), narrowed), nil
 		} else if values != nil {
 			p := &propagator{rows: map[logical.Node]*logical.Values{in: values}, settle: func(e expr.Expr) expr.Expr { return expr.Fold(e, b.env.Session) }}
 			if n, err = fold(ctx, b.env, p.plan(n)); err != nil {
 				return nil, err
 			}
-			return markNarrowed(n, narrowed)
+			return markNarrowed(n, narrowed), nil
 		}
-		if b.env.Row == nil {
+		if b.env.Rows == nil {
 			maps.Copy(narrowed, reached[in])
 		}
 	}
-	return markNarrowed(n, narrowed)
+	return markNarrowed(n, narrowed), nil
 }
 
-func markNarrowed(n logical.Node, scans set) (logical.Node, error) {
-	return rewrite(n, func(n logical.Node) (logical.Node, error) {
-		if s, ok := n.(*logical.Scan); ok && scans[s.ID] {
-			c := *s
-			c.Narrowed = true
-			return &c, nil
-		}
-		return n, nil
-	})
+func markNarrowed(n logical.Node, scans set) logical.Node {
+	return mapScans(n, func(s *logical.Scan) { s.Narrowed = s.Narrowed || scans[s.ID] })
 }
 
 // reached returns, for each of inputs, the IDs of the scans whose partitions its values could prune. It substitutes markers for the values, and checks
@@ -162,12 +158,9 @@ func (b *bounder) reached(ctx context.Context, n logical.Node, inputs []logical.
 		}
 		p.rows[in] = &logical.Values{Out: in.Fields(), Rows: [][]expr.Expr{row}}
 	}
-	n = p.plan(n)
-	for _, rule := range []func(context.Context, *Env, logical.Node) (logical.Node, error){makeInner, pushDown, inferPredicates, pushDown} {
-		var err error
-		if n, err = rule(ctx, b.env, n); err != nil {
-			return nil, err
-		}
+	n, err := applyAll(ctx, b.env, p.plan(n), makeInner, pushDown, inferPredicates, pushDown)
+	if err != nil {
+		return nil, err
 	}
 	out := map[logical.Node]set{}
 	for _, s := range Partitions(n) {
@@ -207,7 +200,7 @@ func (b *bounder) partitionTests(s *logical.Scan, conds []expr.Expr) (tests []ex
 		switch {
 		case isCall && (call.Name == "and" || call.Name == "or" || call.Name == "not"):
 			tests = append(tests, b.partitionTests(s, call.Args)...)
-		case isCall && call.Name == "=" && b.guess: // the dynamic filter of the join serves any number of rows
+		case isCall && call.Name == "=" && b.guess: // deriveKeys serves any number of rows
 		case len(expr.Columns(e)) > 0 && covers(deciding, e):
 			tests = append(tests, e)
 		}
@@ -223,45 +216,22 @@ func (b *bounder) small(ctx context.Context, in logical.Node) bool {
 	return ok && bytes <= mostGuessed
 }
 
-// compute evaluates the given subtree of plan and returns its rows. It returns nil if the subtree must stay in the plan. Columns that the plan does not
-// use are not computed and become NULL.
+// compute evaluates the given subtree of plan and returns its rows. It returns nil if the subtree must stay in the plan.
 func (b *bounder) compute(ctx context.Context, plan, in logical.Node) (*logical.Values, error) {
 	if values := b.constant(in); values != nil {
 		return values, nil
 	}
-	if b.env.Row == nil || !mayRunApart(plan, in) {
-		return nil, nil
+	most := 1
+	if b.guess && b.env.Rows != nil && b.isOneFile(ctx, in) { // deriveKeys need not read it again
+		most = fewKeys
 	}
-	used := set{}
-	logical.Walk((&pruner{}).plan(plan), func(n logical.Node) bool {
-		for _, f := range n.Fields() {
-			used[f.ID] = true
-		}
-		return true
-	})
-	p := &logical.Project{Input: in, Out: used.keep(in.Fields())}
-	if len(p.Out) == 0 || slices.ContainsFunc(p.Out, func(f logical.Field) bool { return datatype.IsNested(f.T) }) { // it could be of any size
-		return nil, nil
-	}
-	p.Exprs = logical.Columns(p.Out)
-	var query logical.Node = p
-	if b.guess {
-		query = &logical.Limit{Input: p, Count: 2}
-	}
-	row, ok, err := b.env.Row(ctx, query)
-	if !ok || err != nil {
-		return nil, err
-	}
-	values := &logical.Values{Out: in.Fields()}
-	if row != nil {
-		values.Rows = [][]expr.Expr{nulls(values.Out)}
-		for i, f := range values.Out {
-			if used[f.ID] {
-				values.Rows[0][i], row = row[0], row[1:]
-			}
-		}
-	}
-	return values, nil
+	return evaluate(ctx, b.env, plan, in, most, func(arrow.DataType) bool { return false })
+}
+
+// isOneFile reports whether the conditions that have yet to be pushed down to in could not skip a part of its files.
+func (b *bounder) isOneFile(ctx context.Context, in logical.Node) bool {
+	s := plainTable(in)
+	return s != nil && b.env.peek(ctx, s).Files == 1
 }
 
 // constant returns the rows of n if they are known without running it, else nil.
@@ -333,60 +303,6 @@ func sharedRow(n logical.Node) (found *logical.Shared) {
 			}
 		}
 		return found == nil
-	})
-	return found
-}
-
-// mayRunApart reports whether the given subtree can run separately, before the rest of plan. If it has a shared subtree in common with the rest, that
-// shared subtree would run twice and must return the same rows each time. The subtree must not contain a TRANSFORM, because its command would run a
-// second time after a failure.
-func mayRunApart(plan, part logical.Node) bool {
-	outside := set{}
-	logical.Walk(plan, func(n logical.Node) bool {
-		if n == part {
-			return false
-		}
-		if s, ok := n.(*logical.Shared); ok {
-			outside[s.ID] = true
-		}
-		return true
-	})
-	may := true
-	logical.Walk(part, func(n logical.Node) bool {
-		switch n := n.(type) {
-		case *logical.Transform:
-			may = false
-		case *logical.Shared:
-			may = may && (!outside[n.ID] || repeatable(n))
-		}
-		return may
-	})
-	return may
-}
-
-// repeatable reports whether n is sure to return the same rows from the same files.
-func repeatable(n logical.Node) bool {
-	same := true
-	logical.Walk(n, func(n logical.Node) bool {
-		switch n := n.(type) {
-		case *logical.Scan:
-			same = same && n.Sample == nil && n.Table.Handler == ""
-		case *logical.Aggregate:
-			same = same && !slices.ContainsFunc(n.Calls, func(c logical.AggCall) bool { return !c.Traits().MergesInAnyOrder() })
-		case *logical.Limit, *logical.Window, *logical.SampleRows, *logical.Transform:
-			same = false
-		}
-		same = same && !volatileIn(n)
-		return same
-	})
-	return same
-}
-
-// volatileIn reports whether an expression of n itself is volatile.
-func volatileIn(n logical.Node) (found bool) {
-	logical.MapExprs(n, func(e expr.Expr) expr.Expr {
-		found = found || expr.IsVolatile(e)
-		return e
 	})
 	return found
 }

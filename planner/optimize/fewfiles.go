@@ -26,7 +26,7 @@ const (
 // have one. The rest of the plan stays as it is and computes the result from these files, so ties, offsets and
 // further sort keys need no care here.
 func chooseFiles(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
-	if env.Row == nil || env.Files == nil {
+	if env.Rows == nil || env.Files == nil {
 		return n, nil
 	}
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {

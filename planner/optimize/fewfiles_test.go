@@ -37,12 +37,14 @@ func (endless) Explores(*logical.Scan) bool { return true }
 
 func (endless) Deferred(*catalog.Table) bool { return false }
 
+func (endless) KeepsStatistics(*catalog.Table) bool { return false }
+
 func useEndless(env *optimize.Env) {
 	env.Source.(source).snap.Table("default", "logs").Found = true
 	env.Files = endless{}
-	env.Row = func(_ context.Context, n logical.Node) ([]expr.Expr, bool, error) {
+	env.Rows = func(_ context.Context, n logical.Node, _ optimize.Allowance) ([][]expr.Expr, bool, error) {
 		var b expr.Builder
 		origins := expr.Fold(b.Call("array", expr.String("year=2011/month=1")), env.Session)
-		return []expr.Expr{expr.BigInt(10), origins}, true, logical.Check(n)
+		return [][]expr.Expr{{expr.BigInt(10), origins}}, true, logical.Check(n)
 	}
 }

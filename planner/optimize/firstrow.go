@@ -18,16 +18,16 @@ import (
 )
 
 // readFirstRows reduces the scans below an aggregate if the aggregate depends only on which partition values occur, not on how often. Each scan then
-// reads one row from each group of partitions with equal values, to prove that the group is not empty. If the aggregate has only min and max, Env.Row
+// reads one row from each group of partitions with equal values, to prove that the group is not empty. If the aggregate has only min and max, Env.Rows
 // probes the partitions starting from the extreme value, and the results replace the aggregate.
 func readFirstRows(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		agg, ok := n.(*logical.Aggregate)
-		if !ok || slices.ContainsFunc(agg.Calls, func(c logical.AggCall) bool { return !c.Distinct && !isExtreme(c) }) || !onlyPartitionValues(agg.Input) || volatileIn(agg) {
+		if !ok || !ignoresDuplicates(agg) || !onlyPartitionValues(agg.Input) {
 			return n, nil
 		}
 		s, calls := extremesOf(agg)
-		if s != nil && env.Row != nil {
+		if s != nil && env.Rows != nil {
 			if values, err := findExtremes(ctx, env, s, calls); values != nil || err != nil {
 				return values, err
 			}
@@ -47,10 +47,22 @@ func readFirstRows(ctx context.Context, env *Env, n logical.Node) (logical.Node,
 			}
 			slices.SortStableFunc(parts, func(a, b logical.Partition) int { return cmp.Compare(a.Group, b.Group) })
 			out := firstRowsOf(scan, parts)
-			out.Narrowed = out.Narrowed || s != nil && env.Row == nil
+			out.Narrowed = out.Narrowed || s != nil && env.Rows == nil
 			return out, nil
 		})
 	})
+}
+
+// ignoresDuplicates reports whether the result of agg depends only on which rows occur, and not on how often.
+func ignoresDuplicates(agg *logical.Aggregate) bool {
+	counts := func(c logical.AggCall) bool { return !c.Distinct && !isExtreme(c) }
+	return !slices.ContainsFunc(agg.Calls, counts) && !volatileIn(agg)
+}
+
+// readsFiles reports whether s needs more of its files than to know that they have a row.
+func readsFiles(s *logical.Scan) bool {
+	isInFiles := func(c logical.ScanColumn) bool { return c.Source != logical.PartitionKey }
+	return len(s.Columns) == 0 || slices.ContainsFunc(s.Columns, isInFiles)
 }
 
 func isExtreme(c logical.AggCall) bool {
@@ -61,8 +73,7 @@ func isExtreme(c logical.AggCall) bool {
 func onlyPartitionValues(n logical.Node) bool {
 	switch n := n.(type) {
 	case *logical.Scan:
-		return n.Pruned != nil && n.Limit == 0 && n.Sample == nil && n.ColocateBy == nil && len(n.Filters) == 0 && len(n.Columns) > 0 &&
-			!slices.ContainsFunc(n.Columns, func(c logical.ScanColumn) bool { return c.Source != logical.PartitionKey })
+		return n.Pruned != nil && n.Limit == 0 && n.Sample == nil && n.ColocateBy == nil && len(n.Filters) == 0 && !readsFiles(n)
 	case *logical.Project, *logical.Filter, *logical.GroupingSets, *logical.Union:
 		return !volatileIn(n) && !slices.ContainsFunc(n.Inputs(), func(in logical.Node) bool { return !onlyPartitionValues(in) })
 	}
@@ -120,11 +131,12 @@ func findExtremes(ctx context.Context, env *Env, s *logical.Scan, calls []logica
 		// The first attempt covers one value, and each further attempt four times as many.
 		for tried, groups := 0, 1; len(parts) > 0 && expr.IsNull(result); tried, groups = tried+groups, 4*groups {
 			end, _ := slices.BinarySearchFunc(parts, tried+groups+1, func(p logical.Partition, group int) int { return cmp.Compare(p.Group, group) })
-			row, ok, err := env.Row(ctx, &logical.Aggregate{Input: firstRowsOf(&scan, parts[:end]), Calls: []logical.AggCall{call}})
+			attempt := &logical.Aggregate{Input: firstRowsOf(&scan, parts[:end]), Calls: []logical.AggCall{call}}
+			rows, ok, err := env.Rows(ctx, attempt, Allowance{Rows: 1})
 			if !ok || err != nil {
 				return nil, err
 			}
-			result, parts = row[0], parts[end:]
+			result, parts = rows[0][0], parts[end:]
 			pruned.Total = 0 // the summary counts the partitions of the table once for each call
 		}
 		values.Out, values.Rows[0] = append(values.Out, call.Out), append(values.Rows[0], result)

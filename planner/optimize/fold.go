@@ -2,14 +2,15 @@ package optimize
 
 import (
 	"context"
+	"slices"
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/effort"
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// fold evaluates constant expressions. It removes filters that are always true, and replaces the input of a filter that is never true with an empty
-// relation.
+// fold evaluates constant expressions. It removes filters that are always true, and replaces a node that can have no
+// rows with an empty relation.
 func fold(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		before := env.folder.Bytes
@@ -17,20 +18,52 @@ func fold(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
 		if err := env.Meter.Add((env.folder.Bytes - before) / effort.TermBytes); err != nil {
 			return nil, err
 		}
-		f, ok := n.(*logical.Filter)
-		if !ok {
-			return n, nil
+		if hasNoRows(n) {
+			return &logical.Values{Out: n.Fields()}, nil
 		}
-		var keep []expr.Expr
-		for _, c := range expr.Conjuncts(f.Conds...) {
-			switch {
-			case expr.IsTrue(c):
-			case expr.IsFalse(c) || expr.IsNull(c):
-				return &logical.Values{Out: f.Fields()}, nil
-			default:
-				keep = append(keep, c)
-			}
+		if f, ok := n.(*logical.Filter); ok {
+			return filtered(f.Input, slices.DeleteFunc(expr.Conjuncts(f.Conds...), expr.IsTrue)), nil
 		}
-		return filtered(f.Input, keep), nil
+		if s, ok := n.(*logical.Scan); ok { // a copy
+			s.Filters = slices.DeleteFunc(s.Filters, expr.IsTrue)
+		}
+		return n, nil
 	})
+}
+
+// hasNoRows reports whether n, whose inputs are folded, tests a condition that is never true or joins with nothing.
+func hasNoRows(n logical.Node) bool {
+	switch n := n.(type) {
+	case *logical.Filter:
+		return slices.ContainsFunc(n.Conds, isNeverTrue)
+	case *logical.Scan:
+		return slices.ContainsFunc(n.Filters, isNeverTrue)
+	case *logical.Join:
+		needsRight, needsLeft := mayFilter(n.Kind)
+		return (needsLeft && isEmpty(n.Left)) || (needsRight && isEmpty(n.Right))
+	}
+	return false
+}
+
+func isNeverTrue(cond expr.Expr) bool {
+	switch operatorOf(cond) {
+	case "and":
+		return slices.ContainsFunc(expr.Children(cond), isNeverTrue)
+	case "or":
+		return allOf(expr.Children(cond), isNeverTrue)
+	}
+	return expr.IsFalse(cond) || expr.IsNull(cond)
+}
+
+// isEmpty reports whether n computes its rows from those of an empty relation.
+func isEmpty(n logical.Node) bool {
+	switch n := n.(type) {
+	case *logical.Values:
+		return len(n.Rows) == 0
+	case *logical.Aggregate:
+		return len(n.Keys) > 0 && n.Always == nil && isEmpty(n.Input)
+	case *logical.Project, *logical.Filter, *logical.Sort, *logical.Window, *logical.Generate, *logical.Shared:
+		return isEmpty(n.Inputs()[0])
+	}
+	return false
 }

@@ -33,7 +33,7 @@ func eventColumns(s *logical.Scan) []*timecolumn.Column {
 // inferTime looks for a time column that the table does not declare, if the conditions restrict the event time or if
 // the rows are wanted in its order. key is the expression of that order, or nil.
 func (k *keyFilter) inferTime(ctx context.Context, key expr.Expr) error {
-	filtered := len(k.scan.Filters)+len(k.outer) > 0
+	filtered := len(k.stated().Own)+len(k.stated().Outer) > 0
 	if k.time != nil || k.env.Files == nil || (key == nil && !filtered) {
 		return nil
 	}
@@ -59,8 +59,9 @@ func (k *keyFilter) inferTime(ctx context.Context, key expr.Expr) error {
 // include some on purpose, for their late rows.
 func (k *keyFilter) choosesDays() bool {
 	days := timecolumn.DayColumns(k.scan.Table)
-	return slices.ContainsFunc(k.conds, func(cond expr.Expr) bool {
-		return slices.ContainsFunc(expr.Columns(cond), func(id uint32) bool { return slices.Contains(days, k.key(id)) })
+	isDay := func(id uint32) bool { return slices.Contains(days, k.key(id)) }
+	return slices.ContainsFunc(k.stated().Own, func(cond expr.Expr) bool {
+		return k.takes(cond) && slices.ContainsFunc(expr.Columns(cond), isDay)
 	})
 }
 

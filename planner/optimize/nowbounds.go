@@ -76,7 +76,7 @@ func outcomesAt(s *logical.Scan, at time.Time, session *funcs.Session) (outcomes
 		}
 		return e
 	}
-	for _, cond := range s.Filters {
+	for _, cond := range (&keyFilter{scan: s}).stated().Own {
 		expr.Walk(cond, func(e expr.Expr) bool {
 			if call, ok := e.(*expr.Call); !ok || !slices.Contains([]string{"<", "<=", ">", ">="}, call.Operator()) {
 				return true

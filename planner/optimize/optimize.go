@@ -33,9 +33,9 @@ type Env struct {
 	// Sizes returns the bytes of each pruned partition of a scan, in their order. ok is false if it would take too long to list them. If Sizes is nil,
 	// sizes are not known.
 	Sizes func(ctx context.Context, s *logical.Scan) (bytes []int64, ok bool)
-	// Row runs n, a part of the plan, and returns its only row as literals, or nil if it has no rows. ok is false if n has several rows or fails; n must
-	// then stay in the plan. A returned error fails the statement. Row is nil if no data may be read.
-	Row func(ctx context.Context, n logical.Node) (row []expr.Expr, ok bool, err error)
+	// Rows runs n, a part of the plan, and returns its rows as literals. ok is false if there are too many or n fails; n
+	// must then stay in the plan. A returned error fails the statement. Rows is nil if no data may be read.
+	Rows RowsFunc
 	// Slots is the number of tasks that can run at the same time, or 0 if unknown.
 	Slots int
 	// BroadcastBytes is the size of the largest right side of a join that is broadcast.
@@ -54,7 +54,11 @@ type Env struct {
 	Meter *effort.Meter
 
 	folder expr.Folder
+	pinned map[uint32]pinnedList // by scan
 }
+
+// RowsFunc is the type of Env.Rows.
+type RowsFunc func(ctx context.Context, n logical.Node, most Allowance) (rows [][]expr.Expr, ok bool, err error)
 
 // hidesData reports whether the user may see only a part of what the plan reads.
 func (env *Env) hidesData() bool { return env.Warn == nil }
@@ -74,6 +78,17 @@ type Files interface {
 	InferTime(ctx context.Context, s *logical.Scan, byStatistics bool) (*timecolumn.Column, error)
 	// Deferred reports whether whoever runs the plan finds the partitions of t, so that the plan needs none.
 	Deferred(t *catalog.Table) bool
+	// Peek counts the first files of s. If its table has no partitions, s need not be pruned.
+	Peek(ctx context.Context, s *logical.Scan) Peek
+	// KeepsStatistics reports whether the files of t can have statistics by which the statement skips them.
+	KeepsStatistics(t *catalog.Table) bool
+}
+
+// Peek describes the first files of a scan.
+type Peek struct {
+	Files    int
+	Bytes    int64
+	Complete bool // there are no others
 }
 
 // Rule rewrites a plan. It is idempotent.
@@ -106,6 +121,8 @@ func conditionRules() []Rule {
 
 func laterRules() []Rule {
 	return []Rule{
+		{Name: "unshare", Doc: "read the partition values of a WITH query apart from its other uses", Apply: unshare},
+		{Name: "keys", Doc: "evaluate a small input of a join first, and skip what cannot match it", Apply: deriveKeys},
 		{Name: "distinct", Doc: "compute count(distinct x) by grouping twice", Apply: splitDistinct},
 		{Name: "fewfiles", Doc: "read only the files that decide a LIMIT, or the newest or oldest rows", Apply: chooseFiles},
 		{Name: "prunepartitions", Doc: "read only the partitions that can match (partition pruning)", Apply: prunePartitions, Off: keepPartitions},
@@ -159,9 +176,35 @@ func Run(ctx context.Context, env *Env, n logical.Node, off []string, each func(
 	return openSources(ctx, env, n)
 }
 
+// applyAll applies some rules in order, as part of another.
+func applyAll(
+	ctx context.Context, env *Env, n logical.Node, rules ...func(context.Context, *Env, logical.Node) (logical.Node, error),
+) (_ logical.Node, err error) {
+	for _, rule := range rules {
+		if n, err = rule(ctx, env, n); err != nil {
+			return nil, err
+		}
+	}
+	return n, nil
+}
+
 // rewrite applies f to every node, inputs first. A shared subtree is rewritten once, so that all its uses stay the same.
 func rewrite(n logical.Node, f func(logical.Node) (logical.Node, error)) (logical.Node, error) {
 	return (&rewriter{f: f, shared: map[uint32]logical.Node{}}).node(n)
+}
+
+// mapScans returns n with a changed copy of each scan.
+func mapScans(n logical.Node, change func(*logical.Scan)) logical.Node {
+	n, _ = rewrite(n, func(n logical.Node) (logical.Node, error) { // it returns no error
+		s, ok := n.(*logical.Scan)
+		if !ok {
+			return n, nil
+		}
+		s = new(*s)
+		change(s)
+		return s, nil
+	})
+	return n
 }
 
 // rewriteUses is like rewrite, but applies f to every Shared node, and not only to the first of each subtree.

@@ -43,10 +43,11 @@ func (c *chooser) probe(ctx context.Context, s *logical.Scan, w want, origin log
 		call("count", datatype.BigInt, key)
 		call(last, key.Type(), key)
 	}
-	row, ok, err := c.env.Row(ctx, agg)
+	result, ok, err := c.env.Rows(ctx, agg, Allowance{Rows: 1})
 	if !ok || err != nil {
 		return nil, err
 	}
+	row := result[0]
 	value := func(i int) arrow.Array { return row[i].(*expr.Literal).Value }
 	p := &probed{rows: value(0).(*array.Int64).Value(0), origins: map[string]bool{}}
 	origins := value(1).(*array.List).ListValues()

@@ -177,7 +177,7 @@ func (k *keyFilter) list(ctx context.Context, s *logical.Scan) error {
 		out.Partitions, out.Total = []logical.Partition{{Location: t.Location}}, 1
 		return nil
 	}
-	rec, total, err := k.env.Source.Partitions(ctx, t, k.keep)
+	rec, total, err := k.candidates(ctx, t)
 	if err != nil {
 		return err
 	}
@@ -206,6 +206,28 @@ func (k *keyFilter) list(ctx context.Context, s *logical.Scan) error {
 	}
 	out.Partitions, err = k.byLocation(ctx, out.Partitions)
 	return err
+}
+
+// pinnedList holds the partitions of a scan from whose values a condition was derived. A partition that appears later
+// must not be read, since the condition does not allow for it.
+type pinnedList struct {
+	parts []catalog.PartitionSpec
+	total int
+}
+
+func (env *Env) pin(s *logical.Scan, parts []catalog.PartitionSpec, total int) {
+	if env.pinned == nil {
+		env.pinned = map[uint32]pinnedList{}
+	}
+	env.pinned[s.ID] = pinnedList{parts, total}
+}
+
+// candidates is catalog.Source.Partitions for the scan, whose table is t.
+func (k *keyFilter) candidates(ctx context.Context, t *catalog.Table) (_ arrow.Record, total int, _ error) {
+	if list, ok := k.env.pinned[k.scan.ID]; ok {
+		return catalog.PartitionRecord(t, list.parts), list.total, nil
+	}
+	return k.env.Source.Partitions(ctx, t, k.keep)
 }
 
 // holdsForKept reports whether cond is true, and does not fail, for all partitions in keys that are kept.

@@ -16,17 +16,35 @@ import (
 // also reports whether they restrict that column or a partition column.
 func (k *keyFilter) rowsOn(time *timecolumn.Column) (r *rowFilter, restricts bool) {
 	r = &rowFilter{keys: k, time: time}
-	for _, f := range k.scan.Filters {
+	conds := logical.Conditions{Own: k.scan.Filters, Outer: k.outer}
+	if time != nil {
+		conds = k.stated()
+	}
+	for _, f := range conds.Own {
 		if !k.takes(f) && r.add(f) {
 			restricts = true
 		}
 	}
-	for _, f := range k.outer {
+	for _, f := range conds.Outer {
 		if r.addOuter(f) {
 			restricts = true
 		}
 	}
 	return r, restricts
+}
+
+// stated returns the conditions that may prune by the dates in paths; see logical.Scan.Stated.
+func (k *keyFilter) stated() logical.Conditions {
+	if k.scan.Stated != nil {
+		return *k.scan.Stated
+	}
+	return logical.Conditions{Own: k.scan.Filters, Outer: k.outer}
+}
+
+// withStated sets logical.Scan.Stated, before a rule derives further conditions.
+func withStated(n logical.Node) logical.Node {
+	outer := outerConditions(n)
+	return mapScans(n, func(s *logical.Scan) { s.Stated = new((&keyFilter{scan: s, outer: outer[s.ID]}).stated()) })
 }
 
 // useTime lets conditions prune by time, which may be nil. It reports whether they restrict the time.

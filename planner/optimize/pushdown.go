@@ -16,6 +16,16 @@ import (
 // pushDown moves each conjunct of a filter as close to the scans as possible. Conjuncts that reach a scan become its filters, and those
 // over both sides of an inner join become part of its ON. A shared subtree gets the disjunction of the conditions of all uses.
 func pushDown(_ context.Context, env *Env, n logical.Node) (logical.Node, error) {
+	return pushDownWith(env, n, func(wanted ...expr.Expr) []expr.Expr {
+		if len(wanted) == 0 || expr.Contains(wanted, expr.Bool(true)) {
+			return nil
+		}
+		return expr.Factor(expr.Any(wanted))
+	})
+}
+
+// pushDownWith is pushDown with a function that combines the conditions of the uses of a shared subtree.
+func pushDownWith(env *Env, n logical.Node, combine func(wanted ...expr.Expr) []expr.Expr) (logical.Node, error) {
 	p := &pusher{wanted: map[uint32][]expr.Expr{}, session: env.Session, meter: env.Meter,
 		known: knowledge{}, plain: map[expr.Expr][]uint32{}}
 	shared := findShared(n)
@@ -23,9 +33,9 @@ func pushDown(_ context.Context, env *Env, n logical.Node) (logical.Node, error)
 	p.inShared = true
 	for _, id := range shared.order {
 		in := shared.inputs[id]
-		var conds []expr.Expr
-		if wanted := p.wanted[id]; len(wanted) > 0 && !expr.Contains(wanted, expr.Bool(true)) {
-			conds = p.unknownTo(in, logical.MapList(expr.Factor(expr.Any(wanted)), expr.Tentative))
+		conds := logical.MapList(combine(p.wanted[id]...), expr.Tentative)
+		if len(conds) > 0 {
+			conds = p.unknownTo(in, conds)
 		}
 		shared.inputs[id] = p.push(in, conds)
 	}

@@ -49,3 +49,22 @@ func (t *sharedTrees) put(n logical.Node) logical.Node {
 	}
 	return walk(n)
 }
+
+// replace returns plan with another node in the place of old.
+func replace(plan, old, other logical.Node) logical.Node {
+	var walk func(logical.Node) logical.Node
+	walk = func(n logical.Node) logical.Node {
+		if n == old {
+			return other
+		}
+		if _, ok := n.(*logical.Shared); ok {
+			return n
+		}
+		return overInputs(n, walk)
+	}
+	shared := findShared(plan)
+	for id, in := range shared.inputs {
+		shared.inputs[id] = walk(in)
+	}
+	return shared.put(walk(plan))
+}

@@ -6,7 +6,6 @@ import (
 	"errors"
 
 	"github.com/apache/arrow/go/v15/arrow"
-	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/node/dispatch"
@@ -15,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -27,9 +27,11 @@ type firstParts struct {
 	failed error           // of the first part that has failed
 }
 
-// row implements optimize.Env.Row. If the subquery is not replaced by its value, it runs again as part of the main plan, so the metrics and warnings of
+// rows implements optimize.Env.Rows. If the subquery is not replaced by its value, it runs again as part of the main plan, so the metrics and warnings of
 // this run are dropped.
-func (f *firstParts) row(ctx context.Context, n logical.Node) (row []expr.Expr, ok bool, err error) {
+func (f *firstParts) rows(
+	ctx context.Context, n logical.Node, most optimize.Allowance,
+) (rows [][]expr.Expr, ok bool, err error) {
 	if err := f.s.narrowUnpruned(ctx); err != nil {
 		return nil, false, err
 	}
@@ -42,7 +44,7 @@ func (f *firstParts) row(ctx context.Context, n logical.Node) (row []expr.Expr, 
 		r, err = part.runCached(ctx, p)
 	}
 	if err == nil {
-		row, ok, err = part.onlyRow(ctx, r)
+		rows, ok, err = part.literals(ctx, r, most)
 	}
 	if err != nil {
 		if kind := diag.KindOf(err); ctx.Err() != nil || errors.Is(err, catalog.ErrStale) || isMisfit(err) ||
@@ -58,26 +60,36 @@ func (f *firstParts) row(ctx context.Context, n logical.Node) (row []expr.Expr, 
 		op.MergeStats(f.read, stats)
 		f.plans = append(append(f.plans, p.Before...), p.Logical)
 	}
-	return row, ok, nil
+	return rows, ok, nil
 }
 
-// onlyRow reads and closes r, and returns its single row. The row is nil if r is empty. ok is false if r has more than one row.
-func (s *Statement) onlyRow(ctx context.Context, r *Output) (row []expr.Expr, ok bool, err error) {
+var errTooManyRows = errors.New("too many rows")
+
+// literals reads and closes r, and returns its rows. ok is false if there are too many; the rest is then not computed.
+func (s *Statement) literals(
+	ctx context.Context, r *Output, most optimize.Allowance,
+) (rows [][]expr.Expr, ok bool, err error) {
 	defer r.Close()
-	rows := int64(0)
 	err = s.drain(ctx, r, func(rec arrow.Record) error {
-		if rows += rec.NumRows(); rows == 1 {
-			for _, c := range rec.Columns() {
-				// The copy does not belong to the memory of the plan.
-				row = append(row, &expr.Literal{Value: vec.Interleave(memory.DefaultAllocator, c.DataType(), []arrow.Array{c}, []vec.Ref{{}})})
+		if len(rows)+int(rec.NumRows()) > most.Rows {
+			return errTooManyRows
+		}
+		for i := range int(rec.NumRows()) {
+			if most.Bytes -= vec.RowSize(rec, int32(i)); most.Bytes < 0 && most.Rows > 1 {
+				return errTooManyRows
 			}
+			row := make([]expr.Expr, rec.NumCols())
+			for k, column := range rec.Columns() {
+				row[k] = optimize.LiteralAt(column, i)
+			}
+			rows = append(rows, row)
 		}
 		return nil
 	})
-	if err != nil {
-		return nil, false, err
+	if errors.Is(err, errTooManyRows) {
+		return nil, false, nil
 	}
-	return row, rows <= 1, nil
+	return rows, err == nil, err
 }
 
 // withParts returns progress plus the metrics of the subqueries that were run while p was being planned.

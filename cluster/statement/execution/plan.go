@@ -33,7 +33,10 @@ func (s *Statement) Plan(ctx context.Context, n logical.Node, afterRule func(rul
 }
 
 // planWith is like Plan. If parts is not nil, it also runs the subqueries of n whose values determine which data is read.
-func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(optimize.Step), parts *firstParts) (*planner.Planned, error) {
+// It leaves out the rules in off.
+func (s *Statement) planWith(
+	ctx context.Context, n logical.Node, each func(optimize.Step), parts *firstParts, off ...string,
+) (*planner.Planned, error) {
 	if s.remoteOnly != nil && s.remote == nil {
 		return nil, s.remoteOnly
 	}
@@ -59,7 +62,7 @@ func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(opti
 		Source: s.partitionSource(), Files: lazyFiles{s: s},
 		Size: s.files.Size, Sizes: s.files.PartitionSizes, Slots: slots,
 		Workers: len(workers), BroadcastBytes: s.executor.BroadcastBytes, Statistics: s.files.Statistics,
-		RulesOff: settings.RulesOff.Get(s.Session.Settings), EachRule: each, Memory: s.planMemory,
+		RulesOff: append(off, settings.RulesOff.Get(s.Session.Settings)...), EachRule: each, Memory: s.planMemory,
 		Local: s.executor.Remote.AllHere(workers), SplitBytes: s.Splits().TargetBytes, IsSheet: s.files.IsSheet,
 	}
 	cfg.WarnValues = s.Warn
@@ -67,7 +70,7 @@ func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(opti
 		cfg.Warn = s.Warn
 	}
 	if parts != nil {
-		cfg.Row = parts.row
+		cfg.Rows = parts.rows
 	}
 	p, err := planner.Plan(ctx, n, s.Session, cfg)
 	if err != nil && diag.KindOf(err) == diag.BadValue {
@@ -75,7 +78,7 @@ func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(opti
 		if parts != nil {
 			parts.plans, parts.read, parts.failed = nil, &winnowpb.Stats{}, err
 		}
-		cfg.RulesOff = append(cfg.RulesOff, "bounds")
+		cfg.RulesOff = append(cfg.RulesOff, "bounds", "keys")
 		s.files.Reset()
 		p, err = planner.Plan(ctx, n, s.Session, cfg)
 	}

@@ -1,0 +1,223 @@
+package optimize
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/prune/bounds"
+	"github.com/winnowdb/winnow/planner/effort"
+	"github.com/winnowdb/winnow/planner/logical"
+)
+
+// This file is the part of deriveKeys that finds what the conditions of joins could skip if one side were known.
+
+// link holds conditions of a join by which one of its sides, the target, may be filtered.
+type link struct {
+	join  *logical.Join
+	side  int // of the target
+	conds []expr.Expr
+	*reach
+}
+
+func (l *link) target() logical.Node { return l.join.Inputs()[l.side] }
+func (l *link) other() logical.Node  { return l.join.Inputs()[1-l.side] }
+
+// filteredBy returns the join with a filter on the target.
+func (l *link) filteredBy(conds []expr.Expr) *logical.Join {
+	inputs := slices.Clone(l.join.Inputs())
+	inputs[l.side] = filtered(inputs[l.side], conds)
+	return l.join.With(inputs...).(*logical.Join)
+}
+
+type linkKey struct {
+	conds uint64
+	side  int
+}
+
+func (l *link) key() linkKey { return linkKey{expr.Hash(l.conds...), l.side} }
+
+// reach says what a condition achieves once it is pushed down.
+type reach struct {
+	skips    skipping
+	scans    set  // in which it achieves that
+	unpruned bool // it prunes a scan that has no condition on its partitions yet
+}
+
+type skipping int
+
+const (
+	skipsRows skipping = iota
+	skipsFiles
+	skipsPartitions
+)
+
+// linksOf returns a link for each condition of n, if that is a join, and each side that can lose its unmatched rows.
+func linksOf(n logical.Node) (links []*link) {
+	j, ok := n.(*logical.Join)
+	if !ok {
+		return nil
+	}
+	left, right := mayFilter(j.Kind)
+	for _, cond := range j.On {
+		readsOneSide := logical.Output(j.Left).Covers(cond) || logical.Output(j.Right).Covers(cond)
+		if readsOneSide || expr.IsVolatile(cond) || operatorOf(cond) == "<>" {
+			continue
+		}
+		for side, isTarget := range []bool{left, right || j.Exists} {
+			if isTarget {
+				links = append(links, &link{join: j, side: side, conds: []expr.Expr{cond}})
+			}
+		}
+	}
+	return links
+}
+
+// links returns the links of the plan that reach a scan, those of inner joins first. Conditions with the same reach
+// form one link, so that the two ends of a period stay together.
+func (d *deriver) links() (all []*link) {
+	logical.Walk(d.plan, func(n logical.Node) bool {
+		for _, l := range linksOf(n) {
+			if l.reach = d.reaches[l.key()]; l.reach == nil {
+				continue
+			}
+			i := slices.IndexFunc(all, func(o *link) bool {
+				return o.join == l.join && o.side == l.side && o.skips == l.skips && maps.Equal(o.scans, l.scans)
+			})
+			if i < 0 {
+				all = append(all, l)
+			} else {
+				all[i].conds = append(all[i].conds, l.conds...)
+			}
+		}
+		return true
+	})
+	slices.Reverse(all)
+	return all
+}
+
+// mostLinks is the number of links above which a plan is left alone, since each may reach every scan.
+const mostLinks = 256
+
+// findReaches sets d.reaches, unless no file of the plan can be skipped. It pushes down a marked copy of each condition,
+// with NULL for the values of the other side, and looks where the marks arrive.
+func (d *deriver) findReaches(ctx context.Context) error {
+	count := 0
+	logical.Walk(d.plan, func(n logical.Node) bool {
+		count += len(linksOf(n))
+		return count <= mostLinks
+	})
+	if count == 0 || count > mostLinks {
+		return nil
+	}
+	isPruned, maySkip := set{}, false
+	for _, s := range Partitions(d.plan) {
+		isPruned[s.ID] = hasPartitionFilter(s)
+		maySkip = maySkip || s.Table.IsPartitioned() || s.Table.Version != nil || d.skipsByStatistics(ctx, s)
+	}
+	if !maySkip {
+		return nil
+	}
+	marked, marks, err := markLinks(d.plan)
+	if err != nil {
+		return err
+	}
+	trial := &Env{Session: d.env.Session, Meter: effort.New(ctx, nil)}
+	if marked, err = applyAll(ctx, trial, marked, pushAllDown, inferPredicates, pushAllDown); err != nil {
+		return unlessRefusal(err)
+	}
+	d.reaches = map[linkKey]*reach{}
+	for _, s := range Partitions(marked) {
+		for _, filter := range s.Filters {
+			parts := expr.Children(filter)
+			if len(parts) != 2 || marks[parts[1]] == nil {
+				continue
+			}
+			key, skips := marks[parts[1]].key(), d.skippingBy(ctx, s, parts[0])
+			if r := d.reaches[key]; r == nil || r.skips < skips {
+				d.reaches[key] = &reach{skips: skips, scans: set{}}
+			}
+			if r := d.reaches[key]; r.skips == skips {
+				r.scans[s.ID] = true
+				r.unpruned = r.unpruned || (skips == skipsPartitions && !isPruned[s.ID])
+			}
+		}
+	}
+	return nil
+}
+
+// markLinks filters the target of each link in plan by "condition = mark". The marks differ, so that no rule takes one
+// such filter for a copy of another.
+func markLinks(plan logical.Node) (logical.Node, map[expr.Expr]*link, error) {
+	marks := map[expr.Expr]*link{}
+	plan, err := rewrite(plan, func(n logical.Node) (logical.Node, error) {
+		var b expr.Builder
+		for _, l := range linksOf(n) {
+			cond := mapParts(l.conds[0], logical.Output(l.other()), func(e expr.Expr) expr.Expr { return expr.Null(e.Type()) })
+			mark := b.Call("isnull", expr.BigInt(int64(len(marks))))
+			if cond = b.Call("=", cond, mark); b.Err != nil {
+				return nil, b.Err
+			}
+			marks[mark] = l
+			l.join = n.(*logical.Join)
+			n = l.filteredBy([]expr.Expr{expr.Tentative(cond)})
+		}
+		return n, nil
+	})
+	return plan, marks, err
+}
+
+// pushAllDown is pushDown as if the conditions of one use of a shared subtree held for all. The other uses may be
+// evaluated, or get filters of their own.
+func pushAllDown(_ context.Context, env *Env, n logical.Node) (logical.Node, error) {
+	return pushDownWith(env, n, expr.Conjuncts)
+}
+
+// skippingBy returns what cond, a filter of s, can skip.
+func (d *deriver) skippingBy(ctx context.Context, s *logical.Scan, cond expr.Expr) skipping {
+	if s.Pruned != nil || s.Table.Handler != "" {
+		return skipsRows
+	}
+	listed := set{} // the columns whose values are known without opening a file
+	for _, c := range s.Columns {
+		listed[c.Field.ID] = c.Source == logical.PartitionKey || c.Source == logical.FileName || isPartitionSource(s, c)
+	}
+	columns := expr.Columns(cond)
+	inFiles := slices.DeleteFunc(slices.Clone(columns), func(id uint32) bool { return listed[id] })
+	switch {
+	case len(inFiles) == 0:
+		return skipsPartitions
+	case len(inFiles) < len(columns), suitsStatistics(cond) && d.skipsByStatistics(ctx, s):
+		return skipsFiles
+	}
+	return skipsRows
+}
+
+// suitsStatistics reports whether the statistics of a column, or of a field of a struct, can decide cond.
+func suitsStatistics(cond expr.Expr) (suits bool) {
+	cond = expr.Rewrite(cond, func(e expr.Expr) expr.Expr {
+		if call, ok := e.(*expr.Call); ok {
+			if _, isField := fieldName(call); isField {
+				return &expr.Column{T: call.T}
+			}
+		}
+		return e
+	})
+	bounds.Needs(cond, func(*expr.Column, bounds.Need) { suits = true })
+	return suits
+}
+
+// severalFiles is the number of files from which skipping some is worth a filter on each row of the others.
+const severalFiles = 8
+
+func (d *deriver) skipsByStatistics(ctx context.Context, s *logical.Scan) bool {
+	if d.env.Files == nil || s.Table.Handler != "" || !d.env.Files.KeepsStatistics(s.Table) {
+		return false
+	}
+	return s.Table.IsPartitioned() || s.Table.Version != nil || d.peek(ctx, s).Files >= severalFiles
+}
+
+func hasPartitionFilter(s *logical.Scan) bool {
+	return slices.ContainsFunc(s.Filters, (&keyFilter{scan: s}).takes)
+}

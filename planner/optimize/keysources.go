@@ -1,0 +1,292 @@
+package optimize
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/planner/logical"
+)
+
+// This file is the part of deriveKeys that traces the other side of a link to a node whose rows planning can get.
+
+// lead is a way to the values that the other side of a link can have.
+type lead struct {
+	*link
+	source logical.Node // has those values, and perhaps more
+	over   []expr.Expr  // conditions of the link, over the columns of its target and of source
+	way    way
+	bytes  int64 // of the small tables in source
+}
+
+// way says how the rows of a source are found. The ways are tried in this order.
+type way int
+
+const (
+	readSmall  way = iota // it reads only small tables
+	readLarge             // it reduces large ones to few rows, so that the work is not lost
+	listPruned            // it is a scan with a condition on its partitions, whose values may suffice
+	listWhole             // likewise, without a condition
+)
+
+type leadKey struct {
+	link   linkKey
+	source nodeKey
+	lists  bool
+}
+
+func (l *lead) key() leadKey { return leadKey{l.link.key(), keyOf(l.source), l.way >= listPruned} }
+
+// leads returns the open leads for conds, which read n and the target of l. It stops at the first small node that
+// removes rows, since those below it imply less.
+func (d *deriver) leads(ctx context.Context, l *link, n logical.Node, conds []expr.Expr) (open []*lead) {
+	below, traced := make([][]expr.Expr, len(n.Inputs())), 0
+	for _, cond := range conds {
+		if input, moved := traceDown(n, cond); moved != nil {
+			below[input] = append(below[input], moved)
+			traced++
+		}
+	}
+	if traced < len(conds) || removesRows(n) {
+		if found := d.leadAt(ctx, l, n, conds); found != nil {
+			if !d.followed[found.key()] {
+				open = append(open, found)
+			}
+			if found.way == readSmall {
+				return open
+			}
+		}
+	}
+	for i, input := range n.Inputs() {
+		if below[i] != nil {
+			open = append(open, d.leads(ctx, l, input, below[i])...)
+		}
+	}
+	return open
+}
+
+// leadAt returns the lead whose source is n, or nil.
+func (d *deriver) leadAt(ctx context.Context, l *link, n logical.Node, conds []expr.Expr) *lead {
+	found := &lead{link: l, source: n, over: conds}
+	e := d.extentOf(ctx, n)
+	s, isScan := n.(*logical.Scan)
+	groups, isAggregate := n.(*logical.Aggregate)
+	hasAllDays := isAggregate && len(groups.Keys) > 0 && len(groups.Calls) > 0 // a summary; its partitions say as much
+	switch {
+	case e != nil && e.large == nil && (l.skips == skipsPartitions || e.bytes <= mostGuessed):
+		found.bytes = e.bytes
+	case l.skips != skipsPartitions || d.served[l.key()]:
+		return nil
+	case e != nil && !hasAllDays:
+		found.way = readLarge
+	case isScan && hasPartitionFilter(s):
+		found.way = listPruned
+	case isScan && s.Table.IsPartitioned():
+		found.way = listWhole
+	default:
+		return nil
+	}
+	return found
+}
+
+func removesRows(n logical.Node) bool {
+	switch n := n.(type) {
+	case *logical.Filter, *logical.Aggregate:
+		return true
+	case *logical.Join:
+		keepsRows := []logical.JoinKind{logical.Left, logical.Right, logical.Full, logical.Mark}
+		return len(n.On) > 0 && !slices.Contains(keepsRows, n.Kind)
+	}
+	return false
+}
+
+// traceDown rewrites cond over one input of n, so that if it holds for a row of n, it holds for some row of that input.
+// It returns nil if it cannot, or if that input has rows that are hidden from the user.
+func traceDown(n logical.Node, cond expr.Expr) (input int, moved expr.Expr) {
+	own := logical.Output(n)
+	ids := slices.DeleteFunc(expr.Columns(cond), func(id uint32) bool { return !own.Has(id) })
+	allIn := func(s logical.Schema) bool {
+		return len(ids) > 0 && !slices.ContainsFunc(ids, func(id uint32) bool { return !s.Has(id) })
+	}
+	through := func(out []logical.Field, values []expr.Expr) (int, expr.Expr) {
+		moved, ok := inline(cond, out, values)
+		if !ok || !allIn(logical.SchemaOf(out)) || expr.IsVolatile(moved) {
+			return 0, nil
+		}
+		return 0, moved
+	}
+	switch n := n.(type) {
+	case *logical.Project:
+		if !n.Barrier {
+			return through(n.Out, n.Exprs)
+		}
+	case *logical.Aggregate:
+		if n.Always == nil {
+			return through(n.Out, n.Keys)
+		}
+	case *logical.Shared:
+		return through(n.Out, logical.Columns(n.Input.Fields()))
+	case *logical.Filter, *logical.Sort, *logical.Window, *logical.Generate:
+		if allIn(logical.Output(n.Inputs()[0])) {
+			return 0, cond
+		}
+	case *logical.Join:
+		for side, padding := range []logical.JoinKind{logical.Right, logical.Left} {
+			columns := logical.Output(n.Inputs()[side])
+			isPadded := n.Kind == padding || n.Kind == logical.Full
+			if allIn(columns) && (!isPadded || slices.ContainsFunc(neededBy([]expr.Expr{cond}), columns.Covers)) {
+				return side, cond
+			}
+		}
+	}
+	return 0, nil
+}
+
+// extent describes a node that is likely to have few rows.
+type extent struct {
+	bytes int64        // of the small tables that it reads
+	large logical.Node // the first node in it that reduces large tables to few rows, or nil
+}
+
+// A table is small up to smallBytes, or smallFilteredBytes if a condition chooses among its rows. If it has too many rows
+// after all, reading ends there, so these bound the work that is lost.
+const (
+	smallBytes         = 1 << 20
+	smallFilteredBytes = 16 << 20
+)
+
+// extentOf returns nil if n may have many rows.
+func (d *deriver) extentOf(ctx context.Context, n logical.Node) *extent {
+	return remembered(d.extents, n, func(n logical.Node) *extent {
+		if isEvaluated(n) {
+			return &extent{}
+		}
+		if s, ok := n.(*logical.Scan); ok {
+			return d.extentOfScan(ctx, s)
+		}
+		if d.failed[keyOf(n)] {
+			return nil
+		}
+		sum := &extent{}
+		for _, input := range n.Inputs() {
+			e := d.extentOf(ctx, input)
+			if (e == nil || e.large != nil) && hasFewRows(n) {
+				return &extent{large: n}
+			} else if e == nil {
+				return nil
+			}
+			sum.bytes += e.bytes
+			sum.large = cmp.Or(sum.large, e.large)
+		}
+		return sum
+	})
+}
+
+func (d *deriver) extentOfScan(ctx context.Context, s *logical.Scan) *extent {
+	isList := s.Source != nil || (s.Table.Handler != "" && d.env.IsSheet != nil && d.env.IsSheet(s))
+	files, most := d.peek(ctx, s), int64(smallBytes)
+	if len(s.Filters) > 0 && !s.Table.IsPartitioned() {
+		most = smallFilteredBytes
+	}
+	if isSmall := isList || (files.Complete && files.Bytes <= most); !isSmall || d.failed[keyOf(s)] {
+		return nil
+	}
+	return &extent{bytes: files.Bytes}
+}
+
+// peek returns the first files of s. Those of a partitioned table are not known until partitionValues has listed it.
+func (d *deriver) peek(ctx context.Context, s *logical.Scan) Peek {
+	_, known := d.peeked[s.ID]
+	hasPartitions := s.Table.IsPartitioned() || (s.Table.Version != nil && mayBePruned(s))
+	if !known && !hasPartitions {
+		d.peeked[s.ID] = d.env.peek(ctx, s)
+	}
+	return d.peeked[s.ID]
+}
+
+// hasFewRows reports whether n has few rows however many it reads: a stated number, or about one for each day.
+func hasFewRows(n logical.Node) bool {
+	switch n := n.(type) {
+	case *logical.Limit:
+		return 0 <= n.Count && n.Count <= fewKeys
+	case *logical.Aggregate:
+		isDay := func(key expr.Expr) bool { return key.Type().ID() == arrow.DATE32 || comesFromPartitions(n.Input, key) }
+		return (len(n.Keys) <= 1 || len(n.Calls) == 0) && allOf(n.Keys, isDay)
+	case *logical.EnforceSingleRow:
+		return true
+	}
+	return false
+}
+
+// comesFromPartitions reports whether e, an expression over n, is computed from the partition columns of a scan.
+func comesFromPartitions(n logical.Node, e expr.Expr) bool {
+	if s, ok := n.(*logical.Scan); ok {
+		return (&keyFilter{scan: s}).takes(e)
+	}
+	input, moved := traceDown(n, e)
+	return moved != nil && comesFromPartitions(n.Inputs()[input], moved)
+}
+
+// firstPart returns the node of source to evaluate first. That is a shared subtree, so that it runs once for all its
+// uses, or the node that reads large tables, whose work would be lost if source had too many rows.
+func (d *deriver) firstPart(ctx context.Context, source logical.Node) logical.Node {
+	var shared logical.Node
+	logical.Walk(source, func(n logical.Node) bool {
+		if s, ok := n.(*logical.Shared); ok && shared == nil && !isEvaluated(s.Input) && d.extentOf(ctx, s.Input) != nil {
+			shared = s.Input
+		}
+		return shared == nil
+	})
+	if shared != nil {
+		return d.firstPart(ctx, shared)
+	}
+	return cmp.Or(d.extentOf(ctx, source).large, source)
+}
+
+// partitionValues returns the partitions of s as rows, if conds read no other column of s. Otherwise it finds out
+// whether their files are small, and returns nil.
+func (d *deriver) partitionValues(ctx context.Context, s *logical.Scan, conds []expr.Expr) (*keyRows, error) {
+	if s.Pruned != nil || s.Table.Version != nil || d.env.Files == nil || d.env.Files.Deferred(s.Table) {
+		return nil, nil
+	}
+	k, err := newKeyFilter(ctx, d.env, s, nil, true)
+	if err != nil {
+		return nil, unlessRefusal(err)
+	}
+	if err := k.relyOnConditions(ctx); err != nil {
+		return nil, err
+	}
+	listed := k.unlisted()
+	if !hasPartitionFilter(s) { // s may be the archive, which the other side is about to prune
+		all := newQueue(d.env.Files.Partitions(ctx, listed))
+		defer all.stop()
+		if first, err := all.peek(fewFiles + 1); len(first) > fewFiles || err != nil {
+			return nil, nil // prunePartitions reports the error, if it needs the same listing
+		}
+	}
+	if err := k.list(ctx, listed); err != nil {
+		return nil, err
+	}
+	parts := make([]catalog.PartitionSpec, len(listed.Pruned.Partitions))
+	for i, p := range listed.Pruned.Partitions {
+		parts[i] = catalog.PartitionSpec{Values: p.Values, Location: p.Location, Own: p.Own}
+	}
+	d.env.pin(s, parts, listed.Pruned.Total)
+	rows := &keyRows{fields: set{}.add(conds...).keep(s.Fields()), count: len(parts)}
+	if !allOf(logical.Columns(rows.fields), k.takes) {
+		d.peeked[s.ID] = d.env.peek(ctx, listed)
+		return nil, nil
+	}
+	typed, err := k.typed(ctx, catalog.PartitionRecord(s.Table, parts))
+	if err != nil {
+		return nil, err
+	}
+	for _, f := range rows.fields {
+		rows.columns = append(rows.columns, typed.Column(k.key(f.ID)))
+	}
+	return rows, nil
+}
