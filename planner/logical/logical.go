@@ -123,8 +123,8 @@ type Scan struct {
 	Columns []ScanColumn
 	// Filters are conjuncts over the columns. Conditions that read only partition columns are not here: pruning has applied them.
 	Filters []expr.Expr
-	// Stated holds the conditions that the scan had before the rules "unshare" and "keys" added others, or is nil. Only
-	// they prune by the dates in paths, which can miss late rows, and only they warn of rows without a time.
+	// Stated holds the conditions that the scan had before one of optimize.DerivingRules added others, or is nil.
+	// Only they prune by the dates in paths, which can miss late rows, and only they warn of rows without a time.
 	Stated *Conditions
 	// Source is set for a system table, until the plan is optimized.
 	Source Source

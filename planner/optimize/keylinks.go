@@ -123,7 +123,7 @@ func (d *deriver) findReaches(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	trial := &Env{Session: d.env.Session, Meter: effort.New(ctx, nil)}
+	trial := &Env{Session: d.env.Session, Meter: effort.New(ctx, nil), filtersFullJoins: d.env.filtersFullJoins}
 	if marked, err = applyAll(ctx, trial, marked, pushAllDown, inferPredicates, pushAllDown); err != nil {
 		return unlessRefusal(err)
 	}
@@ -161,7 +161,7 @@ func markLinks(plan logical.Node) (logical.Node, map[expr.Expr]*link, error) {
 			}
 			marks[mark] = l
 			l.join = n.(*logical.Join)
-			n = l.filteredBy([]expr.Expr{expr.Tentative(cond)})
+			n = l.filteredBy([]expr.Expr{expr.Tentative(expr.Unchecked(cond))})
 		}
 		return n, nil
 	})

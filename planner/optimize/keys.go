@@ -80,7 +80,7 @@ func (d *deriver) nextLead(ctx context.Context) *lead {
 	var open []*lead
 	for _, l := range links {
 		if l.skips != skipsRows {
-			open = append(open, d.leads(ctx, l, l.other(), l.conds)...)
+			open = append(open, d.leads(ctx, l, l.other(), l.conds, nil)...)
 		}
 	}
 	if open == nil {
@@ -94,7 +94,7 @@ func (d *deriver) nextLead(ctx context.Context) *lead {
 		if l.skips != skipsRows || !narrowsSource || best.way != readSmall {
 			continue
 		}
-		if first := d.leads(ctx, l, l.other(), l.conds); first != nil && first[0].bytes <= best.bytes {
+		if first := d.leads(ctx, l, l.other(), l.conds, nil); first != nil && first[0].bytes <= best.bytes {
 			return first[0]
 		}
 	}
@@ -109,7 +109,7 @@ func (d *deriver) follow(ctx context.Context, l *lead) (err error) {
 	d.followed[l.key()] = true
 	var rows *keyRows
 	if s, ok := l.source.(*logical.Scan); ok {
-		rows, err = d.partitionValues(ctx, s, l.over)
+		rows, err = d.partitionValues(ctx, s, l)
 	} else {
 		rows = rowsOf(l.source.(*logical.Values), l.over)
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/logical"
 )
@@ -19,6 +18,7 @@ type lead struct {
 	*link
 	source logical.Node // has those values, and perhaps more
 	over   []expr.Expr  // conditions of the link, over the columns of its target and of source
+	chosen []expr.Expr  // conditions on the partitions of source that hold for this use of it, if it is a shared scan
 	way    way
 	bytes  int64 // of the small tables in source
 }
@@ -41,18 +41,15 @@ type leadKey struct {
 
 func (l *lead) key() leadKey { return leadKey{l.link.key(), keyOf(l.source), l.way >= listPruned} }
 
-// leads returns the open leads for conds, which read n and the target of l. It stops at the first small node that
-// removes rows, since those below it imply less.
-func (d *deriver) leads(ctx context.Context, l *link, n logical.Node, conds []expr.Expr) (open []*lead) {
-	below, traced := make([][]expr.Expr, len(n.Inputs())), 0
-	for _, cond := range conds {
-		if input, moved := traceDown(n, cond); moved != nil {
-			below[input] = append(below[input], moved)
-			traced++
-		}
+// leads returns the open leads for conds, which read n and the target of l. The rows of n that reach the join satisfy
+// chosen. It stops at the first small node that removes rows, since those below it imply less.
+func (d *deriver) leads(ctx context.Context, l *link, n logical.Node, conds, chosen []expr.Expr) (open []*lead) {
+	if f, ok := n.(*logical.Filter); ok {
+		chosen = slices.Concat(chosen, f.Conds)
 	}
-	if traced < len(conds) || removesRows(n) {
-		if found := d.leadAt(ctx, l, n, conds); found != nil {
+	below, chosenBelow := traceAll(n, conds), traceAll(n, chosen)
+	if endsHere := len(slices.Concat(below...)) < len(conds); endsHere || removesRows(n) {
+		if found := d.leadAt(ctx, l, n, conds, chosen); found != nil {
 			if !d.followed[found.key()] {
 				open = append(open, found)
 			}
@@ -63,17 +60,22 @@ func (d *deriver) leads(ctx context.Context, l *link, n logical.Node, conds []ex
 	}
 	for i, input := range n.Inputs() {
 		if below[i] != nil {
-			open = append(open, d.leads(ctx, l, input, below[i])...)
+			open = append(open, d.leads(ctx, l, input, below[i], chosenBelow[i])...)
 		}
 	}
 	return open
 }
 
 // leadAt returns the lead whose source is n, or nil.
-func (d *deriver) leadAt(ctx context.Context, l *link, n logical.Node, conds []expr.Expr) *lead {
+func (d *deriver) leadAt(ctx context.Context, l *link, n logical.Node, conds, chosen []expr.Expr) *lead {
 	found := &lead{link: l, source: n, over: conds}
 	e := d.extentOf(ctx, n)
 	s, isScan := n.(*logical.Scan)
+	for _, cond := range chosen {
+		if isScan && (&keyFilter{scan: s}).takes(cond) {
+			found.chosen = append(found.chosen, cond)
+		}
+	}
 	groups, isAggregate := n.(*logical.Aggregate)
 	hasAllDays := isAggregate && len(groups.Keys) > 0 && len(groups.Calls) > 0 // a summary; its partitions say as much
 	switch {
@@ -83,7 +85,7 @@ func (d *deriver) leadAt(ctx context.Context, l *link, n logical.Node, conds []e
 		return nil
 	case e != nil && !hasAllDays:
 		found.way = readLarge
-	case isScan && hasPartitionFilter(s):
+	case isScan && (hasPartitionFilter(s) || found.chosen != nil):
 		found.way = listPruned
 	case isScan && s.Table.IsPartitioned():
 		found.way = listWhole
@@ -102,6 +104,17 @@ func removesRows(n logical.Node) bool {
 		return len(n.On) > 0 && !slices.Contains(keepsRows, n.Kind)
 	}
 	return false
+}
+
+// traceAll returns the results of traceDown by input.
+func traceAll(n logical.Node, conds []expr.Expr) [][]expr.Expr {
+	below := make([][]expr.Expr, len(n.Inputs()))
+	for _, cond := range conds {
+		if input, moved := traceDown(n, cond); moved != nil {
+			below[input] = append(below[input], moved)
+		}
+	}
+	return below
 }
 
 // traceDown rewrites cond over one input of n, so that if it holds for a row of n, it holds for some row of that input.
@@ -245,48 +258,4 @@ func (d *deriver) firstPart(ctx context.Context, source logical.Node) logical.No
 		return d.firstPart(ctx, shared)
 	}
 	return cmp.Or(d.extentOf(ctx, source).large, source)
-}
-
-// partitionValues returns the partitions of s as rows, if conds read no other column of s. Otherwise it finds out
-// whether their files are small, and returns nil.
-func (d *deriver) partitionValues(ctx context.Context, s *logical.Scan, conds []expr.Expr) (*keyRows, error) {
-	if s.Pruned != nil || s.Table.Version != nil || d.env.Files == nil || d.env.Files.Deferred(s.Table) {
-		return nil, nil
-	}
-	k, err := newKeyFilter(ctx, d.env, s, nil, true)
-	if err != nil {
-		return nil, unlessRefusal(err)
-	}
-	if err := k.relyOnConditions(ctx); err != nil {
-		return nil, err
-	}
-	listed := k.unlisted()
-	if !hasPartitionFilter(s) { // s may be the archive, which the other side is about to prune
-		all := newQueue(d.env.Files.Partitions(ctx, listed))
-		defer all.stop()
-		if first, err := all.peek(fewFiles + 1); len(first) > fewFiles || err != nil {
-			return nil, nil // prunePartitions reports the error, if it needs the same listing
-		}
-	}
-	if err := k.list(ctx, listed); err != nil {
-		return nil, err
-	}
-	parts := make([]catalog.PartitionSpec, len(listed.Pruned.Partitions))
-	for i, p := range listed.Pruned.Partitions {
-		parts[i] = catalog.PartitionSpec{Values: p.Values, Location: p.Location, Own: p.Own}
-	}
-	d.env.pin(s, parts, listed.Pruned.Total)
-	rows := &keyRows{fields: set{}.add(conds...).keep(s.Fields()), count: len(parts)}
-	if !allOf(logical.Columns(rows.fields), k.takes) {
-		d.peeked[s.ID] = d.env.peek(ctx, listed)
-		return nil, nil
-	}
-	typed, err := k.typed(ctx, catalog.PartitionRecord(s.Table, parts))
-	if err != nil {
-		return nil, err
-	}
-	for _, f := range rows.fields {
-		rows.columns = append(rows.columns, typed.Column(k.key(f.ID)))
-	}
-	return rows, nil
 }

@@ -55,6 +55,8 @@ type Env struct {
 
 	folder expr.Folder
 	pinned map[uint32]pinnedList // by scan
+	// filtersFullJoins is set once the rule "fulljoin" has found such a join.
+	filtersFullJoins bool
 }
 
 // RowsFunc is the type of Env.Rows.
@@ -103,6 +105,9 @@ type Rule struct {
 // Rules returns the rules in the order they run.
 func Rules() []Rule { return append(conditionRules(), laterRules()...) }
 
+// DerivingRules returns the names of the rules that give scans conditions which the author of a query may not expect.
+func DerivingRules() []string { return []string{"fulljoin", "unshare", "keys"} }
+
 // conditionRules bring the conditions to the scans.
 func conditionRules() []Rule {
 	return []Rule{
@@ -121,6 +126,7 @@ func conditionRules() []Rule {
 
 func laterRules() []Rule {
 	return []Rule{
+		{Name: "fulljoin", Doc: "filter both sides of a full join by a condition on its merged key", Apply: filterFullJoins},
 		{Name: "unshare", Doc: "read the partition values of a WITH query apart from its other uses", Apply: unshare},
 		{Name: "keys", Doc: "evaluate a small input of a join first, and skip what cannot match it", Apply: deriveKeys},
 		{Name: "distinct", Doc: "compute count(distinct x) by grouping twice", Apply: splitDistinct},

@@ -208,28 +208,6 @@ func (k *keyFilter) list(ctx context.Context, s *logical.Scan) error {
 	return err
 }
 
-// pinnedList holds the partitions of a scan from whose values a condition was derived. A partition that appears later
-// must not be read, since the condition does not allow for it.
-type pinnedList struct {
-	parts []catalog.PartitionSpec
-	total int
-}
-
-func (env *Env) pin(s *logical.Scan, parts []catalog.PartitionSpec, total int) {
-	if env.pinned == nil {
-		env.pinned = map[uint32]pinnedList{}
-	}
-	env.pinned[s.ID] = pinnedList{parts, total}
-}
-
-// candidates is catalog.Source.Partitions for the scan, whose table is t.
-func (k *keyFilter) candidates(ctx context.Context, t *catalog.Table) (_ arrow.Record, total int, _ error) {
-	if list, ok := k.env.pinned[k.scan.ID]; ok {
-		return catalog.PartitionRecord(t, list.parts), list.total, nil
-	}
-	return k.env.Source.Partitions(ctx, t, k.keep)
-}
-
 // holdsForKept reports whether cond is true, and does not fail, for all partitions in keys that are kept.
 func (k *keyFilter) holdsForKept(ctx context.Context, cond expr.Expr, keys arrow.Record, keep []bool) bool {
 	typed, err := k.typed(ctx, keys)

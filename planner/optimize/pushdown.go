@@ -27,7 +27,7 @@ func pushDown(_ context.Context, env *Env, n logical.Node) (logical.Node, error)
 // pushDownWith is pushDown with a function that combines the conditions of the uses of a shared subtree.
 func pushDownWith(env *Env, n logical.Node, combine func(wanted ...expr.Expr) []expr.Expr) (logical.Node, error) {
 	p := &pusher{wanted: map[uint32][]expr.Expr{}, session: env.Session, meter: env.Meter,
-		known: knowledge{}, plain: map[expr.Expr][]uint32{}}
+		known: knowledge{}, plain: map[expr.Expr][]uint32{}, intoFull: env.filtersFullJoins}
 	shared := findShared(n)
 	n = p.push(n, nil)
 	p.inShared = true
@@ -57,6 +57,7 @@ type pusher struct {
 	known    knowledge
 	plain    map[expr.Expr][]uint32 // see plainColumns
 	inShared bool                   // the nodes belong to a shared subtree
+	intoFull bool                   // see filterFullJoins
 }
 
 // push pushes conds, which are conditions over the fields of n, as far down into n as possible. The resulting plan returns the rows of n that satisfy
@@ -240,7 +241,9 @@ func (p *pusher) scan(n *logical.Scan, conds []expr.Expr) logical.Node {
 		if computes {
 			e = onPartitionColumns(n, e)
 		}
-		c.Filters = append(c.Filters, e)
+		if isRepeated := n.Stated != nil && !needsGuard(e) && expr.Contains(n.Filters, e); !isRepeated {
+			c.Filters = append(c.Filters, e)
+		}
 	}
 	c.Filters = withoutCopies(c.Filters)
 	return filtered(&c, stay)
@@ -367,6 +370,10 @@ func (p *pusher) join(n *logical.Join, conds []expr.Expr) logical.Node {
 		default:
 			stay = append(stay, e)
 		}
+	}
+	if n.Kind == logical.Full && p.intoFull {
+		toLeft = p.unknownTo(n.Left, belowFullJoin(n, 0, conds))
+		toRight = p.unknownTo(n.Right, belowFullJoin(n, 1, conds))
 	}
 	c := *n
 	c.On = withoutCopies(on)

@@ -19,7 +19,7 @@ type Inputs struct {
 // Inputs plans n and lists the files that it would read. Partitions of periods that end after now are not expected.
 func (s *Statement) Inputs(ctx context.Context, n logical.Node, now time.Time) (files Inputs, err error) {
 	// A day in a list that is joined to a table need not exist, so a report does not wait for it.
-	p, err := s.planWith(ctx, n, nil, nil, "unshare", "keys")
+	p, err := s.planWith(ctx, n, nil, nil, optimize.DerivingRules()...)
 	if err != nil {
 		return files, err
 	}

@@ -1,0 +1,74 @@
+package optimize
+
+import (
+	"context"
+	"slices"
+
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/logical"
+)
+
+// filterFullJoins lets a condition on coalesce(a.day, b.day), which FULL JOIN … USING (day) also makes, filter both
+// sides. Pushdown does that from this rule on, because the copies are derived conditions (logical.Scan.Stated).
+func filterFullJoins(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
+	logical.Walk(n, func(n logical.Node) bool {
+		if j, ok := n.(*logical.Join); ok && j.Kind == logical.Full {
+			env.filtersFullJoins = true
+		}
+		return !env.filtersFullJoins
+	})
+	if !env.filtersFullJoins {
+		return n, nil
+	}
+	return applyAll(ctx, env, withStated(n), pushDown, inferPredicates, pushDown, fold)
+}
+
+// belowFullJoin returns those of conds that read only the merged keys of j, in terms of the keys of one side. Rows that
+// match have equal keys, so such a condition removes both of them or neither.
+func belowFullJoin(j *logical.Join, side int, conds []expr.Expr) (moved []expr.Expr) {
+	for _, cond := range conds {
+		onlyKeys := !expr.IsVolatile(cond)
+		var move func(expr.Expr) expr.Expr
+		move = func(e expr.Expr) expr.Expr {
+			if keys := mergedKeys(j, e); keys != nil {
+				return keys[side]
+			}
+			if _, isColumn := e.(*expr.Column); isColumn {
+				onlyKeys = false
+			}
+			return expr.MapChildren(e, move)
+		}
+		if own := move(cond); onlyKeys {
+			moved = append(moved, unobtrusive(own))
+		}
+	}
+	return moved
+}
+
+// mergedKeys returns the left and the right key of j whose coalesce e is, or nil.
+func mergedKeys(j *logical.Join, e expr.Expr) []expr.Expr {
+	if operatorOf(e) != "coalesce" || !exact(e.Type()) || readsZones(e, j) {
+		return nil
+	}
+	merges := func(keys ...expr.Expr) bool { return slices.EqualFunc(coalesced(e), coalesced(keys...), expr.Equal) }
+	for _, on := range j.On {
+		l, r, ok := sides(on, logical.Output(j.Left), logical.Output(j.Right))
+		if ok && datatype.Equal(l.Type(), e.Type()) && datatype.Equal(r.Type(), e.Type()) && (merges(l, r) || merges(r, l)) {
+			return []expr.Expr{l, r}
+		}
+	}
+	return nil
+}
+
+// coalesced returns list with each call of coalesce replaced by its arguments.
+func coalesced(list ...expr.Expr) (flat []expr.Expr) {
+	for _, e := range list {
+		if operatorOf(e) == "coalesce" {
+			flat = append(flat, coalesced(expr.Children(e)...)...)
+		} else {
+			flat = append(flat, e)
+		}
+	}
+	return flat
+}
