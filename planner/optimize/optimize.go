@@ -128,7 +128,7 @@ func laterRules() []Rule {
 	return []Rule{
 		{Name: "fulljoin", Doc: "filter both sides of a full join by a condition on its merged key", Apply: filterFullJoins},
 		{Name: "unshare", Doc: "read the partition values of a WITH query apart from its other uses", Apply: unshare},
-		{Name: "keys", Doc: "evaluate a small input of a join first, and skip what cannot match it", Apply: deriveKeys},
+		{Name: "keys", Doc: "evaluate a small input of a join first, and skip what cannot match; needs bounds", Apply: deriveKeys},
 		{Name: "distinct", Doc: "compute count(distinct x) by grouping twice", Apply: splitDistinct},
 		{Name: "fewfiles", Doc: "read only the files that decide a LIMIT, or the newest or oldest rows", Apply: chooseFiles},
 		{Name: "prunepartitions", Doc: "read only the partitions that can match (partition pruning)", Apply: prunePartitions, Off: keepPartitions},
@@ -163,6 +163,9 @@ type Step struct {
 
 // Run applies all rules except those in off. each is called after every rule; it may be nil.
 func Run(ctx context.Context, env *Env, n logical.Node, off []string, each func(Step)) (logical.Node, error) {
+	if slices.Contains(off, "bounds") { // whoever turns it off wants no input evaluated first
+		off = append(slices.Clip(off), "keys")
+	}
 	for _, r := range Rules() {
 		if slices.Contains(off, r.Name) {
 			if r.Off == nil {

@@ -78,7 +78,7 @@ func (s *Statement) planWith(
 		if parts != nil {
 			parts.plans, parts.read, parts.failed = nil, &winnowpb.Stats{}, err
 		}
-		cfg.RulesOff = append(cfg.RulesOff, "bounds", "keys")
+		cfg.RulesOff = append(cfg.RulesOff, "bounds")
 		s.files.Reset()
 		p, err = planner.Plan(ctx, n, s.Session, cfg)
 	}
