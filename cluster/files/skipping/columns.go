@@ -35,6 +35,7 @@ type column struct {
 	formula string                 // identifies a computed time; "": the column is decoded
 	inputs  []*winnowpb.ScanColumn // of a computed time
 	value   expr.Expr              // of a computed time, as filters have it; nil: they do not
+	shifted rowKinds               // the rows in which it differs from Scan.recorded, if it is derivable
 
 	used    bounds.Need // the summaries that are looked up
 	decides bool        // they can exclude files from this scan

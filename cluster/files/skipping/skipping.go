@@ -218,6 +218,9 @@ func (s *Scan) addFilter(index int, cond expr.Expr) {
 // use is like column.use for the summaries that the scan trusts.
 func (s *Scan) use(c *column, need bounds.Need) bounds.Need {
 	c.decides = s.trusted != noStatistics
+	if c.isDerivable() {
+		s.recorded.decides = c.decides
+	}
 	switch {
 	case s.trusted == allStatistics:
 		return c.use(need)

@@ -33,6 +33,8 @@ func (s *Scan) addTimes() error {
 		c := s.timeColumn(i, value)
 		if i == 0 {
 			s.recorded = c
+		} else if c.formula != "" && s.isSameTime(times[0], value) {
+			c.shifted = [...]rowKinds{1: withZone, 2: withoutZone}[i]
 		}
 	}
 	return err

@@ -21,6 +21,9 @@ type zones struct {
 	onlyRanges bool   // Bloom filters are not read
 	skipsCache bool   // see quota
 
+	rows       rowKinds // the rows that derived ranges cover
+	hasDerived bool     // some range was derived
+
 	entries map[entryKey]*diskcache.Entry // nil: the cache has none
 	flaws   map[int][]flaw                // of the summaries that were read, by file range
 	headers map[int]*winnowpb.Header      // likewise
@@ -54,6 +57,13 @@ func (z *zones) close() {
 // exclude marks the file ranges that can be skipped, either because no row in them passes a filter or because all their rows fall beyond the LIMIT.
 func (z *zones) exclude() error {
 	z.excludeBeyondFirst()
+	if err := z.excludeByFilters(); err != nil || !z.hasDerived {
+		return err
+	}
+	return z.excludeByKinds()
+}
+
+func (z *zones) excludeByFilters() error {
 	for _, f := range z.s.filters {
 		if !slices.Contains(z.excluded, false) {
 			break
@@ -123,6 +133,9 @@ func (z *zones) load(c *column, need bounds.Need, i int) (found stored, ok bool)
 		return found, false
 	}
 	found, ok = z.find(c, need, i)
+	if !ok && need == bounds.Range && c.isDerivable() {
+		found, ok = z.derive(c, i)
+	}
 	if ok {
 		z.readable[i] = true
 		z.takeNotes(i, found.notes)

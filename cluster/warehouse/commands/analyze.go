@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/prune/summary"
+	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/eventtime"
@@ -176,6 +177,10 @@ func timeFields(t *catalog.Table) (fields []string) {
 			field += "[" + ast.Quote(f.Path[0]) + "]"
 		}
 		fields = append(fields, field)
+		offsetMatters := datatype.IsTimestamp(f.Type) && e.Zone != "" && e.Zone != "UTC"
+		if offsetMatters && serde.HasRecords(t.Format.Reader()) { // only the record shows whether it had one
+			fields = append(fields, ast.HiveName(rawColumn))
+		}
 	}
 	return fields
 }

@@ -27,7 +27,7 @@ const key = property.TimePrefix + "recorded"
 var FileColumns = [...]winnowpb.ScanColumn_Source{winnowpb.ScanColumn_FILE_NAME, winnowpb.ScanColumn_FILE_MODIFIED}
 
 // Attach sets the times of a scan, which are timestamps. The first is evaluated in UTC, so that its range serves all
-// sessions, and the others in the zone of the session.
+// sessions, and the others in the zone of the session: the second is $time, and the third $time_utc.
 func Attach(spec *winnowpb.Scan, times []*winnowpb.Expr) error {
 	delete(spec.Properties, key)
 	if len(times) == 0 {

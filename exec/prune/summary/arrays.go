@@ -100,3 +100,15 @@ func DecodeTimes(summary []byte) (_ Times, ok bool) {
 	t := Times{First: second(e.least), Last: second(e.largest), Rows: int64(e.rows), Values: int64(e.values)}
 	return t, ok
 }
+
+// ShiftTimes returns a summary that DecodeTimes accepts, with seconds added to its first and to its last time.
+func ShiftTimes(summary []byte, first, last int64) []byte {
+	e, _ := decodeExtent(summary)
+	shift := func(bound []byte, seconds int64) number {
+		n, _ := decodeNumber(bound)
+		return wideNumber(decimal128.New(n.high, n.low).Add(datatype.TimestampOf(seconds, 0)))
+	}
+	shifted := extremes{rows: int64(e.rows), values: int64(e.values)}
+	shifted.low, shifted.high = shift(e.least, first), shift(e.largest, last)
+	return shifted.encode()
+}
