@@ -28,6 +28,8 @@ type Selector struct {
 	// Folder is the folder above the first wildcard, or the location if it has none. It has no slash at its end.
 	Folder string
 
+	location string
+	exclude  []string
 	match    func(string) bool // nil: the location has no wildcards
 	choices  [][]segment       // the pattern below Folder, once for each choice among its braces
 	excluded []func(string) bool
@@ -49,7 +51,7 @@ const (
 // folder of the location.
 func NewSelector(location string, exclude ...string) *Selector {
 	folder, match := Glob(location)
-	s := &Selector{Folder: strings.TrimSuffix(folder, "/"), match: match}
+	s := &Selector{Folder: strings.TrimSuffix(folder, "/"), location: location, exclude: exclude, match: match}
 	if match != nil {
 		for _, text := range expandBraces(strings.TrimSuffix(location[len(folder):], "/")) {
 			s.choices = append(s.choices, segmentsOf(text))
@@ -60,6 +62,14 @@ func NewSelector(location string, exclude ...string) *Selector {
 	}
 	return s
 }
+
+// Exclusions returns s without its pattern.
+func (s *Selector) Exclusions() *Selector {
+	return &Selector{Folder: s.Folder, location: s.Folder, exclude: s.exclude, excluded: s.excluded}
+}
+
+// Key returns a text that only Selectors of the same files have in common.
+func (s *Selector) Key() string { return s.location + "\x00" + strings.Join(s.exclude, "\x00") }
 
 // SplitPatterns splits a list of patterns at the commas outside braces.
 func SplitPatterns(list string) (patterns []string) {
@@ -144,7 +154,11 @@ func (s *Selector) Excludes(path string) bool {
 
 // MayHold reports whether files below folder can match. Here and in Starts, folder ends with a slash.
 func (s *Selector) MayHold(folder string) bool {
-	return len(s.remaining(folder)) > 0 && !s.Excludes(folder)
+	rest, below := strings.CutPrefix(folder, s.Folder+"/")
+	coversAll := func(match func(string) bool) bool { // as tmp/ and tmp/** do
+		return below && match(rest) && match(rest+AnyName)
+	}
+	return len(s.remaining(folder)) > 0 && !s.Excludes(folder) && !slices.ContainsFunc(s.excluded, coversAll)
 }
 
 // remaining returns what is left to match below folder, for each choice that leads there. An empty list of segments

@@ -107,6 +107,12 @@ func markedBy(ctx context.Context, store connectors.Store, top, p string) (*Foun
 	return acidAt(p), nil
 }
 
+// HoldsMarkers reports whether a Watch needs the listing of a folder, whose path begins and ends with a slash.
+func HoldsMarkers(folder string) bool {
+	isInside := func(m marker) bool { return strings.Contains(folder, "/"+m.folder+"/") }
+	return mayBeACID(folder) || slices.ContainsFunc(markers, isInside)
+}
+
 // mayMark is a quick test for whether markedBy can find anything in a folder.
 func mayMark(folder string) bool {
 	return mayBeACID(folder) || slices.ContainsFunc(markers, func(m marker) bool { return strings.Contains(folder, m.folder) })

@@ -9,7 +9,8 @@
 // chooses between two ways for each folder (see walk.narrows). If a pattern or a date can rule out some of what is
 // below, it lists one level and descends into the rest. Otherwise it lists everything below at once, which takes one
 // request for a thousand files. A flat folder with dates in its names is treated as a tree, by jumping ahead in a
-// sorted listing (see branch).
+// sorted listing (see branch). A listing of everything still tells the store which folders it need not enter (see
+// walk.avoidFolders).
 //
 // These invariants hold for both ways:
 //

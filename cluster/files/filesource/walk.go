@@ -35,11 +35,10 @@ func (s folders) Expect(ctx context.Context, locations []string) error {
 		return nil
 	}
 	store, err := s.set.Store(locations[0])
-	many, ok := store.(connectors.Gatherer)
-	if !ok {
+	if _, ok := store.(connectors.Gatherer); !ok {
 		return err
 	}
-	var folders []string
+	folders := map[connectors.Gatherer][]string{}
 	for _, location := range locations {
 		if connectors.Scheme(location) != connectors.Scheme(locations[0]) {
 			continue
@@ -50,11 +49,13 @@ func (s folders) Expect(ctx context.Context, locations []string) error {
 		}
 		if narrows, err := w.narrows(ctx, w.root()); err != nil {
 			return err
-		} else if !narrows {
-			folders = append(folders, w.top)
+		} else if many, ok := w.names.store.(connectors.Gatherer); ok && !narrows {
+			folders[many] = append(folders[many], w.top)
 		}
 	}
-	many.Gather(folders)
+	for many, tops := range folders {
+		many.Gather(tops)
+	}
 	return nil
 }
 
@@ -68,6 +69,8 @@ type walk struct {
 	waiting []connectors.Object // listed files that may have a twin among the next ones
 	left    leftOut
 	watch   *tableformat.Watch
+
+	unwanted connectors.Unwanted // nil: listings enter all folders
 }
 
 func (s *Source) partition(location string) (*walk, error) {
@@ -83,6 +86,7 @@ func (s *Source) walk(selector *connectors.Selector, top string) (*walk, error) 
 	w := &walk{Source: s, names: names{store: store, selector: selector, times: s.times}, top: top, watch: s.guard.Watch(top)}
 	w.names.paths = s.paths()
 	w.left.archived.table = s.Table
+	w.avoidFolders()
 	return w, err
 }
 
@@ -216,7 +220,7 @@ func (w *walk) everything(ctx context.Context, b branch, each batch) error {
 	if b.prefix == w.top+"/" && !w.isFolder() {
 		location = w.top
 	}
-	listed := w.names.store.List(w.forListing(ctx), location)
+	listed := w.names.store.List(w.unwanted.Context(w.forListing(ctx)), location)
 	return w.visibleAmong(ctx, b.markers, w.watch.Listing(ctx, location, listed), each)
 }
 

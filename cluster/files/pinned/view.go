@@ -28,6 +28,7 @@ func (v view) List(ctx context.Context, prefix string) iter.Seq2[connectors.Obje
 	if !v.folders.covers(prefix, region.overlaps) {
 		return v.Store.List(ctx, prefix)
 	}
+	ctx = connectors.Unwanted(nil).Context(ctx) // the pinned levels serve other patterns too
 	folder := connectors.WithSlash(prefix)
 	files, ok := v.tree(folder, nil)
 	if !ok {

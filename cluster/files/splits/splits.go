@@ -155,8 +155,8 @@ func CountFiles(splits ...*winnowpb.Split) (n int) {
 var errEnough = errors.New("the sample is full")
 
 // Missing returns a NOT_FOUND error if location does not exist. A location exists if it has an object or, on stores with real folders, if the folder
-// exists.
-func Missing(ctx context.Context, set *connectors.Set, table, location string) error {
+// exists. With the exclusions of the table, it shares the listing of its scan.
+func Missing(ctx context.Context, set *connectors.Set, table, location string, exclude ...string) error {
 	folder, _ := connectors.Glob(location)
 	store, err := set.Store(folder)
 	if err != nil {
@@ -165,9 +165,10 @@ func Missing(ctx context.Context, set *connectors.Set, table, location string) e
 	if checker, ok := store.(connectors.FolderChecker); ok && checker.HasFolder(folder) {
 		return nil
 	}
-	if folder != location { // a match saves listing what the pattern leaves out
+	excludes := len(exclude) > 0 && set.View == nil // a view would pin the whole table
+	if folder != location || excludes {             // a match saves listing what is left out
 		found := func(connectors.Object) error { return filesource.ErrStop }
-		err := filesource.Each(ctx, set, filesource.Selection{Location: location, All: true}, found)
+		err := filesource.Each(ctx, set, filesource.Selection{Location: location, Exclude: exclude, All: true}, found)
 		if errors.Is(err, filesource.ErrStop) {
 			return nil
 		} else if err != nil {

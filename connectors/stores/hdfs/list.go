@@ -57,7 +57,7 @@ func (c *cluster) walk(ctx context.Context, dir, location string, yield func(con
 		}
 		name := info.Name()
 		switch {
-		case info.IsDir():
+		case info.IsDir() && !connectors.IsUnwanted(ctx, location+name+"/"):
 			if !c.walk(ctx, path.Join(dir, name), location+name+"/", yield) {
 				return false
 			}

@@ -36,7 +36,7 @@ type Store struct {
 	connectors.Pager
 	ctx    context.Context
 	memory *budget.Budget
-	room   atomic.Int64 // for further objects
+	room   *atomic.Int64 // for further objects
 
 	mu     sync.Mutex
 	trees  map[string]*tree     // by folder, with its slash
@@ -46,11 +46,15 @@ type Store struct {
 
 	levels  map[string]subfolders // by parent
 	markers *sync.Map             // []connectors.Object, by folder; see Markers
+
+	partial  map[string]*Store // the results of Without, by key
+	complete *Store            // the cache whose method Without has returned this one, or nil
 }
 
 func newStore(ctx context.Context, p connectors.Pager) *Store {
 	s := &Store{
 		Pager: p, ctx: ctx, memory: budget.FromContext(ctx), markers: &sync.Map{},
+		room: &atomic.Int64{}, partial: map[string]*Store{},
 		trees: map[string]*tree{}, lists: map[string]*sequence{}, levels: map[string]subfolders{},
 	}
 	s.room.Store(KeptFiles)
@@ -141,6 +145,9 @@ func (s *Store) known(folder string) (*tree, string) {
 		if t := s.trees[at]; t != nil {
 			return t, at
 		}
+	}
+	if s.complete != nil {
+		return s.complete.known(folder)
 	}
 	return nil, ""
 }

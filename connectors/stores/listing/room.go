@@ -5,6 +5,7 @@ import (
 	"errors"
 	"iter"
 	"maps"
+	"slices"
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/budget"
@@ -73,8 +74,13 @@ func Overflows(set *connectors.Set, folder string) bool {
 	if !ok || !s.isFull() {
 		return false
 	}
-	t, _ := s.known(connectors.WithSlash(folder))
-	return t == nil
+	s.mu.Lock()
+	caches := slices.AppendSeq([]*Store{s}, maps.Values(s.partial))
+	s.mu.Unlock()
+	return !slices.ContainsFunc(caches, func(cache *Store) bool {
+		t, _ := cache.known(connectors.WithSlash(folder))
+		return t != nil
+	})
 }
 
 // Window returns a copy of set with empty caches, which keep only what is gathered. A long scan takes one after the

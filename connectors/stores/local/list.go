@@ -139,6 +139,9 @@ func (w *walk) entries(ctx context.Context, dir folder, path string, entries []c
 // descend lists a subfolder. The parameter file is its name in the file system. If the walk is already inside that folder, as happens with a cycle of
 // symbolic links, the folder is skipped. descend returns false if the listing should stop.
 func (w *walk) descend(ctx context.Context, file, path string) bool {
+	if connectors.IsUnwanted(ctx, path) {
+		return true
+	}
 	if len(w.above) == 0 {
 		top, err := os.Stat(w.top)
 		if err != nil {

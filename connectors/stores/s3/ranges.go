@@ -30,6 +30,9 @@ type rangePager struct {
 	failed     bool        // the server cannot list ranges
 
 	requests, listed, pageSize int // so far, without the open ranges
+
+	wasted int // the number of entries that were listed since the last one outside unwanted folders
+	skips  int // the number of calls of skip
 }
 
 // keyRange is a part of a listing that is requested in the background.
@@ -52,17 +55,25 @@ func (b *bucket) pages(l listing) *rangePager {
 
 // next is like pager.next, but may return several pages as one.
 func (p *rangePager) next(ctx context.Context) (page []connectors.Object, more bool, err error) {
-	if p.isParallel() {
+	if level := p.levelToSkip(ctx); level != nil {
+		page, more, err = p.skip(ctx, level)
+	} else if p.isParallel() {
 		page, more, err = p.nextRange(ctx)
 	} else {
-		page, more, err = p.pager.next(ctx)
-		p.requests++
-		if more {
-			p.note(page)
-		}
+		page, more, err = p.nextPage(ctx)
 	}
+	p.noteWaste(ctx, page)
 	p.listed += len(page)
 	progress.FromContext(ctx).Listed(len(page))
+	return page, more, err
+}
+
+func (p *rangePager) nextPage(ctx context.Context) ([]connectors.Object, bool, error) {
+	page, more, err := p.pager.next(ctx)
+	p.requests++
+	if more {
+		p.note(page)
+	}
 	return page, more, err
 }
 

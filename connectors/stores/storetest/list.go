@@ -51,6 +51,14 @@ func listPrefixes(f *fixture) {
 	f.wantNames("half a name", f.list("a/y/zz"))
 }
 
+func listWanted(f *fixture) {
+	for _, n := range []string{"a", "old/x", "z"} {
+		f.write(n, n)
+	}
+	ctx := connectors.Unwanted(func(folder string) bool { return folder != f.root }).Context(f.ctx)
+	f.wantNames("without subfolders", f.collect(f.s.List(ctx, f.root)), "a", "z")
+}
+
 // listLazy checks that a listing can be stopped early and that the same iterator can then be run again.
 func listLazy(f *fixture) {
 	for _, n := range []string{"a", "b", "c"} {

@@ -31,6 +31,7 @@ func Run(t *testing.T, open func(t *testing.T) (connectors.Store, string)) {
 		{"nothing there", nothingThere},
 		{"list order", listOrder},
 		{"list prefixes", listPrefixes},
+		{"list without unwanted folders", listWanted},
 		{"list is lazy", listLazy},
 		{"ranges", ranges},
 		{"pinned", pinned},

@@ -1,0 +1,19 @@
+package listing
+
+import "github.com/winnowdb/winnow/connectors"
+
+// Without returns a cache whose listings may lack unwanted folders, so that only callers with the same key share them.
+// It also uses the complete listings of s, and its room.
+func (s *Store) Without(key string, unwanted connectors.Unwanted) *Store {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.partial[key] == nil {
+		p := newStore(unwanted.Context(s.ctx), s.Pager)
+		p.complete, p.room, p.markers = s, s.room, s.markers
+		if s.lists == nil {
+			p.lists = nil
+		}
+		s.partial[key] = p
+	}
+	return s.partial[key]
+}
