@@ -45,6 +45,18 @@ func (f FileFilter) tests(location string) (tests []fileTest) {
 	return tests
 }
 
+// FolderExclusions returns ExcludeFolders as patterns for property.Exclude, so that those folders are not listed. It
+// leaves out the names that mean something else in that notation, which only the conditions of a search exclude.
+func (f FileFilter) FolderExclusions() (patterns []string) {
+	for _, glob := range f.ExcludeFolders {
+		name := strings.TrimSuffix(glob, "/")
+		if name != "" && !strings.ContainsAny(name, `[\{},/`) && !strings.Contains(name, "**") {
+			patterns = append(patterns, "**/"+name+"/")
+		}
+	}
+	return patterns
+}
+
 // Select returns the paths that f selects among those at a location.
 func (f FileFilter) Select(location string, paths []string) ([]string, error) {
 	for _, test := range f.tests(location) {

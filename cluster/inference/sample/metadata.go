@@ -39,11 +39,14 @@ func fromMetadata(ctx context.Context, set *connectors.Set, location string) (*T
 
 // survey sets p.tree. It leaves out the folders of table formats below the location, unless there is nothing else.
 // A search gets the refusal of those that can hold text, so that it can read their lines instead.
-func (p *place) survey(ctx context.Context, set *connectors.Set, location string, searches bool) (err error) {
-	sel := filesource.Selection{Location: location}
+func (p *place) survey(
+	ctx context.Context, set *connectors.Set, location string, exclude []string, searches bool,
+) (err error) {
+	sel := filesource.Selection{Location: location, Exclude: slices.Clip(exclude)}
 	var refusal error
 	for {
 		if p.tree, err = survey(ctx, set, sel); hasMetadata(location, infer.Options{}, err) {
+			sel.Exclude = nil
 			p.tree = &tree{Selection: sel} // it is one table, whatever files it has
 			return nil
 		}

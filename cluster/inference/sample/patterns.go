@@ -44,7 +44,8 @@ func (t *tree) exceeds(pattern string) bool {
 func (t *tree) withoutOthers(k *kind) (sel filesource.Selection, ok bool) {
 	sel = filesource.Selection{Location: t.Location, Exclude: slices.Clone(t.Exclude)}
 	root := t.partitionRoot(k)
-	if t.matches != nil || t.Exclude != nil {
+	isAnchored := func(pattern string) bool { return !strings.HasPrefix(pattern, "**/") }
+	if t.matches != nil || slices.ContainsFunc(t.Exclude, isAnchored) {
 		root = ""
 	} else if root != "" {
 		sel.Location = t.folder + strings.TrimSuffix(root, "/")

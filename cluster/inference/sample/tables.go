@@ -73,7 +73,7 @@ func (n Named) Files() string {
 // Tables returns one table for each group of same-format files at each path. Paths of individual files in the same folder count as one path. The notes
 // report which files are left out, and which could not be separated by format.
 func Tables(ctx context.Context, set *connectors.Set, paths []string) (tables []Named, notes []string, err error) {
-	places, err := placesOf(ctx, set, paths, false)
+	places, err := placesOf(ctx, set, paths, nil, false)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -88,11 +88,12 @@ func Tables(ctx context.Context, set *connectors.Set, paths []string) (tables []
 }
 
 // Searched is like Tables, for a search of text. A file that is named gets a table even if it holds no data. So do
-// such files in folders if all is true; otherwise skipped has a sentence about them.
-func Searched(ctx context.Context, set *connectors.Set, paths []string, all bool) (
+// such files in folders if all is true; otherwise skipped has a sentence about them. The patterns in exclude begin with
+// **/, so that they apply below any folder.
+func Searched(ctx context.Context, set *connectors.Set, paths, exclude []string, all bool) (
 	tables []Named, notes, skipped []string, err error,
 ) {
-	places, err := placesOf(ctx, set, paths, true)
+	places, err := placesOf(ctx, set, paths, exclude, true)
 	if err != nil {
 		return nil, nil, nil, err
 	}
@@ -166,7 +167,9 @@ type place struct {
 	marked  []string            // a sentence about each folder of a table format that is left out
 }
 
-func placesOf(ctx context.Context, set *connectors.Set, paths []string, searches bool) (places []*place, err error) {
+func placesOf(
+	ctx context.Context, set *connectors.Set, paths, exclude []string, searches bool,
+) (places []*place, err error) {
 	for _, given := range paths {
 		location, err := connectors.Absolute(given)
 		if err != nil {
@@ -176,7 +179,7 @@ func placesOf(ctx context.Context, set *connectors.Set, paths []string, searches
 		if p.store, err = set.Store(location); err != nil {
 			return nil, err
 		}
-		if err := p.survey(ctx, set, location, searches); err != nil {
+		if err := p.survey(ctx, set, location, exclude, searches); err != nil {
 			return nil, err
 		}
 		isNamed := func(o connectors.Object) bool { return o.Path == location }

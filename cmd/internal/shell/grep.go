@@ -90,6 +90,7 @@ func (s *Shell) newGrepRun(g Grep, args []string) (*grepRun, error) {
 	src.keepsCR = p.SeeksCR() && !src.needsFormat
 	src.allFiles = g.recursive && !src.needsFormat
 	src.goesOn = true
+	src.exclude = g.search.Files.FolderExclusions()
 	src.skipsFolders = g.folders == "skip"
 	if g.recursive {
 		src.hidden = &g.search.Files

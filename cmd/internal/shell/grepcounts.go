@@ -86,7 +86,7 @@ func (r *grepRun) files(ctx context.Context, counts map[origin]int64) ([]origin,
 	}
 	for _, a := range r.arguments {
 		if !r.listsFound {
-			paths, err := a.emptyFiles(r.allFiles)
+			paths, err := a.emptyFiles(r.allFiles, r.unwantedBelow(a.absolute))
 			if err = cmp.Or(err, add("", a.absolute, paths)); err != nil {
 				return nil, err
 			}

@@ -35,6 +35,7 @@ func (src *logTables) hiddenKinds(ctx context.Context, paths []string) ([]sample
 	kinds := sample.Unsorted(found)
 	for i := range kinds {
 		kinds[i].NoData = true
+		kinds[i].Exclude = strings.Join(src.exclude, ",")
 	}
 	return kinds, nil
 }
@@ -53,7 +54,7 @@ func (src *logTables) hiddenBelow(ctx context.Context, folder string) (found []s
 	if err != nil {
 		return nil, err
 	}
-	for o, err := range store.List(ctx, folder) {
+	for o, err := range store.List(src.unwantedBelow(folder).Context(ctx), folder) {
 		if err != nil {
 			return nil, err
 		}

@@ -178,14 +178,20 @@ func (src *logTables) mayOverlap(a, b *logsearch.Table) bool {
 	return src.isLocal(x) && src.isLocal(y) || connectors.Below(x, y) || connectors.Below(y, x)
 }
 
+// unwantedBelow returns the test for the excluded folders below top.
+func (src *logTables) unwantedBelow(top string) connectors.Unwanted {
+	selector := connectors.NewSelector(top, src.exclude...)
+	return func(folder string) bool { return !selector.MayHold(folder) }
+}
+
 // emptyFiles returns the empty files at a local path. No table lists them.
-func (a argument) emptyFiles(withHidden bool) (files []string, err error) {
+func (a argument) emptyFiles(withHidden bool, unwanted connectors.Unwanted) (files []string, err error) {
 	if !a.isFile && !a.isFolder {
 		return nil, nil
 	}
 	err = filepath.WalkDir(a.absolute, func(file string, d fs.DirEntry, err error) error {
 		isHidden := !withHidden && file != a.absolute && connectors.Hidden(filepath.Base(file))
-		if err == nil && isHidden && d.IsDir() {
+		if err == nil && d.IsDir() && (isHidden || unwanted(filepath.ToSlash(file)+"/")) {
 			return fs.SkipDir
 		} else if err != nil || isHidden || !d.Type().IsRegular() {
 			return err

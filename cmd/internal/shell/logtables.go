@@ -44,6 +44,7 @@ type logTables struct {
 
 	goesOn       bool // after a path that does not exist
 	skipsFolders bool
+	exclude      []string              // patterns of the folders below a path that are not listed
 	hidden       *logsearch.FileFilter // selects the hidden files of folders that are wanted; nil: none
 	hasHidden    bool                  // some tables are for those
 
@@ -203,7 +204,7 @@ func (src *logTables) kinds(ctx context.Context, paths []string) ([]sample.Named
 	if stores == nil || src.lines && !src.searches {
 		return sample.Unsorted(paths), nil
 	}
-	kinds, notes, skipped, err := sample.Searched(ctx, stores, paths, src.allFiles)
+	kinds, notes, skipped, err := sample.Searched(ctx, stores, paths, src.exclude, src.allFiles)
 	if found, ok := errors.AsType[*tableformat.Found](err); ok && found.Format.MayBeText() && !src.needsFormat {
 		src.lines = true
 		return sample.Unsorted(paths), nil
@@ -296,6 +297,11 @@ func (src *logTables) infer(ctx context.Context, kind sample.Named) (made bool, 
 		src.brief = append(src.brief, kind)
 	}
 	warnings, err := src.shell.do(ctx, create)
+	excludesFolders := kind.Exclude != "" && kind.Exclude == strings.Join(src.exclude, ",")
+	if excludesFolders && src.needsFormat && diag.KindOf(err) == diag.NotFound {
+		kind.Exclude = "" // their files show the columns, and the conditions of the search reject their records
+		return src.infer(ctx, kind)
+	}
 	if k := diag.KindOf(err); (k == diag.NotFound || k == diag.BadFile) && src.needsFormat {
 		return false, fmt.Errorf("%w: %w", errNoFormat, err)
 	} else if k == diag.NotFound || k == diag.BadFile {

@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"os"
 	"strings"
 	"testing"
 
@@ -51,10 +52,31 @@ func grepFile(t *testing.T, name, text, args string) string {
 	t.Helper()
 	dir := t.TempDir()
 	enginetest.Write(t, dir, txtar.File{Name: "t/" + name, Data: []byte(text)})
+	return grepFolder(t, dir, args)
+}
+
+func TestGrepDoesNotEnterExcludedFolders(t *testing.T) {
+	dir := t.TempDir()
+	for _, name := range []string{"t/old", "t/web/old/a.log"} {
+		enginetest.Write(t, dir, txtar.File{Name: name, Data: []byte("timeout\n")})
+	}
+	if err := os.Symlink(t.TempDir(), dir+"/t/web/old/outside"); err != nil { // a listing of its folder fails
+		t.Fatal(err)
+	}
+	if got := grepFolder(t, dir, "-rh --exclude-dir=ol? timeout"); got != "timeout\n" {
+		t.Errorf("got %q", got)
+	}
+}
+
+// grepFolder is like grepFile for the folder t in dir.
+func grepFolder(t *testing.T, dir, args string) string {
+	t.Helper()
+	store := local.New(sys.Host(dir))
+	store.Roots = []string{dir}
 	var out strings.Builder
 	s, err := New(Options{
 		Client: client.Embedded{Conn: enginetest.Connect(t, dir)}, Out: &out, Err: &out, NoSummary: true,
-		Stores: &connectors.Set{Stores: map[string]connectors.Store{"": local.New(sys.Host(dir))}},
+		Stores: &connectors.Set{Stores: map[string]connectors.Store{"": store}},
 	})
 	if err == nil {
 		err = s.grep(t.Context(), args+" "+dir+"/t")
