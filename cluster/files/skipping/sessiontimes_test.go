@@ -82,7 +82,7 @@ func TestRecordedTimesServeEveryZone(t *testing.T) {
 	}
 }
 
-func TestZonesLoseNoRows(t *testing.T) {
+func TestPruningChangesNoResultInAnyZone(t *testing.T) {
 	changes := []struct{ zone, at string }{
 		{"Europe/Berlin", "2024-03-31T01:00:00Z"}, {"Europe/Berlin", "2024-10-27T01:00:00Z"},
 		{"America/New_York", "2024-03-10T07:00:00Z"}, {"America/New_York", "2024-11-03T01:00:00-05:00"},

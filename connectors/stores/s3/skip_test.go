@@ -68,7 +68,7 @@ func checkSkipping(t *testing.T, quirk string, keys []string, selector *connecto
 	return skipped
 }
 
-func TestSkippingKeepsWantedObjects(t *testing.T) {
+func TestListingOrdersWithUnwantedFolders(t *testing.T) {
 	skipped := 0
 	for seed := range scaletest.Count(t, 20) {
 		r := rand.New(rand.NewPCG(uint64(seed), 1))
