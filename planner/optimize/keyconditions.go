@@ -59,33 +59,30 @@ const (
 	branchesPerRow       = 16
 )
 
-// imply returns conditions that hold wherever all of conds hold for one of the rows.
-func (r *keyRows) imply(ctx context.Context, s *funcs.Session, conds []expr.Expr, skips skipping) (implied []expr.Expr) {
+// imply returns conditions that hold wherever all of those of l hold for one of the rows.
+func (r *keyRows) imply(ctx context.Context, s *funcs.Session, l *lead) (implied []expr.Expr) {
 	if r.count == 0 {
 		return []expr.Expr{expr.Bool(false)}
 	}
 	r.parts = map[expr.Expr]arrow.Array{}
-	conds = slices.DeleteFunc(slices.Clone(conds), func(cond expr.Expr) bool { return r.compute(ctx, s, cond) != nil })
-	rows, mostBranches := r.distinct(conds), branchesPerRow
-	if skips == skipsPartitions {
-		mostBranches = branchesPerPartition
-	}
+	conds := slices.DeleteFunc(slices.Clone(l.over), func(cond expr.Expr) bool { return r.compute(ctx, s, cond) != nil })
+	rows := r.distinct(conds)
 	switch {
 	case len(conds) == 0:
 		return nil
 	case len(rows) == 0:
 		return []expr.Expr{expr.Bool(false)}
-	case len(rows) == 1:
-		return logical.MapList(r.forRow(conds, rows[0]), unobtrusive)
+	case len(rows) > 1:
+		implied = r.hulls(conds, rows)
 	}
-	implied = r.hulls(conds, rows)
 	isExact := len(conds) == 1 && len(implied) == 1 && flipped[operatorOf(conds[0])] != ""
+	staysAboveShared := len(findShared(l.target()).order) > 0
+	mostBranches := branchesPerPartition
+	if l.skips != skipsPartitions || (staysAboveShared && len(implied) > 0) {
+		mostBranches = branchesPerRow
+	}
 	if !isExact && len(rows) <= mostBranches {
-		var branches []expr.Expr
-		for _, row := range rows {
-			branches = append(branches, expr.All(r.forRow(conds, row)))
-		}
-		implied = append(implied, expr.Any(branches))
+		implied = append(implied, r.branches(conds, rows)...)
 	}
 	return logical.MapList(implied, unobtrusive)
 }
@@ -150,10 +147,19 @@ func (r *keyRows) distinct(conds []expr.Expr) (rows []int) {
 	return rows
 }
 
-// forRow returns conds with the values of one row.
-func (r *keyRows) forRow(conds []expr.Expr, row int) []expr.Expr {
-	value := func(part expr.Expr) expr.Expr { return LiteralAt(r.parts[part], row) }
-	return logical.MapList(conds, func(e expr.Expr) expr.Expr { return mapParts(e, logical.SchemaOf(r.fields), value) })
+// branches returns the conjuncts of an OR that has conds with the values of each row. It returns none if a function
+// refuses a value as a constant, such as an invalid pattern, or would then have another type: workers bind it again.
+func (r *keyRows) branches(conds []expr.Expr, rows []int) []expr.Expr {
+	var all []expr.Expr
+	for _, row := range rows {
+		value := func(part expr.Expr) expr.Expr { return LiteralAt(r.parts[part], row) }
+		withValues := func(cond expr.Expr) expr.Expr { return mapParts(cond, logical.SchemaOf(r.fields), value) }
+		all = append(all, expr.All(logical.MapList(conds, withValues)))
+	}
+	if _, err := expr.FromProto(expr.ToPlan(expr.Any(all))); err != nil {
+		return nil
+	}
+	return expr.Conjuncts(expr.Any(all))
 }
 
 // comparison reads cond as "x op values", where x reads no column of r. values is nil if cond has another form.

@@ -108,15 +108,7 @@ func (d *deriver) findReaches(ctx context.Context) error {
 		count += len(linksOf(n))
 		return count <= mostLinks
 	})
-	if count == 0 || count > mostLinks {
-		return nil
-	}
-	isPruned, maySkip := set{}, false
-	for _, s := range Partitions(d.plan) {
-		isPruned[s.ID] = hasPartitionFilter(s)
-		maySkip = maySkip || s.Table.IsPartitioned() || s.Table.Version != nil || d.skipsByStatistics(ctx, s)
-	}
-	if !maySkip {
+	if count == 0 || count > mostLinks || !d.maySkip(ctx) {
 		return nil
 	}
 	marked, marks, err := markLinks(d.plan)
@@ -128,13 +120,17 @@ func (d *deriver) findReaches(ctx context.Context) error {
 		return unlessRefusal(err)
 	}
 	d.reaches = map[linkKey]*reach{}
+	isPruned := set{}
+	for _, s := range Partitions(d.plan) {
+		isPruned[s.ID] = hasPartitionFilter(s)
+	}
 	for _, s := range Partitions(marked) {
 		for _, filter := range s.Filters {
 			parts := expr.Children(filter)
 			if len(parts) != 2 || marks[parts[1]] == nil {
 				continue
 			}
-			key, skips := marks[parts[1]].key(), d.skippingBy(ctx, s, parts[0])
+			key, skips := marks[parts[1]].key(), d.skippingBy(s, parts[0])
 			if r := d.reaches[key]; r == nil || r.skips < skips {
 				d.reaches[key] = &reach{skips: skips, scans: set{}}
 			}
@@ -145,6 +141,17 @@ func (d *deriver) findReaches(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// maySkip reports whether some condition could skip files of the plan. If so, it has set d.peeked.
+func (d *deriver) maySkip(ctx context.Context) bool {
+	scans := Partitions(d.plan)
+	partitioned := slices.ContainsFunc(scans, hasPartitions)
+	if len(scans) > mostLinks || (!partitioned && !slices.ContainsFunc(scans, d.keepsStatistics)) {
+		return false
+	}
+	d.peekAll(ctx, scans)
+	return partitioned || slices.ContainsFunc(scans, d.skipsByStatistics)
 }
 
 // markLinks filters the target of each link in plan by "condition = mark". The marks differ, so that no rule takes one
@@ -175,7 +182,7 @@ func pushAllDown(_ context.Context, env *Env, n logical.Node) (logical.Node, err
 }
 
 // skippingBy returns what cond, a filter of s, can skip.
-func (d *deriver) skippingBy(ctx context.Context, s *logical.Scan, cond expr.Expr) skipping {
+func (d *deriver) skippingBy(s *logical.Scan, cond expr.Expr) skipping {
 	if s.Pruned != nil || s.Table.Handler != "" {
 		return skipsRows
 	}
@@ -186,12 +193,25 @@ func (d *deriver) skippingBy(ctx context.Context, s *logical.Scan, cond expr.Exp
 	columns := expr.Columns(cond)
 	inFiles := slices.DeleteFunc(slices.Clone(columns), func(id uint32) bool { return listed[id] })
 	switch {
+	case areFixed(s, columns): // as when a calendar only adds names to one day
+		return skipsRows
 	case len(inFiles) == 0:
 		return skipsPartitions
-	case len(inFiles) < len(columns), suitsStatistics(cond) && d.skipsByStatistics(ctx, s):
+	case len(inFiles) < len(columns), suitsStatistics(cond) && d.skipsByStatistics(s):
 		return skipsFiles
 	}
 	return skipsRows
+}
+
+// areFixed reports whether the filters of s allow only one value for each of the columns.
+func areFixed(s *logical.Scan, columns []uint32) bool {
+	fixed := set{}
+	for _, cond := range s.Filters {
+		if args := expr.Children(cond); operatorOf(cond) == "=" && isLiteral(args[1]) && expr.Children(args[0]) == nil {
+			fixed.add(args[0])
+		}
+	}
+	return len(columns) > 0 && !slices.ContainsFunc(columns, func(id uint32) bool { return !fixed[id] })
 }
 
 // suitsStatistics reports whether the statistics of a column, or of a field of a struct, can decide cond.
@@ -211,11 +231,16 @@ func suitsStatistics(cond expr.Expr) (suits bool) {
 // severalFiles is the number of files from which skipping some is worth a filter on each row of the others.
 const severalFiles = 8
 
-func (d *deriver) skipsByStatistics(ctx context.Context, s *logical.Scan) bool {
-	if d.env.Files == nil || s.Table.Handler != "" || !d.env.Files.KeepsStatistics(s.Table) {
-		return false
-	}
-	return s.Table.IsPartitioned() || s.Table.Version != nil || d.peek(ctx, s).Files >= severalFiles
+func (d *deriver) skipsByStatistics(s *logical.Scan) bool {
+	return d.keepsStatistics(s) && (hasPartitions(s) || d.peeked[s.ID].Files >= severalFiles)
+}
+
+func (d *deriver) keepsStatistics(s *logical.Scan) bool {
+	return d.env.Files != nil && s.Table.Handler == "" && d.env.Files.KeepsStatistics(s.Table)
+}
+
+func hasPartitions(s *logical.Scan) bool {
+	return s.Table.IsPartitioned() || (s.Table.Version != nil && len(s.Table.Version.PartitionedBy()) > 0)
 }
 
 func hasPartitionFilter(s *logical.Scan) bool {

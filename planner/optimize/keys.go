@@ -37,7 +37,7 @@ func deriveKeys(ctx context.Context, env *Env, n logical.Node) (logical.Node, er
 	}
 	d.plan = withStated(n)
 	for range mostKeySteps {
-		next := d.nextLead(ctx)
+		next := d.nextLead()
 		if next == nil {
 			break
 		}
@@ -74,13 +74,13 @@ func keyOf(n logical.Node) (key nodeKey) {
 }
 
 // nextLead returns the cheapest lead that is still open, or nil. Its filter may make the dearer ones cheap or needless.
-func (d *deriver) nextLead(ctx context.Context) *lead {
+func (d *deriver) nextLead() *lead {
 	d.extents = map[logical.Node]*extent{}
 	links := d.links()
 	var open []*lead
 	for _, l := range links {
 		if l.skips != skipsRows {
-			open = append(open, d.leads(ctx, l, l.other(), l.conds, nil)...)
+			open = append(open, d.leads(l, l.other(), l.conds, nil)...)
 		}
 	}
 	if open == nil {
@@ -94,7 +94,7 @@ func (d *deriver) nextLead(ctx context.Context) *lead {
 		if l.skips != skipsRows || !narrowsSource || best.way != readSmall {
 			continue
 		}
-		if first := d.leads(ctx, l, l.other(), l.conds, nil); first != nil && first[0].bytes <= best.bytes {
+		if first := d.leads(l, l.other(), l.conds, nil); first != nil && first[0].bytes <= best.bytes {
 			return first[0]
 		}
 	}
@@ -117,7 +117,7 @@ func (d *deriver) follow(ctx context.Context, l *lead) (err error) {
 		return err
 	}
 	d.served[l.link.key()] = true
-	conds := rows.imply(ctx, d.env.Session, l.over, l.skips)
+	conds := rows.imply(ctx, d.env.Session, l)
 	conds = slices.DeleteFunc(conds, expr.SetOf(knowledge{}.predicates(l.target())).Has)
 	size := terms(conds) * len(l.scans)
 	if size == 0 || size > min(mostDerivedTerms, d.env.Meter.Spare()) {
@@ -130,8 +130,8 @@ func (d *deriver) follow(ctx context.Context, l *lead) (err error) {
 
 // evaluate replaces the source of l by its rows, or else the part of it that must come first.
 func (d *deriver) evaluate(ctx context.Context, l *lead) (err error) {
-	part, most := d.firstPart(ctx, l.source), fewKeys
-	isLarge := d.extentOf(ctx, part).large != nil
+	part, most := d.firstPart(l.source), fewKeys
+	isLarge := d.extentOf(part).large != nil
 	if isLarge || l.unpruned {
 		most = mostKeys
 	}

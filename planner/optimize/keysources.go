@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sync"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -43,13 +44,13 @@ func (l *lead) key() leadKey { return leadKey{l.link.key(), keyOf(l.source), l.w
 
 // leads returns the open leads for conds, which read n and the target of l. The rows of n that reach the join satisfy
 // chosen. It stops at the first small node that removes rows, since those below it imply less.
-func (d *deriver) leads(ctx context.Context, l *link, n logical.Node, conds, chosen []expr.Expr) (open []*lead) {
+func (d *deriver) leads(l *link, n logical.Node, conds, chosen []expr.Expr) (open []*lead) {
 	if f, ok := n.(*logical.Filter); ok {
 		chosen = slices.Concat(chosen, f.Conds)
 	}
 	below, chosenBelow := traceAll(n, conds), traceAll(n, chosen)
 	if endsHere := len(slices.Concat(below...)) < len(conds); endsHere || removesRows(n) {
-		if found := d.leadAt(ctx, l, n, conds, chosen); found != nil {
+		if found := d.leadAt(l, n, conds, chosen); found != nil {
 			if !d.followed[found.key()] {
 				open = append(open, found)
 			}
@@ -60,16 +61,16 @@ func (d *deriver) leads(ctx context.Context, l *link, n logical.Node, conds, cho
 	}
 	for i, input := range n.Inputs() {
 		if below[i] != nil {
-			open = append(open, d.leads(ctx, l, input, below[i], chosenBelow[i])...)
+			open = append(open, d.leads(l, input, below[i], chosenBelow[i])...)
 		}
 	}
 	return open
 }
 
 // leadAt returns the lead whose source is n, or nil.
-func (d *deriver) leadAt(ctx context.Context, l *link, n logical.Node, conds, chosen []expr.Expr) *lead {
+func (d *deriver) leadAt(l *link, n logical.Node, conds, chosen []expr.Expr) *lead {
 	found := &lead{link: l, source: n, over: conds}
-	e := d.extentOf(ctx, n)
+	e := d.extentOf(n)
 	s, isScan := n.(*logical.Scan)
 	for _, cond := range chosen {
 		if isScan && (&keyFilter{scan: s}).takes(cond) {
@@ -173,20 +174,20 @@ const (
 )
 
 // extentOf returns nil if n may have many rows.
-func (d *deriver) extentOf(ctx context.Context, n logical.Node) *extent {
+func (d *deriver) extentOf(n logical.Node) *extent {
 	return remembered(d.extents, n, func(n logical.Node) *extent {
 		if isEvaluated(n) {
 			return &extent{}
 		}
 		if s, ok := n.(*logical.Scan); ok {
-			return d.extentOfScan(ctx, s)
+			return d.extentOfScan(s)
 		}
 		if d.failed[keyOf(n)] {
 			return nil
 		}
 		sum := &extent{}
 		for _, input := range n.Inputs() {
-			e := d.extentOf(ctx, input)
+			e := d.extentOf(input)
 			if (e == nil || e.large != nil) && hasFewRows(n) {
 				return &extent{large: n}
 			} else if e == nil {
@@ -199,9 +200,9 @@ func (d *deriver) extentOf(ctx context.Context, n logical.Node) *extent {
 	})
 }
 
-func (d *deriver) extentOfScan(ctx context.Context, s *logical.Scan) *extent {
+func (d *deriver) extentOfScan(s *logical.Scan) *extent {
 	isList := s.Source != nil || (s.Table.Handler != "" && d.env.IsSheet != nil && d.env.IsSheet(s))
-	files, most := d.peek(ctx, s), int64(smallBytes)
+	files, most := d.peeked[s.ID], int64(smallBytes)
 	if len(s.Filters) > 0 && !s.Table.IsPartitioned() {
 		most = smallFilteredBytes
 	}
@@ -211,14 +212,20 @@ func (d *deriver) extentOfScan(ctx context.Context, s *logical.Scan) *extent {
 	return &extent{bytes: files.Bytes}
 }
 
-// peek returns the first files of s. Those of a partitioned table are not known until partitionValues has listed it.
-func (d *deriver) peek(ctx context.Context, s *logical.Scan) Peek {
-	_, known := d.peeked[s.ID]
-	hasPartitions := s.Table.IsPartitioned() || (s.Table.Version != nil && mayBePruned(s))
-	if !known && !hasPartitions {
-		d.peeked[s.ID] = d.env.peek(ctx, s)
+// peekAll looks at the first files of the tables without partitions, all at once to save round trips. The files of the
+// others are not known until partitionValues has listed them.
+func (d *deriver) peekAll(ctx context.Context, scans []*logical.Scan) {
+	found := make([]Peek, len(scans))
+	var listings sync.WaitGroup
+	for i, s := range scans {
+		if !hasPartitions(s) {
+			listings.Go(func() { found[i] = d.env.peek(ctx, s) })
+		}
 	}
-	return d.peeked[s.ID]
+	listings.Wait()
+	for i, s := range scans {
+		d.peeked[s.ID] = found[i]
+	}
 }
 
 // hasFewRows reports whether n has few rows however many it reads: a stated number, or about one for each day.
@@ -246,16 +253,16 @@ func comesFromPartitions(n logical.Node, e expr.Expr) bool {
 
 // firstPart returns the node of source to evaluate first. That is a shared subtree, so that it runs once for all its
 // uses, or the node that reads large tables, whose work would be lost if source had too many rows.
-func (d *deriver) firstPart(ctx context.Context, source logical.Node) logical.Node {
+func (d *deriver) firstPart(source logical.Node) logical.Node {
 	var shared logical.Node
 	logical.Walk(source, func(n logical.Node) bool {
-		if s, ok := n.(*logical.Shared); ok && shared == nil && !isEvaluated(s.Input) && d.extentOf(ctx, s.Input) != nil {
+		if s, ok := n.(*logical.Shared); ok && shared == nil && !isEvaluated(s.Input) && d.extentOf(s.Input) != nil {
 			shared = s.Input
 		}
 		return shared == nil
 	})
 	if shared != nil {
-		return d.firstPart(ctx, shared)
+		return d.firstPart(shared)
 	}
-	return cmp.Or(d.extentOf(ctx, source).large, source)
+	return cmp.Or(d.extentOf(source).large, source)
 }

@@ -80,7 +80,7 @@ type Files interface {
 	InferTime(ctx context.Context, s *logical.Scan, byStatistics bool) (*timecolumn.Column, error)
 	// Deferred reports whether whoever runs the plan finds the partitions of t, so that the plan needs none.
 	Deferred(t *catalog.Table) bool
-	// Peek counts the first files of s. If its table has no partitions, s need not be pruned.
+	// Peek counts the first files of s. If its table has no partitions, s need not be pruned. Calls may overlap.
 	Peek(ctx context.Context, s *logical.Scan) Peek
 	// KeepsStatistics reports whether the files of t can have statistics by which the statement skips them.
 	KeepsStatistics(t *catalog.Table) bool

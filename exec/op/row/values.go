@@ -1,13 +1,13 @@
 package row
 
 import (
+	"bytes"
 	"context"
 	"io"
 	"math"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/op"
@@ -47,9 +47,15 @@ func NewValues(env *op.Env, n *winnowpb.Node) (op.Operator, error) {
 	return v, nil
 }
 
-// sameLiteral reports whether a and b are the same literal. proto.Equal treats -0.0 as equal to 0.0, so the sign is compared too.
+// sameLiteral reports whether a and b are the same literal. proto.Equal takes longer than making the literal, and treats
+// -0.0 as equal to 0.0.
 func sameLiteral(a, b *winnowpb.Expr) bool {
-	return a.GetLiteral() != nil && proto.Equal(a, b) && math.Signbit(a.GetLiteral().GetFloating()) == math.Signbit(b.GetLiteral().GetFloating())
+	x, y := a.GetLiteral(), b.GetLiteral()
+	if x == nil || y == nil || a.Type != b.Type || x.GetNull() != y.GetNull() || x.GetBoolean() != y.GetBoolean() {
+		return false
+	}
+	sameNumber := x.GetInteger() == y.GetInteger() && math.Float64bits(x.GetFloating()) == math.Float64bits(y.GetFloating())
+	return sameNumber && bytes.Equal(x.GetBytes(), y.GetBytes()) && bytes.Equal(x.GetIpc(), y.GetIpc())
 }
 
 func (v *values) Schema() *arrow.Schema { return v.schema }
