@@ -158,11 +158,13 @@ func mergeNode(dst *winnowpb.Stats, n *winnowpb.NodeStats) {
 			have.Nanos += n.Nanos
 			have.Bytes += n.Bytes
 			have.Reused += n.Reused
+			have.Pairs += n.Pairs
 			have.Memory = max(have.Memory, n.Memory)
 			return
 		}
 	}
 	dst.Nodes = append(dst.Nodes, &winnowpb.NodeStats{
 		Node: n.Node, Name: n.Name, Rows: n.Rows, Nanos: n.Nanos, Bytes: n.Bytes, Memory: n.Memory, Reused: n.Reused,
+		Pairs: n.Pairs,
 	})
 }

@@ -6591,6 +6591,7 @@ type NodeStats struct {
 	Bytes         int64                  `protobuf:"varint,5,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	Memory        int64                  `protobuf:"varint,6,opt,name=memory,proto3" json:"memory,omitempty"` // largest number of bytes that the operator used in one task
 	Reused        int64                  `protobuf:"varint,7,opt,name=reused,proto3" json:"reused,omitempty"` // of the root of a stage: tasks whose output came from the fragment cache. No operator of the stage counts them otherwise.
+	Pairs         int64                  `protobuf:"varint,8,opt,name=pairs,proto3" json:"pairs,omitempty"`   // of a join: the pairs of rows that it took as candidates
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6670,6 +6671,13 @@ func (x *NodeStats) GetMemory() int64 {
 func (x *NodeStats) GetReused() int64 {
 	if x != nil {
 		return x.Reused
+	}
+	return 0
+}
+
+func (x *NodeStats) GetPairs() int64 {
+	if x != nil {
+		return x.Pairs
 	}
 	return 0
 }
@@ -7546,7 +7554,7 @@ const file_plan_proto_rawDesc = "" +
 	"\x05table\x18\x01 \x01(\tR\x05table\x12\x16\n" +
 	"\x06column\x18\x02 \x01(\tR\x06column\x12\x12\n" +
 	"\x04file\x18\x03 \x01(\tR\x04file\x12\x14\n" +
-	"\x05count\x18\x04 \x01(\x03R\x05count\"\xa3\x01\n" +
+	"\x05count\x18\x04 \x01(\x03R\x05count\"\xb9\x01\n" +
 	"\tNodeStats\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -7554,7 +7562,8 @@ const file_plan_proto_rawDesc = "" +
 	"\x05nanos\x18\x04 \x01(\x03R\x05nanos\x12\x14\n" +
 	"\x05bytes\x18\x05 \x01(\x03R\x05bytes\x12\x16\n" +
 	"\x06memory\x18\x06 \x01(\x03R\x06memory\x12\x16\n" +
-	"\x06reused\x18\a \x01(\x03R\x06reusedB+Z)github.com/winnowdb/winnow/proto/winnowpbb\x06proto3"
+	"\x06reused\x18\a \x01(\x03R\x06reused\x12\x14\n" +
+	"\x05pairs\x18\b \x01(\x03R\x05pairsB+Z)github.com/winnowdb/winnow/proto/winnowpbb\x06proto3"
 
 var (
 	file_plan_proto_rawDescOnce sync.Once

@@ -92,5 +92,9 @@ func appendCounters(b []byte, st *winnowpb.NodeStats) []byte {
 		b = append(b, ", memory "...)
 		b = strconv.AppendInt(b, st.Memory, 10)
 	}
+	if st.Pairs > 0 {
+		b = append(b, ", pairs "...)
+		b = strconv.AppendInt(b, st.Pairs, 10)
+	}
 	return append(b, ')')
 }

@@ -39,6 +39,8 @@ type join struct {
 	nextRight int              // the next right row to check for a match, after the last left row
 	started   bool
 	probed    bool
+
+	pairsTested int64 // the candidates that have not been reported to the counters yet
 }
 
 // joinSpec is the condition and kind of a join.
@@ -269,6 +271,10 @@ func (j *join) dropTable() {
 }
 
 func (j *join) Close() error {
+	if j.pairsTested > 0 {
+		j.env.Counters.Add(&winnowpb.Stats{Nodes: []*winnowpb.NodeStats{{Node: j.node, Pairs: j.pairsTested}}})
+		j.pairsTested = 0
+	}
 	j.started, j.passesAll = true, false
 	j.dropTable()
 	err := errors.Join(j.left.Close(), j.right.Close(), j.spilled.Close(), j.chunks.close())

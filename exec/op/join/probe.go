@@ -179,6 +179,7 @@ func (p *probe) next(ctx context.Context) (arrow.Record, error) {
 		p.passes, p.begun = p.passes[1:], false
 	}
 	p.untested = p.pairs
+	p.j.pairsTested += int64(len(p.pairs.left))
 	progress.FromContext(ctx).Processed(int64(len(p.pairs.left))) // none of them may match for a long time
 	return p.matchCandidates(p.testing)
 }
