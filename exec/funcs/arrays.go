@@ -15,8 +15,9 @@ import (
 // arrays lists the functions that search, sort and combine arrays. Elements are equal if GROUP BY would put them into one group.
 var arrays = []Scalar{
 	{Name: "array_contains", Uses: Equated.Each, Doc: "array_contains(a, v): whether v is an element of a, false for a NULL array; array_contains(array(1, 2), 2) is true", Bind: bindHiveContains,
-		Traits: Traits{NeverFails: always}},
-	{Name: "array_position", Uses: Equated.Each, Doc: "array_position(a, v): the position of the first v in a, counted from 1, or 0 if there is none; array_position(array('a', 'b'), 'b') is 2", Bind: bindArrayPosition},
+		Traits: Traits{NeverFails: always, Implies: firstHasSecond}},
+	{Name: "array_position", Uses: Equated.Each, Doc: "array_position(a, v): the position of the first v in a, counted from 1, or 0 if there is none; array_position(array('a', 'b'), 'b') is 2", Bind: bindArrayPosition,
+		Traits: Traits{Implies: firstHasSecond}},
 	{Name: "sort_array", Uses: ElementsSorted.first, Doc: "sort_array(a): the elements in ascending order, NULLs first; sort_array(array(2, 1))[0] is 1", Bind: bindSortArray},
 	{Name: "sort_array_by", Uses: ElementsSorted.first, Doc: "sort_array_by(a, 'field', …[, 'ASC' | 'DESC']): an array of structs sorted by the named fields", Bind: bindSortArrayBy},
 	{Name: "array_min", Uses: ElementsSorted.first, Doc: "array_min(a): the least element; array_min(array(3, NULL, 1)) is 1", Bind: bindArrayExtreme("array_min", -1)},

@@ -18,13 +18,15 @@ var athenaNumbers = slices.Concat(athenaOperators, athenaComparisons, athenaGrea
 // athenaOperators are the arithmetic operators for numbers and times. The result for integers is an integer. Overflow and division by zero are errors.
 // Doubles follow IEEE 754, and decimals have the precision and scale of Trino.
 var athenaOperators = []Scalar{
-	{Name: "+", Bind: bindAthenaArith("+"), Traits: Traits{NeverFails: returnsFloat, Nulls: NullIfAny, Order: sumOrder}},
+	{Name: "+", Bind: bindAthenaArith("+"),
+		Traits: Traits{NeverFails: returnsFloat, Nulls: NullIfAny, Order: sumOrder, Implies: linearSum}},
 	{Name: "-", Bind: bindAthenaArith("-"),
-		Traits: Traits{NeverFails: returnsFloat, Nulls: NullIfAny, Order: differenceOrder}},
+		Traits: Traits{NeverFails: returnsFloat, Nulls: NullIfAny, Order: differenceOrder,
+			Implies: linearDifference(0.001)}},
 	{Name: "*", Bind: bindAthenaArith("*"),
-		Traits: Traits{NeverFails: returnsFloat, Nulls: NullIfAny, Order: productOrder}},
+		Traits: Traits{NeverFails: returnsFloat, Nulls: NullIfAny, Order: productOrder, Implies: linearProduct}},
 	{Name: "/", Bind: bindAthenaArith("/"),
-		Traits: Traits{NeverFails: returnsFloat, Nulls: NullIfAny, Order: quotientOrder}},
+		Traits: Traits{NeverFails: returnsFloat, Nulls: NullIfAny, Order: quotientOrder, Implies: linearQuotient}},
 	{Name: "%", Bind: bindAthenaArith("%")},
 	{Name: "mod", Bind: bindAthenaArith("%")},
 }

@@ -17,10 +17,11 @@ import (
 // athenaCasts lists CAST and TRY_CAST. Their second argument names the target type.
 var athenaCasts = []Scalar{
 	{Name: "cast", Bind: func(args []Arg) (Bound, error) { return bindAthenaCast(args, false) },
-		Traits: Traits{NeverFails: castsAllValues, Nulls: NullIfFirst, Cost: TextCost, Order: castOrder}},
+		Traits: Traits{NeverFails: castsAllValues, Nulls: NullIfFirst, Cost: TextCost, Order: castOrder,
+			Implies: linearCast}},
 	{Name: "typeof", Bind: bindAthenaTypeof},
 	{Name: "try_cast", Bind: func(args []Arg) (Bound, error) { return bindAthenaCast(args, true) },
-		Traits: Traits{NeverFails: always, Order: castOrder}},
+		Traits: Traits{NeverFails: always, Order: castOrder, Implies: linearCast}},
 }
 
 func bindAthenaCast(args []Arg, try bool) (Bound, error) {

@@ -24,7 +24,7 @@ var athenaMathematics = []Scalar{
 	anyDouble("degrees", "", func(x float64) float64 { return x * (180 / math.Pi) }),
 	anyDouble("radians", "", func(x float64) float64 { return x * (math.Pi / 180) }),
 	{Name: "log", Bind: bindAthenaLog},
-	{Name: "negative", Bind: bindAthenaNegative, Traits: Traits{Order: negativeOrder}},
+	{Name: "negative", Bind: bindAthenaNegative, Traits: Traits{Order: negativeOrder, Implies: linearNegation}},
 	{Name: "rand", Volatile: true, Bind: bindRandomInteger("rand")},
 	{Name: "random", Volatile: true, Bind: bindRandomInteger("random")},
 	{Name: "width_bucket", Bind: bindAthenaWidthBucket},

@@ -12,12 +12,16 @@ import (
 // athenaRounding lists Athena's rounding functions. The result has the type of the argument, except that the number of digits of a decimal may grow by
 // one or shrink. A result that does not fit is an error.
 var athenaRounding = []Scalar{
-	{Name: "round", Bind: bindAthenaRound, Traits: Traits{Order: roundingOrder}},
+	{Name: "round", Bind: bindAthenaRound, Traits: Traits{Order: roundingOrder, Implies: linearRounding}},
 	{Name: "truncate", Bind: bindAthenaTruncate, Traits: Traits{Order: unordered}},
-	{Name: "floor", Bind: bindAthenaWhole("floor", math.Floor), Traits: Traits{Order: roundingOrder}},
-	{Name: "ceil", Bind: bindAthenaWhole("ceil", math.Ceil), Traits: Traits{Order: roundingOrder}},
-	{Name: "ceiling", Bind: bindAthenaWhole("ceil", math.Ceil), Traits: Traits{Order: roundingOrder}},
-	{Name: "abs", Bind: ofOwnType("abs", math.Abs, func(v, _ int64) (int64, bool) { return absInt(v), v != math.MinInt64 })},
+	{Name: "floor", Bind: bindAthenaWhole("floor", math.Floor),
+		Traits: Traits{Order: roundingOrder, Implies: linearRounding}},
+	{Name: "ceil", Bind: bindAthenaWhole("ceil", math.Ceil),
+		Traits: Traits{Order: roundingOrder, Implies: linearRounding}},
+	{Name: "ceiling", Bind: bindAthenaWhole("ceil", math.Ceil),
+		Traits: Traits{Order: roundingOrder, Implies: linearRounding}},
+	{Name: "abs", Bind: ofOwnType("abs", math.Abs, func(v, _ int64) (int64, bool) { return absInt(v), v != math.MinInt64 }),
+		Traits: Traits{Implies: implies(Absolute{})}},
 	{Name: "sign", Bind: ofOwnType("sign", signOf, func(v, _ int64) (int64, bool) { return int64(order(v, 0)), true })},
 }
 

@@ -36,7 +36,8 @@ var athenaStrings = []Scalar{
 	strict("soundex", "", datatype.String,
 		orFail(tryText(datatype.String, appendSoundexOfLetters), "soundex takes the letters A to Z, not %[1]q"), anyText),
 	strict("plain_like", "", datatype.Bool, likeKernel(noEscape), anyText, anyText).
-		with(Traits{NeverFails: always, Cost: TextCost}),
+		with(Traits{NeverFails: always, Cost: TextCost,
+			Implies: implies(Substring{Part: 1, OfPart: longestLiteral(noEscape)})}),
 }
 
 // anyWhole accepts what numeric does, as bigint.

@@ -54,7 +54,8 @@ var floatTests = []Scalar{
 		mapFixed(datatype.BigInt, func(v decimal128.Num) int64 {
 			sec, nano := datatype.SplitTimestamp(v)
 			return sec*1000 + int64(nano)/1e6
-		}), aDuration),
+		}), aDuration).
+		with(Traits{Implies: implies(Linear{[3]float64{1000}, 1})}),
 }
 
 var aDuration = param{what: "an interval of days to seconds", cast: func(t arrow.DataType) arrow.DataType {

@@ -10,7 +10,7 @@ import (
 func CastTraits() Traits {
 	return Traits{
 		NeverFails: always, Trivial: isTrivialCast, Nulls: NullIfFirst, Cost: TextCost, Order: castOrder,
-		IgnoresZone: func(c Call) bool { return isLTZ(c.Type()) },
+		IgnoresZone: func(c Call) bool { return isLTZ(c.Type()) }, Implies: linearCast,
 	}
 }
 

@@ -22,13 +22,15 @@ var dateShifts = []Scalar{
 		Traits: Traits{Order: dateSubOrder}},
 	strict("datediff", "datediff(a, b): the number of calendar days from b to a; datediff('2020-03-01', '2020-02-28') is 2", datatype.Int,
 		tryFixed2(datatype.Int, func(a, b int32) (int32, bool) { return a - b, true }), aDay, aDay).
-		with(Traits{NeverFails: always, Order: daysBetweenOrder}),
+		with(Traits{NeverFails: always, Order: daysBetweenOrder,
+			Implies: implies(Linear{Factors: [3]float64{1.0 / 86400, -1.0 / 86400}})}),
 	{Name: "date_diff", Doc: "date_diff(unit, a, b): the number of whole units from a to b; date_diff('day', '2020-02-28', '2020-03-01') is 2", Bind: bindDateDiff,
-		Traits: Traits{Order: dateDiffOrder}},
+		Traits: Traits{Order: dateDiffOrder, Implies: linearDateDiff}},
 	{Name: "add_months", Doc: "add_months(d, n[, pattern]): n months after d; the last day of a month maps to the last day of the resulting month; add_months('2020-02-29', 1) is '2020-03-31'", Bind: bindAddMonths,
 		Traits: Traits{Order: isoTextOrder}},
 	{Name: "months_between", Doc: "months_between(a, b[, round]): the number of months from b to a. The fraction assumes 31 days per month; months_between('1997-02-28 10:30:00', '1996-10-30') is 3.94959677", Bind: bindMonthsBetween,
-		Traits: Traits{Order: monthsBetweenOrder}},
+		Traits: Traits{Order: monthsBetweenOrder,
+			Implies: implies(Linear{[3]float64{1 / monthSeconds, -1 / monthSeconds}, 0.5})}},
 	strict("last_day", "last_day(d): the last day of d's month; last_day('2020-02-10') is '2020-02-29'", datatype.String,
 		fixedToText(datatype.String, func(dst []byte, d int32) []byte {
 			y, m, _ := datatype.Civil(d)

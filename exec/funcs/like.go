@@ -18,7 +18,8 @@ import (
 // likes lists LIKE and its variants, including those with several patterns.
 var likes = []Scalar{
 	{Name: "like", Doc: "s LIKE p [ESCAPE c]: whether the whole of s matches p, in which % matches any sequence of characters and _ matches one character; 'abc' like 'a%' is true", Bind: bindLike("like", false),
-		Traits: Traits{NeverFails: withConstants, OnlyCompares: hasFixedPattern, Nulls: NullIfAny, Cost: TextCost}},
+		Traits: Traits{NeverFails: withConstants, OnlyCompares: hasFixedPattern, Nulls: NullIfAny, Cost: TextCost,
+			Implies: implies(Substring{Part: 1, OfPart: longestLiteral(HiveEscape)})}},
 	{Name: "likeany", Aliases: []string{"like any"}, Doc: "s LIKE ANY (p, …): whether s matches any of the patterns, or NULL if a pattern is NULL", Bind: bindLikeMany("likeany", true),
 		Traits: Traits{NeverFails: withConstants}},
 	{Name: "likeall", Aliases: []string{"like all"}, Doc: "s LIKE ALL (p, …): whether s matches all of the patterns, or NULL if a pattern is NULL", Bind: bindLikeMany("likeall", false),
@@ -97,18 +98,22 @@ func (g *likeSegment) pieces() [][]byte {
 	return append(out, g.text[from:])
 }
 
-// required returns the longest literal between % wildcards, which every matching value must contain, or nil if there is none. If sufficient is true,
-// every value that contains the literal matches.
-func (p *likePattern) required() (literals *textsearch.Set, sufficient bool) {
-	last := len(p.segments) - 1
-	var longest []byte
-	for i := 1; i < last; i++ {
-		for _, piece := range p.segments[i].pieces() {
+// longestPiece returns the longest literal string in the segments.
+func longestPiece(segments []likeSegment) (longest []byte) {
+	for _, g := range segments {
+		for _, piece := range g.pieces() {
 			if len(piece) > len(longest) {
 				longest = piece
 			}
 		}
 	}
+	return longest
+}
+
+// required returns the longest literal between % wildcards, which every matching value must contain, or nil if there is none. If sufficient is true,
+// every value that contains the literal matches.
+func (p *likePattern) required() (literals *textsearch.Set, sufficient bool) {
+	longest := longestPiece(p.segments[1:max(1, len(p.segments)-1)])
 	if len(longest) == 0 {
 		return nil, false
 	}
@@ -320,19 +325,27 @@ const manyRows = 64
 
 // ilikeKernel computes ILIKE by converting the arguments to the same case and applying LIKE.
 func ilikeKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-	folded, fold := make([]Vec, len(args)), foldedCase.kernel
+	fold := foldedCase.kernel
 	if patterns := bytesOf(args[1]); bytes.ContainsRune(patterns.all(), utf8.RuneError) {
 		fold = foldInvalid
 	}
-	for k, a := range args {
-		text, err := fold(c, args[k:k+1], a.Len())
-		if err != nil {
-			return nil, err
+	return overFolded(fold, likeKernel(HiveEscape))(c, args, n)
+}
+
+// overFolded returns a kernel that applies fold to each argument, and kernel to the results.
+func overFolded(fold, kernel Kernel) Kernel {
+	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+		folded := make([]Vec, len(args))
+		for k, a := range args {
+			text, err := fold(c, args[k:k+1], a.Len())
+			if err != nil {
+				return nil, err
+			}
+			defer text.Release()
+			folded[k] = Vec{Array: text, Const: a.Const}
 		}
-		defer text.Release()
-		folded[k] = Vec{Array: text, Const: a.Const}
+		return kernel(c, folded, n)
 	}
-	return likeRows(c, folded, n, HiveEscape)
 }
 
 // bindLikeMany binds LIKE ANY if any is set, and LIKE ALL otherwise.

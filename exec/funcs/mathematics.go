@@ -37,7 +37,7 @@ var mathematics = []Scalar{
 	constantDouble("e", "e(): the base of natural logarithms; e() is 2.718281828459045", math.E),
 	constantDouble("pi", "pi(): the ratio of a circle's circumference to its diameter; pi() is 3.141592653589793", math.Pi),
 	{Name: "abs", Doc: "abs(x): the absolute value of x; abs(-2) is 2", Bind: bindAbs,
-		Traits: Traits{NeverFails: always}},
+		Traits: Traits{NeverFails: always, Implies: implies(Absolute{})}},
 	{Name: "sign", Doc: "sign(x): -1, 0 or 1 as x is negative, zero or positive; sign(-2.5) is -1", Bind: bindSignum},
 	{Name: "factorial", Doc: "factorial(n): 1·2·…·n for n of 0 to 20, else NULL; factorial(5) is 120", Bind: bindFactorial},
 	{Name: "width_bucket", Doc: "width_bucket(x, lo, hi, n): the number (from 1) of the bucket that contains x when lo…hi is divided into n equal buckets. Returns 0 below the range and n+1 above it; width_bucket(5, 0, 10, 5) is 3", Bind: bindWidthBucket},

@@ -15,7 +15,7 @@ var networks = []Scalar{
 	strict("ip_to_int", "ip_to_int(ip): an IPv4 address as a number; ip_to_int('10.0.0.1') is 167772161", datatype.BigInt, textToFixed(datatype.BigInt, ipToInt), anyText),
 	strict("int_to_ip", "int_to_ip(n): the IPv4 address of a number; int_to_ip(167772161) is '10.0.0.1'", datatype.String, intToIP, whole),
 	strict("ip_in_cidr", "ip_in_cidr(ip, 'network/bits'): whether the address is in the network; ip_in_cidr('10.1.2.3', '10.0.0.0/8') is true", datatype.Bool, ipInCIDR, anyText, anyText).
-		with(Traits{NeverFails: withConstants}),
+		with(Traits{NeverFails: withConstants, Implies: implies(inNetwork(Range{Limits: 1}, parseIP, false))}),
 	strict("ip_prefix", "ip_prefix(ip, bits): the network with the given prefix length that contains the address; ip_prefix('10.1.2.3', 8) is '10.0.0.0/8'", datatype.String, ipPrefix, anyText, whole),
 	strict("is_private_ip", "is_private_ip(ip): whether the address is private, loopback or link-local; is_private_ip('192.168.1.1') is true", datatype.Bool,
 		textToBool(func(v []byte) (is, ok bool) {

@@ -32,7 +32,7 @@ var regexes = []Scalar{
 	regexFunc("split regexp_split", "split(s, re): splits s around the matches of re; split('a1b22c', '[0-9]+')[1] is 'b'", datatype.Array(datatype.String), splitKernel, anyText, anyText).
 		with(Traits{NeverFails: withConstants}),
 	{Name: "ilike", Doc: "s ILIKE p: case-insensitive LIKE; ilike('ABC', 'a%') is true", Bind: bindLike("ilike", true),
-		Traits: Traits{NeverFails: withConstants}},
+		Traits: Traits{NeverFails: withConstants, Implies: ilikeImplication}},
 	{Name: "str_to_map", Doc: "str_to_map(s[, d1 = ',', d2 = ':']): parses s into a map. The regular expression d1 separates the entries, and d2 separates each key from its value; str_to_map('a:1,b:2')['b'] is '2'", Bind: bindStrToMap},
 }
 

@@ -14,12 +14,12 @@ import (
 // rounding lists round, bround, ceil and floor. The floor of a timestamp is among the date functions.
 var rounding = []Scalar{
 	{Name: "round", Doc: "round(x[, d]): x rounded to d decimal places, with halves rounded away from zero. A negative d rounds to the left of the decimal point; round(2.675D, 2) is 2.68", Bind: bindRound("round", false),
-		Traits: Traits{NeverFails: always, Order: roundingOrder}},
+		Traits: Traits{NeverFails: always, Order: roundingOrder, Implies: linearRounding}},
 	{Name: "bround", Doc: "bround(x[, d]): like round, but halves are rounded to the even digit (banker's rounding); bround(2.5D) is 2.0", Bind: bindRound("bround", true)},
 	{Name: "ceil", Aliases: []string{"ceiling"}, Uses: AllDigits.amongNumbers, Doc: "ceil(x): the least whole number that is not below x; ceil(1.2D) is 2", Bind: bindWhole("ceil", math.Ceil, 1),
-		Traits: Traits{NeverFails: always, Order: roundingOrder}},
+		Traits: Traits{NeverFails: always, Order: roundingOrder, Implies: linearRounding}},
 	{Name: "floor", Uses: AllDigits.amongNumbers, Doc: "floor(x): the greatest whole number that is not above x; floor(-1.2D) is -2", Bind: bindWhole("floor", math.Floor, -1),
-		Traits: Traits{NeverFails: always, Order: roundingOrder}},
+		Traits: Traits{NeverFails: always, Order: roundingOrder, Implies: linearRounding}},
 }
 
 func bindRound(name string, even bool) func([]Arg) (Bound, error) {

@@ -15,21 +15,24 @@ import (
 var textSearch = []Scalar{
 	strict("instr", "instr(s, sub[, pos[, nth]]): the position of the nth occurrence of sub in s, searching from pos (backwards if pos is negative), or 0 if there is none; instr('aXbXc', 'X', 3) is 4",
 		datatype.Int, instrKernel, anyText, anyText, textPlace, textPlace).
-		with(Traits{NeverFails: withConstants, Cost: TextCost}),
+		with(Traits{NeverFails: withConstants, Cost: TextCost, Implies: firstHasSecond}),
 	strict("locate", "locate(sub, s[, pos]): the position of the first sub in s at or after pos, or 0 if there is none; locate('b', 'abcb', 3) is 4", datatype.Int, locateKernel, anyText, anyText, textPlace).
-		with(Traits{NeverFails: always, Cost: TextCost}),
-	strict("position", "position(sub, s[, pos]): the same as locate, also written position(sub IN s [FROM pos]); position('b', 'abc') is 2", datatype.Int, locateKernel, anyText, anyText, textPlace),
+		with(Traits{NeverFails: always, Cost: TextCost, Implies: implies(Substring{Text: 1})}),
+	strict("position", "position(sub, s[, pos]): the same as locate, also written position(sub IN s [FROM pos]); position('b', 'abc') is 2", datatype.Int, locateKernel, anyText, anyText, textPlace).
+		with(Traits{Implies: implies(Substring{Text: 1})}),
 	strict("strpos", "strpos(s, sub[, nth]): the position of the nth occurrence of sub in s (counted from the end if nth is negative), or 0 if there is none; strpos('abc', 'c') is 3", datatype.Int,
 		strposKernel[int32](datatype.Int), anyText, anyText, whole.optional()).
-		with(Traits{NeverFails: withConstants, Cost: TextCost}),
+		with(Traits{NeverFails: withConstants, Cost: TextCost, Implies: firstHasSecond}),
 	strict("starts_with startswith", "starts_with(s, prefix): whether s begins with prefix; starts_with('abc', 'ab') is true", datatype.Bool, textTest(bytes.HasPrefix), anyText, anyText).
-		with(Traits{NeverFails: always, Cost: TextCost}),
+		with(Traits{NeverFails: always, Cost: TextCost, Implies: firstHasSecond}),
 	strict("ends_with endswith", "ends_with(s, suffix): whether s ends with suffix; ends_with('abc', 'bc') is true", datatype.Bool, textTest(bytes.HasSuffix), anyText, anyText).
-		with(Traits{NeverFails: always}),
-	{Name: "contains", Uses: Equated.inContainer, Doc: "contains(s, sub): whether the string s contains sub, or the array s contains the element sub; contains('abc', 'b') is true", Bind: bindContains},
+		with(Traits{NeverFails: always, Implies: firstHasSecond}),
+	{Name: "contains", Uses: Equated.inContainer, Doc: "contains(s, sub): whether the string s contains sub, or the array s contains the element sub; contains('abc', 'b') is true", Bind: bindContains,
+		Traits: Traits{Implies: firstHasSecond}},
 	{Name: "search", Doc: "search(text, words): whether text contains all the words, in any order and ignoring case. A word is a sequence of letters, digits and _. Returns true if there are no words; search('GET /Shop/cart', 'cart shop') is true", Bind: bindSearch,
 		Traits: Traits{NeverFails: withConstants}},
-	strict("find_in_set", "find_in_set(s, list): the position of s in a comma-separated list, or 0 if it is not found; find_in_set('b', 'a,b,c') is 2", datatype.Int, findInSet, anyText, anyText),
+	strict("find_in_set", "find_in_set(s, list): the position of s in a comma-separated list, or 0 if it is not found; find_in_set('b', 'a,b,c') is 2", datatype.Int, findInSet, anyText, anyText).
+		with(Traits{Implies: implies(Element{List: 1, Split: splitAtCommas})}),
 	{Name: "field", Uses: equatedWithoutCasts, Doc: "field(v, a, …): the position of v among the remaining arguments, or 0 if it is not found; field('b', 'a', 'b') is 2", Bind: bindField},
 	{Name: "elt", Doc: "elt(n, a, …): the nth of the remaining arguments, or NULL if there is none; elt(2, 'a', 'b') is 'b'", Bind: bindElt},
 }

@@ -22,6 +22,8 @@ type Traits struct {
 	// Order says how the result follows argument at if all others are constant. Conditions on the call then prune.
 	// Functions of times must have one, which may be unordered.
 	Order OrderRule
+	// Implies says what the result reveals about the arguments. Joins on the call then look up their matches.
+	Implies ImplicationRule
 	// IgnoresZone claims that only the instant of a timestamp with time zone matters.
 	IgnoresZone Claim
 	ResultZone  ZoneRule
