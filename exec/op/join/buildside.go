@@ -35,6 +35,7 @@ type buildSide struct {
 type indexID struct {
 	lookup      int
 	left, right uint8
+	written     bool // the index is that of lookup.written
 }
 
 // index is an index of the build side for one lookup. It finds the right rows that may match a left row.
@@ -140,10 +141,11 @@ func (b *buildSide) masksOf(env *op.Env, number int, l *lookup) (masks []uint8, 
 func newIndex(env *op.Env, l *lookup, rec arrow.Record) (*index, error) {
 	values := slices.Clone(l.keys.right)
 	var second *bound
-	switch {
-	case l.searchesStrings():
-		values = append(values, l.substring.part)
-	case len(l.bounds) > 0:
+	nullSafe := l.keys.nullSafe
+	if l.searchesStrings() {
+		values, nullSafe = []expr.Expr{l.substring.part}, []bool{false}
+	}
+	if len(l.bounds) > 0 {
 		var first []bound
 		first, second = splitBounds(l.bounds)
 		if values = append(values, first[0].right); second != nil {
@@ -163,20 +165,26 @@ func newIndex(env *op.Env, l *lookup, rec arrow.Record) (*index, error) {
 		return &index{}, err
 	}
 	defer vec.ReleaseAll(arrays)
+	if l.listSide == rightSide {
+		owners, err := unnest(env, arrays, l.listKey)
+		if err != nil || len(owners) == 0 {
+			return &index{}, err
+		}
+		if rows != nil {
+			owners = vec.Pick(rows, owners)
+		}
+		rows = owners
+	}
 	n := int(rec.NumRows())
 	if rows != nil {
 		n = len(rows)
 	}
-	x := &index{}
-	keys, rest := arrays[:len(l.keys.right)], arrays[len(l.keys.right):]
+	keys, rest := arrays[:len(nullSafe)], arrays[len(nullSafe):]
+	x := &index{keys: newKeyIndex(env, keys, nullSafe, n)}
 	if l.searchesStrings() {
-		builder := array.NewStringBuilder(env.Mem)
-		defer builder.Release()
-		literals := l.substring.literalKeys(builder, rest[0])
-		defer literals.Release()
-		x.keys = newKeyIndex(env, []arrow.Array{literals}, []bool{false}, n)
-		x.literals = newLiteralIndex(x.keys, literals.(*array.String))
-	} else if x.keys = newKeyIndex(env, keys, l.keys.nullSafe, n); len(rest) > 0 && x.keys.longest > fewCandidates {
+		x.literals = newLiteralIndex(x.keys, keys[0].(*array.String))
+	}
+	if len(rest) > 0 && x.keys.longest > fewCandidates {
 		x.ranges = newRangeIndex(x.keys, rest[0], append(slices.Clip(rest), nil)[1], second != nil && second.lower)
 	}
 	if rows != nil {

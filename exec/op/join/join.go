@@ -75,7 +75,7 @@ func New(env *op.Env, n *winnowpb.Node, left, right op.Operator) (op.Operator, e
 	if j.base, err = baseLookupOf(pb); err != nil {
 		return nil, err
 	}
-	a := analyzer{lefts: j.lefts(), repeats: !j.wantsPairs()}
+	a := analyzer{lefts: j.lefts(), keys: len(j.base.keys.left), repeats: !j.wantsPairs()}
 	if j.base.residual != nil && !pb.AllPairs {
 		j.lookups = a.lookups(j.base)
 	}

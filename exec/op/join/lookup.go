@@ -21,6 +21,13 @@ type lookup struct {
 	substring           *substring
 	residual            expr.Expr // over the left and the right columns; nil: all candidates match
 	sets                uint8     // the state that a match gives its left row
+
+	// On the side listSide, key number listKey is an array, any element of which may match. 0: no key is.
+	listSide, listKey int
+	// within and differences are the bounds that a funcs.Range and funcs.Linear imply. chooseBounds picks from them.
+	within, differences []bound
+	bySubstring         *lookup // replaces this lookup if many rows have equal keys; may be nil
+	written             *lookup // has only the comparisons, for when an implied part fails; may be nil
 }
 
 // keyPairs holds expressions over the left rows, and the expressions over the right rows that they must equal.
@@ -32,6 +39,16 @@ type keyPairs struct {
 // with returns k extended by one pair.
 func (k keyPairs) with(left, right expr.Expr, nullSafe bool) keyPairs {
 	return keyPairs{append(slices.Clip(k.left), left), append(slices.Clip(k.right), right), append(slices.Clip(k.nullSafe), nullSafe)}
+}
+
+// without returns k without pair i.
+func (k keyPairs) without(i int) (rest keyPairs) {
+	for at := range k.left {
+		if at != i {
+			rest = rest.with(k.left[at], k.right[at], k.nullSafe[at])
+		}
+	}
+	return rest
 }
 
 // bound is a condition that a value of the right row is above or below a value of the left row.
@@ -46,6 +63,7 @@ const maxMaybe = 5
 // analyzer derives lookups from join conditions.
 type analyzer struct {
 	lefts int // the number of left columns
+	keys  int // the number of keys of the base lookup
 	// repeats means that a pair may be found more than once, because the join only needs to know whether a row has a match.
 	repeats bool
 }
@@ -68,7 +86,63 @@ func (a analyzer) lookups(base lookup) []*lookup {
 	if all.parts() == base.parts() {
 		return nil
 	}
-	return []*lookup{&all}
+	return []*lookup{a.finished(all)}
+}
+
+// finished returns l, which has all its conditions, with its bounds chosen and its alternatives set.
+func (a analyzer) finished(l lookup) *lookup {
+	written := l
+	written.substring, written.listSide, written.within, written.differences = nil, 0, nil, nil
+	if l.listSide != 0 {
+		written.keys = l.keys.without(l.listKey)
+	}
+	hasComparisons := len(written.bounds) > 0 || len(written.keys.left) > a.keys
+	if hasComparisons && written.parts() < l.parts() {
+		l.written = &written
+	}
+	l.chooseBounds()
+	l.bySubstring = a.withoutKeys(l)
+	return &l
+}
+
+// chooseBounds adds the implied bounds to l.bounds. An index uses only two values of the right rows, so it keeps the
+// first two bounds that are the ends of one range, if there are any.
+func (l *lookup) chooseBounds() {
+	if len(l.within)+len(l.differences) == 0 {
+		return
+	}
+	sameColumns := func(x, y expr.Expr) bool {
+		return slices.Equal(expr.Columns(shifted(x, 0)), expr.Columns(shifted(y, 0)))
+	}
+	l.bounds = slices.Concat(l.within, l.bounds, l.differences)
+	for i, b := range l.bounds {
+		for _, earlier := range l.bounds[:i] {
+			if b.lower != earlier.lower && (sameColumns(b.left, earlier.left) || sameColumns(b.right, earlier.right)) {
+				l.bounds = []bound{earlier, b}
+				return
+			}
+		}
+	}
+}
+
+// Searchable counts the conjuncts of cond by which a join can find candidates. The columns of the left input have an
+// Index below lefts. anyMatch says that the join only asks whether a row has a match.
+func Searchable(cond expr.Expr, lefts int, anyMatch bool) (n int) {
+	if expr.IsVolatile(cond) {
+		return 0
+	}
+	a := analyzer{lefts: lefts, repeats: anyMatch}
+	relates := func(c expr.Expr) bool {
+		l := a.narrowed(lookup{}, expr.Conjuncts(c))
+		return l.parts() > len(l.leftOnly)+len(l.rightOnly)
+	}
+	needsAllPairs := func(branch expr.Expr) bool { return a.side(branch) == bothSides && !relates(branch) }
+	for _, c := range expr.Conjuncts(cond) {
+		if a.side(c) == bothSides && !slices.ContainsFunc(expr.Disjuncts(c), needsAllPairs) {
+			n++
+		}
+	}
+	return n
 }
 
 // branches returns one lookup for each branch of the OR condition conds[at]. It returns nil if that condition is not an OR, or if some branch adds no
@@ -90,7 +164,7 @@ func (a analyzer) branches(common lookup, conds []expr.Expr, at int) (out []*loo
 		if m.Err != nil {
 			return nil
 		}
-		out = append(out, &l)
+		out = append(out, a.finished(l))
 	}
 	return out
 }
@@ -98,6 +172,7 @@ func (a analyzer) branches(common lookup, conds []expr.Expr, at int) (out []*loo
 // parts returns the number of conditions that l uses to find candidates.
 func (l *lookup) parts() int {
 	n := len(l.keys.left) + len(l.maybe.left) + len(l.leftOnly) + len(l.rightOnly) + len(l.bounds)
+	n += len(l.within) + len(l.differences)
 	if l.substring != nil {
 		n++
 	}
@@ -124,8 +199,8 @@ func (a analyzer) narrowed(l lookup, conds []expr.Expr) lookup {
 					l.maybe = l.maybe.with(left, right, false)
 				}
 			}
-		case call != nil && l.substring == nil:
-			l.substring = a.substringOf(call)
+		case call != nil:
+			a.addImplied(&l, call)
 		}
 	}
 	return l

@@ -87,7 +87,7 @@ func (p *probe) nextLeft(ctx context.Context) (err error) {
 		most = int64(p.batch)
 	}
 	for _, l := range p.j.lookups {
-		if l.searchesStrings() {
+		if l.suitedTo(t).searchesStrings() {
 			most = min(most, max(256, maxSpans/int64(max(t.rows, 1))))
 		}
 	}
@@ -114,9 +114,11 @@ func (p *probe) planPasses() error {
 	if p.matched == nil && j.marksRight() {
 		p.matched, p.open = make([]bool, j.table.rows), map[*index]*openRows{}
 	}
-	searches := j.lookups != nil && j.table.base.keys.longest > fewCandidates
+	// Even a single array, such as the result of array_agg, can have many elements.
+	indexesArrays := len(j.lookups) == 1 && j.lookups[0].listSide == rightSide && len(j.base.keys.left) == 0
+	searches := indexesArrays || (j.lookups != nil && j.table.base.keys.longest > fewCandidates)
 	for i := 0; searches && i < len(j.lookups); i++ {
-		err := p.addPasses(i, j.lookups[i])
+		err := p.addPasses(i, j.lookups[i].suitedTo(j.table))
 		if searches = !badValue(err); searches && err != nil {
 			return err
 		}
@@ -148,7 +150,7 @@ func (p *probe) addPasses(number int, l *lookup) error {
 			if err != nil {
 				return err
 			}
-			p.passes = append(p.passes, pass{one, indexID{number, left, right}})
+			p.passes = append(p.passes, pass{one, indexID{lookup: number, left: left, right: right}})
 		}
 	}
 	return err
@@ -247,6 +249,10 @@ func (p *probe) begin(current pass) error {
 				return err
 			}
 		}
+	}
+	if current.written != nil {
+		current.id.written = true
+		return p.begin(pass{current.written, current.id})
 	}
 	return p.search.begin(j.env, &j.base, j.table.base, p.rec, p.decided())
 }

@@ -19,6 +19,9 @@ import (
 type scale struct {
 	values arrow.Array // of the right side; nil: values are not ranked
 	ranked []int32     // a row of each distinct value, in ascending order
+	// wide has the distinct values of 128 bits that do not fit, in ascending order. Only they are ranked, so that a few
+	// networks of IPv6 do not slow down those of IPv4.
+	wide []decimal128.Num
 }
 
 // newScale returns the scale for the given values of the right input, which must not contain NULLs.
@@ -27,14 +30,19 @@ func newScale(values arrow.Array) scale {
 	case *array.Int8, *array.Int16, *array.Int32, *array.Int64, *array.Date32, *array.Float32, *array.Float64:
 		return scale{}
 	case *array.Decimal128:
-		if !slices.ContainsFunc(a.Values(), func(v decimal128.Num) bool { n := clamp(v); return n == math.MinInt64 || n == math.MaxInt64 }) {
-			return scale{}
+		var wide []decimal128.Num
+		for _, v := range a.Values() {
+			if isWide(v) {
+				wide = append(wide, v)
+			}
 		}
+		slices.SortFunc(wide, decimal128.Num.Cmp)
+		return scale{wide: slices.Compact(wide)}
 	}
 	rows, compare := sequence(values.Len()), comparer(values, values)
 	slices.SortFunc(rows, compare)
 	values.Retain()
-	return scale{values, slices.CompactFunc(rows, func(i, j int32) bool { return compare(i, j) == 0 })}
+	return scale{values: values, ranked: slices.CompactFunc(rows, func(i, j int32) bool { return compare(i, j) == 0 })}
 }
 
 // comparer returns a function that compares a row of a with one of b.
@@ -77,7 +85,9 @@ func (s scale) numbers(a arrow.Array, to []int64) []int64 {
 		orderFloats(to, a.Float64Values())
 	case *array.Decimal128:
 		for i, v := range a.Values() {
-			to[i] = clamp(v)
+			if to[i] = int64(v.LowBits()); isWide(v) {
+				to[i] = s.wideNumber(v)
+			}
 		}
 	}
 	return to
@@ -104,17 +114,30 @@ func orderFloats[T float32 | float64](to []int64, values []T) {
 	}
 }
 
-// clamp returns the 64-bit number nearest to v.
-func clamp(v decimal128.Num) int64 {
-	if low := int64(v.LowBits()); v.HighBits() == low>>63 {
-		return low
+// leastWide is the magnitude from which values of 128 bits are ranked. The numbers beyond it have room for the ranks.
+const leastWide = math.MaxInt64 - 1<<33
+
+func isWide(v decimal128.Num) bool {
+	low := int64(v.LowBits())
+	return v.HighBits() != low>>63 || low >= leastWide || low <= -leastWide
+}
+
+// wideNumber returns the number of a value for which isWide holds.
+func (s scale) wideNumber(v decimal128.Num) int64 {
+	rank, found := slices.BinarySearchFunc(s.wide, v, decimal128.Num.Cmp)
+	n := 2 * int64(rank)
+	if found {
+		n++
 	}
-	return v.HighBits()>>63 ^ math.MaxInt64
+	if v.Sign() < 0 {
+		return math.MinInt64 + n
+	}
+	return leastWide + n
 }
 
 func (s scale) size() int64 {
 	if s.values == nil {
-		return 0
+		return 16 * int64(cap(s.wide))
 	}
 	return vec.ArraySize(s.values) + 4*int64(cap(s.ranked))
 }

@@ -82,7 +82,8 @@ func (s *search) begin(env *op.Env, l *lookup, x *index, rec arrow.Record, decid
 	return nil
 }
 
-func (s *search) findSpans(env *op.Env, l *lookup, rec arrow.Record) error {
+// findGroups sets s.spans to the right rows that have the keys of each row of rec, or a part of its string.
+func (s *search) findGroups(env *op.Env, l *lookup, rec arrow.Record) error {
 	x := s.index
 	if x.literals != nil {
 		texts, err := expr.EvalArray(env.Funcs, l.substring.text, rec)
@@ -94,12 +95,32 @@ func (s *search) findSpans(env *op.Env, l *lookup, rec arrow.Record) error {
 		s.spans = x.literals.find(s.spans, texts.(*array.String), s.lastRow)
 		return nil
 	}
-	if err := s.findKeys(env, l.keys, x.keys, rec); err != nil {
+	keys, err := op.EvalAll(env, l.keys.left, rec)
+	if err != nil {
 		return err
 	}
+	defer vec.ReleaseAll(keys)
+	n := int(rec.NumRows())
+	var owners []int32
+	if l.listSide == leftSide {
+		if owners, err = unnest(env, keys, l.listKey); err != nil || len(owners) == 0 {
+			return err
+		}
+		n = len(owners)
+	}
+	s.ids = vec.Sized(s.ids, n)
+	x.keys.find(keys, l.keys.nullSafe, &s.hash, s.ids)
 	s.spans = x.keys.spans(s.spans, s.ids)
-	if x.ranges == nil {
-		return nil
+	for i := 0; owners != nil && i < len(s.spans); i++ {
+		s.spans[i].row = owners[s.spans[i].row]
+	}
+	return nil
+}
+
+func (s *search) findSpans(env *op.Env, l *lookup, rec arrow.Record) error {
+	x := s.index
+	if err := s.findGroups(env, l, rec); err != nil || x.ranges == nil {
+		return err
 	}
 	first, second := splitBounds(l.bounds)
 	for _, b := range first {

@@ -4,62 +4,53 @@ import (
 	"math/bits"
 	"strings"
 
-	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 )
 
 // substring is a condition that can only be true if a string of the left row contains a string of the right row.
-type substring struct {
-	text, part expr.Expr
-	like       bool // part is a pattern of LIKE, and its longest literal is the string
-}
+type substring struct{ text, part expr.Expr }
 
-// substringOf converts call to a substring condition. It returns nil if call does not test for a substring.
-func (a analyzer) substringOf(call *expr.Call) *substring {
-	name := strings.TrimPrefix(call.Name, dialect.Athena.Functions)
-	if inner, ok := positionFound(call); ok {
-		call, name = inner, strings.TrimPrefix(inner.Name, dialect.Athena.Functions)
-		if name != "strpos" && name != "instr" && name != "locate" {
+// withoutKeys returns a lookup that finds the matches of l by its substring, or nil if there is none. The first key
+// becomes a range of one value among the rows of a literal, and the residual compares all keys.
+func (a analyzer) withoutKeys(l lookup) *lookup {
+	keys := l.keys
+	hasOtherParts := len(l.bounds) > 1 || len(l.maybe.left) > 0 || len(keys.left) > a.keys
+	if l.substring == nil || len(keys.left) == 0 || hasOtherParts {
+		return nil
+	}
+	var m expr.Builder
+	var conds []expr.Expr
+	for i, left := range keys.left {
+		if keys.nullSafe[i] || datatype.IsNested(left.Type()) || !datatype.Equal(left.Type(), keys.right[i].Type()) {
 			return nil
 		}
-	} else if name != "like" && name != "starts_with" && name != "ends_with" {
+		conds = append(conds, m.Call("=", left, shifted(keys.right[i], a.lefts)))
+	}
+	l.keys = keyPairs{}
+	left, right := keys.left[0], keys.right[0]
+	l.bounds = append([]bound{{left: left, right: right, lower: true}, {left: left, right: right}}, l.bounds...)
+	if l.residual = m.All(append(conds, l.residual)); m.Err != nil {
 		return nil
 	}
-	if len(call.Args) != 2 {
-		return nil
-	}
-	text, part := call.Args[0], call.Args[1]
-	if name == "locate" {
-		text, part = part, text
-	}
-	if a.side(text) != leftSide || a.side(part) != rightSide || !datatype.IsText(text.Type()) || !datatype.IsText(part.Type()) {
-		return nil
-	}
-	return &substring{text, a.overRight(part), name == "like"}
+	return &l
 }
 
-// positionFound returns the function call f if call has the form f > 0 or f <> 0.
-func positionFound(call *expr.Call) (*expr.Call, bool) {
-	if call.Name != ">" && call.Name != "<>" {
-		return nil, false
+// suitedTo returns the form of l that is fastest for t. Searching a string costs as much as testing some pairs, and
+// more if there are so many literals that they share their trigrams.
+func (l *lookup) suitedTo(t *buildSide) *lookup {
+	const manyLiterals = 1 << 17
+	switch {
+	case t.rows > manyLiterals && l.searchesStrings() && len(l.bounds) > 1:
+		byRange := *l
+		byRange.substring = nil
+		return &byRange
+	case t.rows > 0 && t.rows <= manyLiterals && l.bySubstring != nil && t.base.keys.longest > max(16, t.rows/256):
+		return l.bySubstring
 	}
-	f, isCall := call.Args[0].(*expr.Call)
-	zero, isLiteral := call.Args[1].(*expr.Literal)
-	return f, isCall && isLiteral && zero.Value.IsValid(0) && datatype.Text(zero.Value, 0) == "0"
-}
-
-// longestLiteral returns the longest substring of a LIKE pattern that contains no wildcard or escape character.
-func longestLiteral(pattern string) (longest string) {
-	for part := range strings.FieldsFuncSeq(pattern, func(r rune) bool { return r == '%' || r == '_' || r == '\\' }) {
-		if len(part) > len(longest) {
-			longest = part
-		}
-	}
-	return longest
+	return l
 }
 
 // gram is the length in bytes of the n-grams by which literals are indexed. A shorter literal cannot be indexed, so it is a candidate for every string.
@@ -80,19 +71,6 @@ type literal struct {
 	at       int32 // where its trigram begins
 	next     int32 // the next literal with the same hash, plus one
 	from, to int32 // positions in the order of the key index
-}
-
-// literalKeys returns the string to search for in each row, given the values of s.part. For a LIKE pattern, that is its longest literal. parts must not
-// contain NULLs.
-func (s *substring) literalKeys(b *array.StringBuilder, parts arrow.Array) arrow.Array {
-	for i := range parts.Len() {
-		text := parts.(*array.String).Value(i)
-		if s.like {
-			text = longestLiteral(text)
-		}
-		b.Append(text)
-	}
-	return b.NewArray()
 }
 
 // newLiteralIndex returns the index of the rows of x, which are grouped by the strings in keys.
