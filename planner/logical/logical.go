@@ -302,6 +302,7 @@ type Join struct {
 	MarkOut     Field
 	Exists      bool // MarkOut may be false where the condition is NULL
 	AllPairs    bool // the non-equality conditions are tested on all pairs
+	NoLookup    bool // neither keys nor other conditions find the candidates; only for EXPLAIN
 	Broadcast   bool // every task gets the whole right side
 	// Keep holds the IDs of the columns to output, including MarkOut. If it is nil, all columns are output.
 	Keep []uint32

@@ -251,6 +251,9 @@ func describeJoin(n *Join) string {
 	if len(reduced) > 0 {
 		s += " reducing " + list(reduced)
 	}
+	if n.NoLookup {
+		s += " testing all pairs"
+	}
 	return s
 }
 
