@@ -161,8 +161,8 @@ func (f lookupFamily) usual(isLog bool, i int) string {
 	return f.list(i)
 }
 
-// TestJoinLookups checks the implications of functions: the rows, errors and warnings are those of testing all pairs.
-func TestJoinLookups(t *testing.T) {
+// TestDeclaredTraitsInJoins checks what functions imply: rows, errors and warnings are those of testing all pairs.
+func TestDeclaredTraitsInJoins(t *testing.T) {
 	for seed := range scaletest.Count(t, uint64(2)) {
 		rnd := rand.New(rand.NewPCG(seed, 3))
 		column := func(f lookupFamily, isLog bool) (values []string) {
