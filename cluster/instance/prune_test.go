@@ -43,7 +43,7 @@ func (a *archive) list(folder string, deep bool) iter.Seq2[connectors.Object, er
 	return func(yield func(connectors.Object, error) bool) {
 		a.listings.Add(1)
 		for i := a.find(folder); i < len(a.files) && strings.HasPrefix(a.files[i].path, folder); {
-			o := connectors.Object{Path: a.files[i].path, Size: int64(len(a.files[i].text))}
+			o := connectors.Object{Path: a.files[i].path, Size: int64(len(a.files[i].text)), ETag: "1"}
 			if name, _, below := strings.Cut(o.Path[len(folder):], "/"); below && !deep {
 				o, i = connectors.Object{Path: folder + name + "/"}, a.find(folder+name+"0")
 			} else {
@@ -57,6 +57,11 @@ func (a *archive) list(folder string, deep bool) iter.Seq2[connectors.Object, er
 }
 
 func (a *archive) List(_ context.Context, folder string) iter.Seq2[connectors.Object, error] {
+	if i := a.find(folder); i < len(a.files) && a.files[i].path == folder { // inference lists single files
+		return func(yield func(connectors.Object, error) bool) {
+			yield(connectors.Object{Path: folder, Size: int64(len(a.files[i].text)), ETag: "1"}, nil)
+		}
+	}
 	return a.list(folder, true)
 }
 
