@@ -29,8 +29,8 @@ import (
 // go test -v prints the costly ones.
 
 const (
-	lawDays   = 24 // of a log; they include the end of a month and a change of Europe's clocks
-	flowCount = 400
+	lawDays   = 24   // of a log; they include the end of a month and a change of Europe's clocks
+	flowCount = 1500 // enough pairs for the optimizer to care
 )
 
 func lawDay(n int) time.Time { return time.Date(2024, 3, 18+n, 0, 0, 0, 0, time.UTC) }
@@ -325,7 +325,7 @@ func flowsAndLists(r *rand.Rand) *archive {
 		flows += fmt.Sprintf("%d\x01/word%d/word%d/\x0110.0.%d.%d\x01%s\n",
 			v, r.IntN(400), r.IntN(400), r.IntN(256), oneOf(r, 0, 7, 255), moment())
 	}
-	for i := range 80 {
+	for i := range 120 {
 		id := r.IntN(flowCount)
 		lists += fmt.Sprintf("%d\x01/word%d/\x0110.0.%d.0/24\x01%s\x01%d\x02%d\x02%s\n",
 			i, r.IntN(400), r.IntN(256), moment(), id, id+r.IntN(2), oneOf(r, `\N`, "-1"))
