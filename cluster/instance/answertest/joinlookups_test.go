@@ -242,12 +242,24 @@ func TestLookupsSurviveMalformedValues(t *testing.T) {
 		join (select n, format('10.0.%d.0/24', n) as cidr from unnest(sequence(1, 200)) t(n)) b on `
 	for _, cond := range []string{
 		"try(contains(cidr, cast(ip as ipaddress)))",
+		"coalesce(try(contains(cidr, cast(ip as ipaddress))), false)",
 		"a.n between b.n and b.n + 1 and contains(cidr, cast(ip as ipaddress))",
 	} {
 		rows, summary, err := enginetest.Rows(conn, query+cond)
 		if pairs := pairsOf(summary); err != nil || rows != "200\n" || pairs > 400 {
 			t.Errorf("%s: %q after %d pairs, %v", cond, rows, pairs, err)
 		}
+	}
+}
+
+func TestExistsStopsBeforeAMalformedNetwork(t *testing.T) {
+	conn := enginetest.Connect(t, t.TempDir())
+	enginetest.SortedRows(t, conn, "set winnow.dialect = athena")
+	const query = `select count(*) from unnest(sequence(1, 200)) a(n) where exists (
+		select 1 from (select if(k = 20, 'none', format('%d.0.0.0/8', k)) as cidr from unnest(sequence(1, 20)) t(k))
+		where contains(cidr, cast(format('1.0.0.%d', n) as ipaddress)))`
+	if rows := enginetest.SortedRows(t, conn, query); strings.TrimSpace(rows) != "200" {
+		t.Errorf("got %q", rows)
 	}
 }
 

@@ -36,6 +36,11 @@ func derived(name string, k funcs.Kernel, t arrow.DataType, args ...expr.Expr) e
 
 // addImplied adds to l what the functions in a condition over both sides imply.
 func (a analyzer) addImplied(l *lookup, cond *expr.Call) {
+	if isNullAsFalse := cond.Name == "coalesce" && len(cond.Args) == 2 && expr.IsFalse(cond.Args[1]); isNullAsFalse {
+		if inner, ok := cond.Args[0].(*expr.Call); ok {
+			cond = inner
+		}
+	}
 	l.differences = slices.Concat(l.differences, a.differenceBounds(cond))
 	call, implication := implicationOf(nonZeroPart(cond))
 	switch i := implication.(type) {

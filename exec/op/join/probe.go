@@ -303,7 +303,7 @@ func (p *probe) matchCandidates(l *lookup) (arrow.Record, error) {
 		keep, err := expr.EvalBool(j.env.Funcs, l.residual, rec)
 		rec.Release()
 		if err != nil {
-			return nil, err
+			return nil, p.retryInOrder(l, err)
 		}
 		for i, k := range keep {
 			left[i], right[i] = left[k], right[k]
@@ -324,6 +324,19 @@ func (p *probe) matchCandidates(l *lookup) (arrow.Record, error) {
 		return nil, nil
 	}
 	return j.selectPairs(j.schema, j.output, p.rec, left, right), nil
+}
+
+// retryInOrder returns the error of a pair that l has found, unless the join stops at a row's first match. That match
+// may precede the pair in the right input, although the index has it later, so the batch is searched again without l.
+func (p *probe) retryInOrder(l *lookup, err error) error {
+	j := p.j
+	if stopsAtMatch := j.leftOnly() && j.unknown == nil; !stopsAtMatch || !badValue(err) || l == &j.base {
+		return err
+	}
+	p.passes = []pass{{&j.base, indexID{lookup: baseLookup}}}
+	p.begun = false
+	p.untested = pairs{}
+	return nil
 }
 
 // finishBatch ends the current left batch. It returns the output rows that can be determined only after all candidates have been tested, such as left
