@@ -138,8 +138,8 @@ func TestReportsReadTheirPartitions(t *testing.T) {
 				t.Errorf("rows:\n%swithout the rules:\n%s", got, want)
 			}
 			read, needed := scanned.takePaths(), neededPaths(sql, periods)
-			if marked := strings.Contains(sql, "-- reads more:"); slices.Equal(read, needed) == marked {
-				t.Errorf("reads %d files and needs %d; marked as reading more: %t", len(read), len(needed), marked)
+			if !slices.Equal(read, needed) {
+				t.Errorf("reads %d files and needs %d", len(read), len(needed))
 			}
 		})
 	}

@@ -66,7 +66,7 @@ func (r *keyRows) imply(ctx context.Context, s *funcs.Session, l *lead) (implied
 	}
 	r.parts = map[expr.Expr]arrow.Array{}
 	conds := slices.DeleteFunc(slices.Clone(l.over), func(cond expr.Expr) bool { return r.compute(ctx, s, cond) != nil })
-	rows := r.distinct(conds)
+	rows := r.candidates(conds)
 	switch {
 	case len(conds) == 0:
 		return nil
@@ -81,8 +81,12 @@ func (r *keyRows) imply(ctx context.Context, s *funcs.Session, l *lead) (implied
 	if l.skips != skipsPartitions || (staysAboveShared && len(implied) > 0) {
 		mostBranches = branchesPerRow
 	}
-	if !isExact && len(rows) <= mostBranches {
-		implied = append(implied, r.branches(conds, rows)...)
+	// If there are too many rows, each value of the first conditions gets a branch, as each month does with its days.
+	for first := len(conds); first > 0 && !isExact; first-- {
+		if groups := r.groups(conds[:first], rows); len(groups) <= mostBranches {
+			implied = append(implied, r.branches(conds[:first], conds[first:], groups)...)
+			break
+		}
 	}
 	return logical.MapList(implied, unobtrusive)
 }
@@ -123,38 +127,62 @@ func (r *keyRows) compute(ctx context.Context, s *funcs.Session, cond expr.Expr)
 	return err
 }
 
-// distinct returns a row for each combination of the parts, unless it makes one of conds compare with NULL.
-func (r *keyRows) distinct(conds []expr.Expr) (rows []int) {
-	var compared []arrow.Array
-	for _, cond := range conds {
-		if _, op, values := r.comparison(cond); values != nil && op != "<=>" {
-			compared = append(compared, values)
+// candidates returns a row for each combination of the parts of conds, unless a NULL among them rules out a match.
+func (r *keyRows) candidates(conds []expr.Expr) (rows []int) {
+	standsFor := map[expr.Expr]arrow.Array{}
+	needed := neededBy(r.mapParts(conds, func(values arrow.Array) expr.Expr {
+		column := &expr.Column{T: values.DataType()}
+		standsFor[column] = values
+		return column
+	}))
+	var complete []int
+	for row := range r.count {
+		isNull := func(column expr.Expr) bool { return standsFor[column] != nil && vec.IsNull(standsFor[column], row) }
+		if !slices.ContainsFunc(needed, isNull) {
+			complete = append(complete, row)
 		}
 	}
-	texts := make([]string, r.count) // unlike a sort key, text tells apart equal instants in two zones, and 0 from -0
-	for _, values := range r.parts {
-		for row := range texts {
-			texts[row] += string(vec.AppendKey(nil, values, row)) + datatype.Text(values, row) + "\x00"
-		}
-	}
-	seen := map[string]bool{}
-	for row, text := range texts {
-		if !seen[text] && !slices.ContainsFunc(compared, func(a arrow.Array) bool { return vec.IsNull(a, row) }) {
-			rows = append(rows, row)
-		}
-		seen[text] = true
+	for _, group := range r.groups(conds, complete) {
+		rows = append(rows, group[0])
 	}
 	return rows
 }
 
-// branches returns the conjuncts of an OR that has conds with the values of each row. It returns none if a function
-// refuses a value as a constant, such as an invalid pattern, or would then have another type: workers bind it again.
-func (r *keyRows) branches(conds []expr.Expr, rows []int) []expr.Expr {
+// mapParts returns conds with each of their parts replaced by what f makes of its values.
+func (r *keyRows) mapParts(conds []expr.Expr, f func(values arrow.Array) expr.Expr) []expr.Expr {
+	return logical.MapList(conds, func(cond expr.Expr) expr.Expr {
+		return mapParts(cond, logical.SchemaOf(r.fields), func(part expr.Expr) expr.Expr { return f(r.parts[part]) })
+	})
+}
+
+// groups divides rows by the values of the parts of conds.
+func (r *keyRows) groups(conds []expr.Expr, rows []int) (groups [][]int) {
+	keys := make([][]byte, len(rows))
+	r.mapParts(conds, func(values arrow.Array) expr.Expr {
+		for i, row := range rows { // only the text tells apart equal instants in two zones, and 0 from -0
+			keys[i] = datatype.AppendText(vec.AppendKey(keys[i], values, row), values, row)
+		}
+		return expr.Null(values.DataType())
+	})
+	numbers := map[string]int{}
+	for i, row := range rows {
+		number := remembered(numbers, string(keys[i]), func(string) int { return len(groups) })
+		if number == len(groups) {
+			groups = append(groups, nil)
+		}
+		groups[number] = append(groups[number], row)
+	}
+	return groups
+}
+
+// branches returns the conjuncts of an OR with a branch for each group: the first conditions with its values, and the
+// hulls of the rest. It returns none if a function refuses a value as a constant, such as an invalid pattern, or would
+// then have another type, since workers bind it again.
+func (r *keyRows) branches(first, rest []expr.Expr, groups [][]int) []expr.Expr {
 	var all []expr.Expr
-	for _, row := range rows {
-		value := func(part expr.Expr) expr.Expr { return LiteralAt(r.parts[part], row) }
-		withValues := func(cond expr.Expr) expr.Expr { return mapParts(cond, logical.SchemaOf(r.fields), value) }
-		all = append(all, expr.All(logical.MapList(conds, withValues)))
+	for _, rows := range groups {
+		known := r.mapParts(first, func(values arrow.Array) expr.Expr { return LiteralAt(values, rows[0]) })
+		all = append(all, expr.All(append(known, r.hulls(rest, rows)...)))
 	}
 	if _, err := expr.FromProto(expr.ToPlan(expr.Any(all))); err != nil {
 		return nil

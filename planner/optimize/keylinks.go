@@ -115,7 +115,7 @@ func (d *deriver) findReaches(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	trial := &Env{Session: d.env.Session, Meter: effort.New(ctx, nil), filtersFullJoins: d.env.filtersFullJoins}
+	trial := &Env{Session: d.env.Session, Meter: effort.New(ctx, nil), pushesFurther: d.env.pushesFurther}
 	if marked, err = applyAll(ctx, trial, marked, pushAllDown, inferPredicates, pushAllDown); err != nil {
 		return unlessRefusal(err)
 	}

@@ -103,7 +103,7 @@ func (d *deriver) nextLead() *lead {
 
 // follow takes one step towards the filter of l: it evaluates a part of the source, or adds the filter.
 func (d *deriver) follow(ctx context.Context, l *lead) (err error) {
-	if l.way <= readLarge && !isEvaluated(l.source) {
+	if !l.way.lists() && !isEvaluated(l.source) {
 		return d.evaluate(ctx, l)
 	}
 	d.followed[l.key()] = true

@@ -29,10 +29,13 @@ type way int
 
 const (
 	readSmall  way = iota // it reads only small tables
+	listChosen            // like listPruned for one use of a shared scan, which readLarge would read in full
 	readLarge             // it reduces large ones to few rows, so that the work is not lost
 	listPruned            // it is a scan with a condition on its partitions, whose values may suffice
 	listWhole             // likewise, without a condition
 )
+
+func (w way) lists() bool { return w != readSmall && w != readLarge }
 
 type leadKey struct {
 	link   linkKey
@@ -40,7 +43,7 @@ type leadKey struct {
 	lists  bool
 }
 
-func (l *lead) key() leadKey { return leadKey{l.link.key(), keyOf(l.source), l.way >= listPruned} }
+func (l *lead) key() leadKey { return leadKey{l.link.key(), keyOf(l.source), l.way.lists()} }
 
 // leads returns the open leads for conds, which read n and the target of l. The rows of n that reach the join satisfy
 // chosen. It stops at the first small node that removes rows, since those below it imply less.
@@ -86,7 +89,9 @@ func (d *deriver) leadAt(l *link, n logical.Node, conds, chosen []expr.Expr) *le
 		return nil
 	case e != nil && !hasAllDays:
 		found.way = readLarge
-	case isScan && (hasPartitionFilter(s) || found.chosen != nil):
+	case found.chosen != nil:
+		found.way = listChosen
+	case isScan && hasPartitionFilter(s):
 		found.way = listPruned
 	case isScan && s.Table.IsPartitioned():
 		found.way = listWhole

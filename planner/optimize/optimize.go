@@ -55,8 +55,8 @@ type Env struct {
 
 	folder expr.Folder
 	pinned map[uint32]pinnedList // by scan
-	// filtersFullJoins is set once the rule "fulljoin" has found such a join.
-	filtersFullJoins bool
+	// pushesFurther is set once the rule "pushfurther" has found something to pass.
+	pushesFurther bool
 }
 
 // RowsFunc is the type of Env.Rows.
@@ -106,7 +106,7 @@ type Rule struct {
 func Rules() []Rule { return append(conditionRules(), laterRules()...) }
 
 // DerivingRules returns the names of the rules that give scans conditions which the author of a query may not expect.
-func DerivingRules() []string { return []string{"fulljoin", "unshare", "keys"} }
+func DerivingRules() []string { return []string{"pushfurther", "unshare", "keys"} }
 
 // conditionRules bring the conditions to the scans.
 func conditionRules() []Rule {
@@ -126,7 +126,7 @@ func conditionRules() []Rule {
 
 func laterRules() []Rule {
 	return []Rule{
-		{Name: "fulljoin", Doc: "filter both sides of a full join by a condition on its merged key", Apply: filterFullJoins},
+		{Name: "pushfurther", Doc: "push conditions on keys through full joins and grouping sets", Apply: pushFurther},
 		{Name: "unshare", Doc: "read the partition values of a WITH query apart from its other uses", Apply: unshare},
 		{Name: "keys", Doc: "evaluate a small input of a join first, and skip what cannot match; needs bounds", Apply: deriveKeys},
 		{Name: "distinct", Doc: "compute count(distinct x) by grouping twice", Apply: splitDistinct},

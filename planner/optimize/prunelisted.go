@@ -26,9 +26,15 @@ func listVersion(ctx context.Context, env *Env, s *logical.Scan, outer []expr.Ex
 		}
 	}
 	keys := t.Version.PartitionedBy()
-	if len(keys) > 0 && wantsFilter(env.Session, t) && !s.Narrowed && !z.readAny(slices.Concat(s.Filters, outer), keys) {
-		return nil, diag.At(s.At, diag.Denied, "%s cannot be read without a filter on its partition columns", t.FullName()).
+	requireFilter := func(conds []expr.Expr) error {
+		if len(keys) == 0 || !wantsFilter(env.Session, t) || s.Narrowed || z.readAny(conds, keys) {
+			return nil
+		}
+		return diag.At(s.At, diag.Denied, "%s cannot be read without a filter on its partition columns", t.FullName()).
 			WithHint("add one, or set %s=false", settings.PartitionFilter.Key)
+	}
+	if err := requireFilter(slices.Concat(s.Filters, outer)); err != nil {
+		return nil, err
 	}
 	var keep catalog.ZoneFilter
 	if prune && len(s.Filters) > 0 {
@@ -42,6 +48,11 @@ func listVersion(ctx context.Context, env *Env, s *logical.Scan, outer []expr.Ex
 	list, err := t.Version.Files(ctx, keep)
 	if err != nil {
 		return nil, err
+	}
+	if readsAll := len(list.Files) == list.TotalFiles; readsAll && list.TotalFiles > 1 && s.Stated != nil {
+		if err := requireFilter(slices.Concat(s.Stated.Own, s.Stated.Outer)); err != nil {
+			return nil, err
+		}
 	}
 	if env.WarnValues != nil { // every user must learn that rows may be missing
 		for _, w := range list.Warnings {

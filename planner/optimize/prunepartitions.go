@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -58,6 +59,9 @@ func listPartitions(ctx context.Context, env *Env, n logical.Node, prune bool) (
 			return c, nil
 		}
 		if err := k.list(ctx, c); err != nil {
+			return nil, err
+		}
+		if err := k.checkDerivedFilter(ctx, c.Pruned); err != nil {
 			return nil, err
 		}
 		return byDefinition(env, c)
@@ -128,6 +132,20 @@ func wantsFilter(s *funcs.Session, t *catalog.Table) bool {
 	return property.PartitionFilter.Get(t.Props) || settings.HivePartitionFilter.Get(s.Settings)
 }
 
+// checkDerivedFilter refuses a scan whose required filter is only a derived one that has excluded nothing. A join with
+// a whole calendar is the kind of accident that the requirement is to prevent.
+func (k *keyFilter) checkDerivedFilter(ctx context.Context, p *logical.Pruned) error {
+	s := k.scan
+	sawAll := k.table == s.Table || len(p.Partitions) == p.Total // else its catalog or projection has chosen
+	if s.Stated == nil || k.hasExcluded.Load() || !sawAll || len(p.Partitions) <= 1 {
+		return nil
+	}
+	written := *s
+	written.Filters = s.Stated.Own
+	_, err := newKeyFilter(ctx, k.env, &written, s.Stated.Outer, false)
+	return err
+}
+
 // keyFilter holds the partition filters of one scan.
 type keyFilter struct {
 	env   *Env
@@ -139,6 +157,7 @@ type keyFilter struct {
 	time  *timecolumn.Column // declared or inferred; nil: there is none
 	timed []*rowFilter       // the other conditions, once for each column of that time that they use
 
+	hasExcluded atomic.Bool // keep has rejected a partition
 	detours     detours
 	byEventTime bool         // the query wants only some event times, and the table declares no time column
 	misfits     warning.List // as in logical.FileFilter
@@ -248,6 +267,9 @@ func (k *keyFilter) keep(ctx context.Context, keys arrow.Record) ([]bool, error)
 	}
 	if k.rows != nil {
 		err = k.rows.test(ctx, typed.Columns(), nil, keep)
+	}
+	if slices.Contains(keep, false) {
+		k.hasExcluded.Store(true)
 	}
 	return keep, cmp.Or(err, k.narrowByTime(ctx, keys, typed, keep))
 }

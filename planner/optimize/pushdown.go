@@ -27,7 +27,7 @@ func pushDown(_ context.Context, env *Env, n logical.Node) (logical.Node, error)
 // pushDownWith is pushDown with a function that combines the conditions of the uses of a shared subtree.
 func pushDownWith(env *Env, n logical.Node, combine func(wanted ...expr.Expr) []expr.Expr) (logical.Node, error) {
 	p := &pusher{wanted: map[uint32][]expr.Expr{}, session: env.Session, meter: env.Meter,
-		known: knowledge{}, plain: map[expr.Expr][]uint32{}, intoFull: env.filtersFullJoins}
+		known: knowledge{}, plain: map[expr.Expr][]uint32{}, further: env.pushesFurther}
 	shared := findShared(n)
 	n = p.push(n, nil)
 	p.inShared = true
@@ -57,7 +57,7 @@ type pusher struct {
 	known    knowledge
 	plain    map[expr.Expr][]uint32 // see plainColumns
 	inShared bool                   // the nodes belong to a shared subtree
-	intoFull bool                   // see filterFullJoins
+	further  bool                   // see pushFurther
 }
 
 // push pushes conds, which are conditions over the fields of n, as far down into n as possible. The resulting plan returns the rows of n that satisfy
@@ -92,7 +92,11 @@ func (p *pusher) push(n logical.Node, conds []expr.Expr) logical.Node {
 		return p.eachInput(n, conds, true)
 	case *logical.Shared:
 		return p.sharedNode(n, conds)
-	case *logical.Values, *logical.GroupingSets, *logical.Limit, *logical.Transform, *logical.EnforceSingleRow, *logical.SampleRows, *logical.Write:
+	case *logical.GroupingSets:
+		if p.further {
+			return p.split(n, conds, func(e expr.Expr) (expr.Expr, bool) { return belowSets(n, e) })
+		}
+	case *logical.Values, *logical.Limit, *logical.Transform, *logical.EnforceSingleRow, *logical.SampleRows, *logical.Write:
 		// The conditions stay above.
 	}
 	return p.split(n, conds, func(e expr.Expr) (expr.Expr, bool) { return e, false })
@@ -371,7 +375,7 @@ func (p *pusher) join(n *logical.Join, conds []expr.Expr) logical.Node {
 			stay = append(stay, e)
 		}
 	}
-	if n.Kind == logical.Full && p.intoFull {
+	if n.Kind == logical.Full && p.further {
 		toLeft = p.unknownTo(n.Left, belowFullJoin(n, 0, conds))
 		toRight = p.unknownTo(n.Right, belowFullJoin(n, 1, conds))
 	}

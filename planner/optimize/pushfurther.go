@@ -9,23 +9,37 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// filterFullJoins lets a condition on coalesce(a.day, b.day), which FULL JOIN … USING (day) also makes, filter both
-// sides. Pushdown does that from this rule on, because the copies are derived conditions (logical.Scan.Stated).
-func filterFullJoins(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
+// pushFurther lets conditions pass full joins and grouping sets. Pushdown does that only from this rule on, because
+// they must count as derived conditions (logical.Scan.Stated).
+func pushFurther(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	logical.Walk(n, func(n logical.Node) bool {
-		if j, ok := n.(*logical.Join); ok && j.Kind == logical.Full {
-			env.filtersFullJoins = true
+		j, isJoin := n.(*logical.Join)
+		if _, hasSets := n.(*logical.GroupingSets); hasSets || (isJoin && j.Kind == logical.Full) {
+			env.pushesFurther = true
 		}
-		return !env.filtersFullJoins
+		return !env.pushesFurther
 	})
-	if !env.filtersFullJoins {
+	if !env.pushesFurther {
 		return n, nil
 	}
 	return applyAll(ctx, env, withStated(n), pushDown, inferPredicates, pushDown, fold)
 }
 
-// belowFullJoin returns those of conds that read only the merged keys of j, in terms of the keys of one side. Rows that
-// match have equal keys, so such a condition removes both of them or neither.
+// belowSets returns cond over the input of n. ok is false unless it reads only keys that are in every grouping set.
+func belowSets(n *logical.GroupingSets, cond expr.Expr) (_ expr.Expr, ok bool) {
+	return expr.Inline(cond, func(c *expr.Column) expr.Expr {
+		key := logical.SchemaOf(n.Out).Index(c.ID)
+		if slices.ContainsFunc(n.Sets, func(set []int) bool { return !slices.Contains(set, key) }) {
+			return nil
+		}
+		moved := *c
+		moved.ID = n.Keys[key]
+		return &moved
+	})
+}
+
+// belowFullJoin returns those of conds that read only merged keys of j, such as coalesce(a.day, b.day) or a column of
+// USING, in terms of one side. Rows that match have equal keys, so such a condition removes both of them or neither.
 func belowFullJoin(j *logical.Join, side int, conds []expr.Expr) (moved []expr.Expr) {
 	for _, cond := range conds {
 		onlyKeys := !expr.IsVolatile(cond)
