@@ -12,8 +12,9 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// estimator estimates the row counts of plan nodes. For columnar files it uses their statistics. For text files it uses heuristics. The row count of a
-// table is its size in bytes divided by a row width that depends on the column types. The selectivity of a filter depends on the form of its condition.
+// estimator estimates the row counts of plan nodes. For columnar files it uses their statistics. For text it uses
+// samples (see sample.go), and heuristics for the rest. The row count of a table is then its size divided by a
+// row width that depends on the column types, and the selectivity of a filter depends on the form of its condition.
 // A key is assumed to have as many distinct values as there are rows in the smallest table that contains it.
 type estimator struct {
 	ctx     context.Context
@@ -46,9 +47,21 @@ func (s *estimator) output(n logical.Node) logical.Schema {
 
 // Statistics describes the files of a scan.
 type Statistics struct {
-	Rows int64
+	Rows int64 // 0 for text without a sample
 	// Column returns the minimum and maximum of a data column, or nil, and the number of its distinct values, or 0.
+	// It is nil for text, which has the other fields instead.
 	Column func(index int) (least, largest arrow.Array, distinct int64)
+	// TextBytes is the assumed size of the files after decompression.
+	TextBytes int64
+	// Smaller is the largest joined scan with far fewer bytes, if this is one of the largest of the plan.
+	Smaller *logical.Scan
+	// Dominant is set if the other joined inputs have no files or tiny ones.
+	Dominant bool
+	// Sample returns the values of a column in the first rows of some files, or nil. The function itself may be nil.
+	Sample func(logical.ScanColumn) arrow.Array
+
+	columns map[uint32]*sample    // the results of Sample, by column ID
+	results map[expr.Expr]*sample // the expressions that were computed over them
 }
 
 // estimate is an estimated number of rows. known is false if the number may be far larger.
@@ -66,15 +79,11 @@ func (s *estimator) compute(n logical.Node) estimate {
 	//exhaustive:logical.Node
 	switch n := n.(type) {
 	case *logical.Scan:
-		e := s.stored(n)
-		e.rows = atLeastOne(e.rows * s.selectivity(n, n.Filters...))
-		return e
+		return s.filter(s.stored(n), n, n.Filters)
 	case *logical.Values:
 		return estimate{float64(len(n.Rows)), true}
 	case *logical.Filter:
-		e := s.of(n.Input)
-		e.rows = atLeastOne(e.rows * s.selectivity(n.Input, n.Conds...))
-		return e
+		return s.filter(s.of(n.Input), n.Input, n.Conds)
 	case *logical.Join:
 		return s.join(n)
 	case *logical.Aggregate:
@@ -139,12 +148,19 @@ func (s *estimator) computeStored(n *logical.Scan) estimate {
 	if n.Table.Handler != "" || s.env.Size == nil {
 		return estimate{unknownRows, false}
 	}
-	if stats := s.statistics(n); stats != nil {
+	stats := s.statistics(n)
+	if stats != nil && stats.Column != nil {
 		return estimate{atLeastOne(float64(stats.Rows)), true}
 	}
-	b, ok := s.env.Size(s.ctx, n)
-	if !ok {
+	b, ok := s.env.Size(s.ctx, n) // the planner sizes its exchanges by the scans for which this was asked
+	switch {
+	case !ok:
 		return estimate{unknownRows, false}
+	case stats != nil && stats.Rows > 0:
+		const widest = 8 // a few long records at the start must not make a large table look small
+		return estimate{max(float64(stats.Rows), float64(b)/textWidth(n.Table.Columns)/widest), true}
+	case stats != nil:
+		b = stats.TextBytes
 	}
 	return estimate{atLeastOne(float64(b) / textWidth(n.Table.Columns)), true}
 }
@@ -237,7 +253,7 @@ func (s *estimator) joinSelectivity(n *logical.Join) float64 {
 			share *= s.selectivity(n, c)
 			continue
 		}
-		v := s.keyValues(n.Left, l, n.Right, r)
+		v := min(s.keyValues(n.Left, l, n.Right, r), sampledValues(s.origin(n.Left, l), s.origin(n.Right, r)))
 		values, most = values*v, max(most, v)
 	}
 	return share / min(values, max(most, min(s.largestTable(n.Left), s.largestTable(n.Right))))
@@ -285,6 +301,7 @@ type origin struct {
 	measured bool
 	lo, hi   float64 // the range of the values; lo >= hi: it is not known
 	whole    bool    // the values are whole numbers, and hi is one more than the largest
+	sample   *sample // nil: there is none
 }
 
 // origin returns the source-table statistics for e, an expression over the fields of n or of its inputs.
@@ -292,7 +309,7 @@ func (s *estimator) origin(n logical.Node, e expr.Expr) origin {
 	col, ok := e.(*expr.Column)
 	if !ok {
 		rows := s.largestTable(n)
-		return origin{rows: rows, values: rows}
+		return origin{rows: rows, values: rows, sample: s.evaluate(n, e)}
 	}
 	o, ok := s.origins[col.ID]
 	if !ok {
@@ -323,6 +340,7 @@ func (s *estimator) trace(n logical.Node, col *expr.Column) origin {
 		if !o.measured {
 			o.rows, o.values = rows, min(o.values, rows)
 		}
+		o.sample = nil // frequent values make no more groups than rare ones
 		return o
 	case *logical.Shared:
 		if i >= 0 {
@@ -330,9 +348,11 @@ func (s *estimator) trace(n logical.Node, col *expr.Column) origin {
 		}
 	case *logical.Union:
 		if i >= 0 {
-			if o := s.trace(n.In[0], n.In[0].Fields()[i].Column(col.At)); o.measured {
-				return o
+			o := s.trace(n.In[0], n.In[0].Fields()[i].Column(col.At))
+			if !o.measured {
+				o = origin{rows: s.largestTable(n), values: s.largestTable(n), sample: o.sample}
 			}
+			return o
 		}
 	}
 	for _, in := range n.Inputs() {
@@ -350,7 +370,10 @@ func (s *estimator) measure(n *logical.Scan, col *expr.Column) origin {
 	o := origin{rows: rows, values: rows}
 	i := s.output(n).Index(col.ID)
 	stats := s.statistics(n)
-	if stats == nil || i < 0 || n.Columns[i].Source != logical.Data || n.Columns[i].Entry {
+	if stats != nil && stats.Sample != nil && i >= 0 {
+		o.sample = stats.sampleOf(n, n.Columns[i])
+	}
+	if stats == nil || stats.Column == nil || i < 0 || n.Columns[i].Source != logical.Data || n.Columns[i].Entry {
 		return o
 	}
 	least, largest, distinct := stats.Column(n.Columns[i].Index)

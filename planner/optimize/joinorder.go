@@ -12,6 +12,7 @@ import (
 // orderJoins reorders chains of inner joins greedily. Among all pairs of inputs with an equality between them, it joins the pair with the fewest
 // expected result rows, treats the result as a new input, and repeats. Inputs without an equality are joined last.
 func orderJoins(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
+	measureJoined(ctx, env, n)
 	o := &orderer{newEstimator(ctx, env), map[uint32]logical.Node{}}
 	return o.node(n), nil
 }
@@ -148,6 +149,7 @@ type joinPredicate struct {
 	class    uint32  // equalities of the same class are about equal columns
 	values   float64 // number of distinct values in the columns of the class
 	measured bool    // values comes from statistics
+	sampled  float64 // the result of sampledValues
 	done     bool
 }
 
@@ -183,6 +185,7 @@ func (o *orderer) graph(inputs []logical.Node, on []expr.Expr) *graph {
 		t.equal, t.class = true, same.find(l[0])
 		a, b := inputs[origin[l[0]]], inputs[origin[r[0]]]
 		t.values = o.keyValues(a, call.Args[0], b, call.Args[1])
+		t.sampled = sampledValues(o.origin(a, call.Args[0]), o.origin(b, call.Args[1]))
 		t.measured = o.origin(a, call.Args[0]).measured && o.origin(b, call.Args[1]).measured
 		if v, ok := fewest[t.class]; !ok || t.values < v {
 			fewest[t.class] = t.values
@@ -190,7 +193,7 @@ func (o *orderer) graph(inputs []logical.Node, on []expr.Expr) *graph {
 	}
 	for _, t := range g.conds {
 		if !t.measured {
-			t.values = fewest[t.class]
+			t.values = min(fewest[t.class], t.sampled)
 		}
 	}
 	return g

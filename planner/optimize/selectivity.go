@@ -19,6 +19,36 @@ const (
 	otherSelectivity = 0.25
 )
 
+// filter estimates how many of the rows of n meet conds. all is their number before.
+func (s *estimator) filter(all estimate, n logical.Node, conds []expr.Expr) estimate {
+	share, unseen := s.sampledShare(n, conds)
+	all.rows *= share
+	if len(unseen) > 0 {
+		all.rows = max(all.rows*s.selectivity(n, unseen...), min(all.rows, s.leastGuess(n)))
+	}
+	all.rows = atLeastOne(all.rows)
+	return all
+}
+
+// leastGuess returns the number of rows below which guesses do not take n. It keeps a log on the left of a far smaller
+// table: that costs little if the log's conditions keep few rows, whereas the opposite mistake loads it into memory.
+func (s *estimator) leastGuess(n logical.Node) float64 {
+	const margin = 4 // the rows of the smaller table may be wider
+	switch n := n.(type) {
+	case *logical.Scan:
+		switch stats := s.statistics(n); {
+		case stats == nil:
+		case stats.Dominant:
+			return fewRows
+		case stats.Smaller != nil:
+			return margin * s.of(stats.Smaller).rows
+		}
+	case *logical.Filter, *logical.Project, *logical.Shared, *logical.Window, *logical.Generate:
+		return s.leastGuess(n.Inputs()[0])
+	}
+	return 0
+}
+
 // selectivity estimates the fraction of the rows of n for which all conds are true. Lower and upper bounds on the same column are combined into one
 // range.
 func (s *estimator) selectivity(n logical.Node, conds ...expr.Expr) float64 {
@@ -56,7 +86,7 @@ const leastShare = 1e-4
 // between the column's minimum (0) and maximum (1). lower is true if the constant is a lower bound.
 func (s *estimator) position(n logical.Node, c expr.Expr) (id uint32, at float64, lower, ok bool) {
 	call, _ := c.(*expr.Call)
-	if call == nil || !slices.Contains([]string{"<", "<=", ">", ">="}, call.Operator()) {
+	if call == nil || !isBound(call) {
 		return 0, 0, false, false
 	}
 	col, isColumn := call.Args[0].(*expr.Column)
@@ -73,6 +103,10 @@ func (s *estimator) position(n logical.Node, c expr.Expr) (id uint32, at float64
 		v++
 	}
 	return col.ID, min(max((v-o.lo)/(o.hi-o.lo), 0), 1), call.Operator()[0] == '>', true
+}
+
+func isBound(call *expr.Call) bool {
+	return slices.Contains([]string{"<", "<=", ">", ">="}, call.Operator())
 }
 
 // number returns the single value of the Arrow array a as a float64. It returns false unless the value is a finite number or a date.
@@ -101,7 +135,7 @@ func (s *estimator) selectivityOf(n logical.Node, e expr.Expr) float64 {
 	case "<", "<=", ">", ">=":
 		return rangeSelectivity
 	case "in":
-		return min(s.oneValue(n, call.Args[0])*float64(len(call.Args)-1), 0.5)
+		return s.unlessRare(n, e, min(s.oneValue(n, call.Args[0])*float64(len(call.Args)-1), 0.5))
 	case "or":
 		share := 0.0
 		for _, b := range call.Args {
@@ -113,7 +147,7 @@ func (s *estimator) selectivityOf(n logical.Node, e expr.Expr) float64 {
 	case "<>", "!=", "isnotnull":
 		return 0.9
 	}
-	return otherSelectivity
+	return s.unlessRare(n, e, otherSelectivity)
 }
 
 // oneValue estimates the fraction of the rows of n in which e equals a particular value.

@@ -14,6 +14,7 @@ import (
 // A semi-join that cannot broadcast is not moved, because it would need an exchange for rows that the joins may remove. A semi-join with a large right
 // side is not moved either if the joins return fewer rows than the target input has.
 func sinkSemiJoins(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
+	measureJoined(ctx, env, n)
 	s := newEstimator(ctx, env)
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		j, ok := n.(*logical.Join)

@@ -1,5 +1,5 @@
 // Package estimator lists the files of a plan's scans before it runs. It gives the optimiser their sizes, and users an estimate of what a query would
-// read. It reads no rows.
+// read. Only Sample reads rows.
 //
 // Read Lister first.
 package estimator
@@ -21,26 +21,32 @@ import (
 type Lister struct {
 	stores  *connectors.Set
 	config  func() splits.Config
-	found   map[uint32]*splits.Found      // by the ID of the scan
-	sizes   map[uint32]*filesource.Size   // by the ID of the scan; nil: it cannot be listed
-	planned map[uint32]filesource.Request // of the scans of the finished plan
-	footers map[string]columnar.File      // by path; nil: the file has none
+	found   map[uint32]*splits.Found        // by the ID of the scan
+	sizes   map[sizeKey]*filesource.Size    // nil: the scan cannot be listed
+	text    map[uint32]*optimize.Statistics // of joined scans of text, by ID
+	planned map[uint32]filesource.Request   // of the scans of the finished plan
+	footers map[string]columnar.File        // by path; nil: the file has none
 }
 
 // New returns a lister for a new plan. config specifies which files are visible and how they are cut into splits.
 func New(stores *connectors.Set, config func() splits.Config) *Lister {
-	return &Lister{stores: stores, config: config, found: map[uint32]*splits.Found{}, sizes: map[uint32]*filesource.Size{}, footers: map[string]columnar.File{}}
+	return &Lister{
+		stores: stores, config: config, found: map[uint32]*splits.Found{}, sizes: map[sizeKey]*filesource.Size{},
+		text: map[uint32]*optimize.Statistics{}, footers: map[string]columnar.File{},
+	}
 }
 
 // Reset discards the listings and size estimates. It is called before the same query is planned again.
 func (l *Lister) Reset() {
 	clear(l.found)
 	clear(l.sizes)
+	clear(l.text)
 }
 
 // Planned tells l the plan that the following calls are about.
 func (l *Lister) Planned(p *planner.Planned) {
 	l.planned = l.config().For(optimize.Partitions(p.Logical)...).Requests
+	clear(l.text) // frees the samples
 }
 
 // Config returns the configuration for listing the scans of the plan.

@@ -23,36 +23,56 @@ import (
 // sizeProbe is how many partitions are listed to estimate the size of a scan.
 const sizeProbe = 8
 
-// sizeOf estimates the size of a scan from its first partitions and caches the estimate. It returns nil if the files cannot be listed; that error is
-// reported when the query runs.
+// sizeKey identifies a scan, which has another size once its partitions are pruned.
+type sizeKey struct {
+	scan   uint32
+	pruned bool
+}
+
+// sizeOf estimates the size of a scan from some of its partitions and caches the estimate. It returns nil if the files
+// cannot be listed; that error is reported when the query runs.
 func (l *Lister) sizeOf(ctx context.Context, scan *logical.Scan) *filesource.Size {
-	if size, ok := l.sizes[scan.ID]; ok {
+	key, parts := sizeKey{scan.ID, scan.Pruned != nil && scan.Table.IsPartitioned()}, 1
+	if size, ok := l.sizes[key]; ok {
 		return size
 	}
-	l.sizes[scan.ID] = nil
-	var locations []string
-	parts := 1
+	l.sizes[key] = nil
 	if scan.Pruned != nil {
 		parts = len(scan.Pruned.Partitions)
-		for _, p := range scan.Pruned.Partitions[:min(sizeProbe, parts)] {
-			locations = append(locations, p.Location)
+	}
+	for n := sizeProbe; ; n *= sizeProbe {
+		size, err := l.source(scan).Size(ctx, probed(scan, n))
+		if err != nil {
+			return nil
 		}
-	} else {
-		locations = []string{scan.Table.Location}
-		whole := *scan
-		whole.Recursive = true
-		scan = &whole
+		// A partition projection may have files in only a few of its partitions.
+		if size.Bytes == 0 && n < parts && n*sizeProbe <= maxSized {
+			continue
+		}
+		if n < parts {
+			size.Bytes = size.Bytes * int64(parts) / int64(n)
+		}
+		l.sizes[key] = &size
+		return &size
 	}
-	files := l.config().For(scan).Unconfirmed().Source(l.stores, &winnowpb.ScanSource{ScanId: scan.ID}, warning.Discard)
-	size, err := files.Size(ctx, locations)
-	if err != nil {
-		return nil
+}
+
+// probed returns the locations of up to n partitions of a scan, at even intervals from the first to the last.
+func probed(scan *logical.Scan, n int) (locations []string) {
+	if scan.Pruned == nil {
+		return []string{scan.Table.Location}
 	}
-	if parts > sizeProbe {
-		size.Bytes = size.Bytes * int64(parts) / sizeProbe
+	for _, p := range filesource.Spread(scan.Pruned.Partitions, n) {
+		locations = append(locations, p.Location)
 	}
-	l.sizes[scan.ID] = &size
-	return &size
+	return locations
+}
+
+// source returns the files of a scan for estimates, which cause no warnings.
+func (l *Lister) source(scan *logical.Scan) *filesource.Source {
+	whole := *scan
+	whole.Recursive = scan.Recursive || scan.Pruned == nil
+	return l.config().For(&whole).Unconfirmed().Source(l.stores, &winnowpb.ScanSource{ScanId: scan.ID}, warning.Discard)
 }
 
 // Size implements optimize.Env.Size.
@@ -72,10 +92,11 @@ func (l *Lister) IsSheet(scan *logical.Scan) bool {
 
 // Statistics implements optimize.Env.Statistics using the footer of the largest columnar file. The file's row count is scaled to the size of the scan.
 // Its column statistics are taken to represent the other files only if it holds most of the scan's bytes.
+// For text it returns what Compare and Sample have found.
 func (l *Lister) Statistics(ctx context.Context, scan *logical.Scan) *optimize.Statistics {
 	format := serde.Columnar(scan.Table.Format.Reader())
 	if format == nil && scan.Table.Version == nil {
-		return nil
+		return l.text[scan.ID]
 	}
 	size := l.sizeOf(ctx, scan)
 	if size == nil || size.Largest.Size == 0 {

@@ -19,6 +19,16 @@ import (
 type lazyFiles struct {
 	s         *Statement
 	following bool // as in filesource.Request
+	willRun   bool // the plan is made to be run, so files may be read for it
+}
+
+// Measure implements optimize.Measurer. Data that is hidden from the user is not sampled, because the order of the
+// result would show what it has made of the plan.
+func (l lazyFiles) Measure(ctx context.Context, scans []*logical.Scan, joins int) {
+	unclear := l.s.files.Compare(ctx, scans, joins)
+	if len(unclear) > 0 && l.willRun && !l.s.hidden {
+		l.s.files.Sample(ctx, unclear, l.s.cache())
+	}
 }
 
 // open returns the source of the files of a scan, and the partitions in which to look for them.

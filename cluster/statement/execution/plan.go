@@ -59,7 +59,7 @@ func (s *Statement) planWith(
 	s.files = estimator.New(s.stores, s.Splits)
 	slots, workers := s.slots(), s.executor.Members.Workers()
 	cfg := planner.Config{
-		Source: s.partitionSource(), Files: lazyFiles{s: s},
+		Source: s.partitionSource(), Files: lazyFiles{s: s, willRun: parts != nil},
 		Size: s.files.Size, Sizes: s.files.PartitionSizes, Slots: slots,
 		Workers: len(workers), BroadcastBytes: s.executor.BroadcastBytes, Statistics: s.files.Statistics,
 		RulesOff: append(off, settings.RulesOff.Get(s.Session.Settings)...), EachRule: each, Memory: s.planMemory,
