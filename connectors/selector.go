@@ -158,7 +158,12 @@ func (s *Selector) MayHold(folder string) bool {
 	coversAll := func(match func(string) bool) bool { // as tmp/ and tmp/** do
 		return below && match(rest) && match(rest+AnyName)
 	}
-	return len(s.remaining(folder)) > 0 && !s.Excludes(folder) && !slices.ContainsFunc(s.excluded, coversAll)
+	return s.Reaches(folder) && !slices.ContainsFunc(s.excluded, coversAll)
+}
+
+// Reaches is like MayHold, but also true of a folder whose contents alone are excluded. It can still be a partition.
+func (s *Selector) Reaches(folder string) bool {
+	return len(s.remaining(folder)) > 0 && !s.Excludes(folder)
 }
 
 // remaining returns what is left to match below folder, for each choice that leads there. An empty list of segments

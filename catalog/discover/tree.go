@@ -189,7 +189,7 @@ func (tr *Tree) Children(ctx context.Context, n Node) (children []Node, err erro
 
 func (tr *Tree) selects(o connectors.Object, isFolder bool) bool {
 	if isFolder {
-		return tr.selector.MayHold(o.Path)
+		return tr.selector.Reaches(o.Path)
 	}
 	return o.Size > 0 && tr.selector.Match(o.Path)
 }

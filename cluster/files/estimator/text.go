@@ -61,7 +61,7 @@ func (l *Lister) Compare(ctx context.Context, scans []*logical.Scan, joins int) 
 			continue
 		}
 		stats := &optimize.Statistics{TextBytes: size(scan), Dominant: i == 0 && othersAreTiny}
-		if smaller >= 0 && size(scans[smaller])*farLarger <= size(scan) {
+		if i < smaller && size(scans[smaller])*farLarger <= size(scan) {
 			stats.Smaller = scans[smaller]
 		}
 		l.text[scan.ID] = stats

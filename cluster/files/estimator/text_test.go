@@ -177,6 +177,12 @@ func TestConditionsThatFewRowsMeet(t *testing.T) {
 	}
 }
 
+func TestEmptyTableIsNotSmallerThanItself(t *testing.T) {
+	r := newRig(t, instance.Cluster{})
+	r.run("create table requests " + logColumns)
+	r.atMost(0, "Join", byRoute+usual)
+}
+
 func TestLongFirstRecords(t *testing.T) {
 	r := newRig(t, instance.Cluster{})
 	r.createLog("a", csvLine, logColumns+csv)
