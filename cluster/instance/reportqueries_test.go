@@ -23,7 +23,7 @@ import (
 )
 
 // spellingRules are the optimizer rules that make the cost of a question independent of its spelling.
-const spellingRules = "keys,unshare,joinsearch"
+const spellingRules = "pushfurther,keys,unshare,joinsearch"
 
 // A scannedArchive records which files the tasks open. The planner's samples, whose number is bounded, do not count.
 type scannedArchive struct {

@@ -41,6 +41,8 @@ func (endless) KeepsStatistics(*catalog.Table) bool { return false }
 
 func (endless) Peek(context.Context, *logical.Scan) optimize.Peek { return optimize.Peek{} }
 
+func (endless) Measure(context.Context, []*logical.Scan, int) {}
+
 func useEndless(env *optimize.Env) {
 	env.Source.(source).snap.Table("default", "logs").Found = true
 	env.Files = endless{}

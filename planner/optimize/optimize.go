@@ -82,6 +82,8 @@ type Files interface {
 	Deferred(t *catalog.Table) bool
 	// Peek counts the first files of s. If its table has no partitions, s need not be pruned. Calls may overlap.
 	Peek(ctx context.Context, s *logical.Scan) Peek
+	// Measure prepares Env.Statistics for all scans below the joins of a plan. Further calls do nothing.
+	Measure(ctx context.Context, scans []*logical.Scan, joins int)
 	// KeepsStatistics reports whether the files of t can have statistics by which the statement skips them.
 	KeepsStatistics(t *catalog.Table) bool
 }

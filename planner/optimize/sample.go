@@ -22,12 +22,6 @@ import (
 // This file draws estimates from samples of text. A sample is the start of a file, and files are often sorted, so it
 // says nothing about the range of a column. Only what recurs in its first and its last third is taken to be typical.
 
-// Measurer is an optional interface of Files.
-type Measurer interface {
-	// Measure prepares Env.Statistics for all scans below the joins of a plan. Further calls do nothing.
-	Measure(ctx context.Context, scans []*logical.Scan, joins int)
-}
-
 // measureJoined precedes the first estimate of a plan, so that all its samples take one round trip.
 func measureJoined(ctx context.Context, env *Env, plan logical.Node) {
 	joined, joins := &logical.Union{}, 0
@@ -44,8 +38,8 @@ func measureJoined(ctx context.Context, env *Env, plan logical.Node) {
 		}
 		return true
 	})
-	if files, ok := env.Files.(Measurer); ok && joins > 0 {
-		files.Measure(ctx, Partitions(joined), joins)
+	if env.Files != nil && joins > 0 {
+		env.Files.Measure(ctx, Partitions(joined), joins)
 	}
 }
 

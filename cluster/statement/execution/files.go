@@ -22,7 +22,7 @@ type lazyFiles struct {
 	willRun   bool // the plan is made to be run, so files may be read for it
 }
 
-// Measure implements optimize.Measurer. Data that is hidden from the user is not sampled, because the order of the
+// Measure implements optimize.Files. Data that is hidden from the user is not sampled, because the order of the
 // result would show what it has made of the plan.
 func (l lazyFiles) Measure(ctx context.Context, scans []*logical.Scan, joins int) {
 	unclear := l.s.files.Compare(ctx, scans, joins)
