@@ -110,7 +110,7 @@ func (h *head) decompress(files *textfile.Opener) (text []byte, stored int, _ er
 		raw.Reset(nil)
 		_, err = io.CopyN(out, in, mostText)
 	}
-	if err == io.EOF || errors.As(err, new(*textfile.DamagedError)) { // the input was cut
+	if wasCut := raw.Len() == 0 && errors.As(err, new(*textfile.DamagedError)); err == io.EOF || wasCut {
 		err = nil
 	}
 	return out.Bytes(), stored, err

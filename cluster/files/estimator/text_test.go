@@ -216,6 +216,20 @@ func TestEmptyAndArchivedPartitions(t *testing.T) {
 	}
 }
 
+// A sample of the few bytes before the damage would make the log the smaller side, which is read in any case.
+func TestDamagedFileGivesNoSample(t *testing.T) {
+	r := newRig(t, instance.Cluster{})
+	r.createLog("a.gz", csvLine, logColumns+csv)
+	var text bytes.Buffer
+	w := gzip.NewWriter(&text)
+	fmt.Fprintf(w, csvLine, 0, 0, 0)
+	if err := w.Flush(); err != nil {
+		t.Fatal(err)
+	}
+	r.bucket.Put("log/a.gz", append(text.Bytes(), bytes.Repeat([]byte{0xff}, 60_000)...))
+	r.atMost(0, "Join", "select count(*) from requests a join traces t on a.id = t.id where ms = -1")
+}
+
 func TestSamplesLeaveNoTrace(t *testing.T) {
 	r := newRig(t, instance.Cluster{})
 	r.createLog("a", csvLine, logColumns+csv)
