@@ -106,7 +106,7 @@ func TestReadersWithoutAPlanKeepOnlyTheirFiles(t *testing.T) {
 	for sql, keeps := range map[string]bool{
 		"select * from 's3://b/slow/*.csv'":                       false,
 		"select * from 's3://b/slow/a.csv' x, sink":               false,
-		"select * from parts join sink on parts.a = sink.a":       false,
+		"select * from parts left join sink on parts.a = sink.a":  false,
 		"show partitions parts":                                   false,
 		"select * from 's3://b/slow/a.csv' x, t":                  true,
 		"select * from 's3://b/slow/a.csv' x, 's3://b/t/part*' y": true,

@@ -51,7 +51,11 @@ func evaluate(
 	}
 	cells := min(mostCells, env.Meter.Spare())
 	allowed := Allowance{Rows: max(1, min(most, cells/len(out))), Bytes: int64(min(mostCellBytes, cells*effort.TermBytes))}
-	rows, ok, err := env.Rows(ctx, &logical.Project{Input: in, Exprs: logical.Columns(out), Out: out}, allowed)
+	var query logical.Node = &logical.Project{Input: in, Exprs: logical.Columns(out), Out: out}
+	if plainTable(in) != nil { // its scan can stop by itself
+		query = &logical.Limit{Input: query, Count: int64(allowed.Rows) + 1}
+	}
+	rows, ok, err := env.Rows(ctx, query, allowed)
 	if !ok || err != nil {
 		return nil, err
 	}

@@ -131,9 +131,10 @@ func (x *timeExpander) addCondition(cond expr.Expr) (known expr.Expr) {
 	nulls := slices.Repeat([]expr.Expr{expr.Null(datatype.Timestamp)}, len(x.fields))
 	timeless := expr.Fold(substitute(cond, x.fields, nulls), x.env.Session)
 	kept, keepsAllNulls := cond, false
-	isDerived := x.from.Stated != nil && !expr.Contains(x.from.Stated.Own, cond)
 	switch {
-	case !x.counts || isDerived:
+	case !x.counts:
+	case isDerived(x.from, cond): // it leaves the rows without a time for the other conditions to count
+		kept, keepsAllNulls = x.or(cond, x.Call("isnull", time)), true
 	case expr.IsNull(timeless):
 		known, keepsAllNulls = x.hasTime(at), true
 		kept = x.or(cond, x.Call("isnull", time))

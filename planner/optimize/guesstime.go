@@ -60,8 +60,8 @@ func (k *keyFilter) inferTime(ctx context.Context, key expr.Expr) error {
 func (k *keyFilter) choosesDays() bool {
 	days := timecolumn.DayColumns(k.scan.Table)
 	isDay := func(id uint32) bool { return slices.Contains(days, k.key(id)) }
-	return slices.ContainsFunc(k.stated().Own, func(cond expr.Expr) bool {
-		return k.takes(cond) && slices.ContainsFunc(expr.Columns(cond), isDay)
+	return slices.ContainsFunc(k.conds, func(cond expr.Expr) bool {
+		return !isDerived(k.scan, cond) && slices.ContainsFunc(expr.Columns(cond), isDay)
 	})
 }
 

@@ -91,19 +91,6 @@ func (r *keyRows) imply(ctx context.Context, s *funcs.Session, l *lead) (implied
 	return logical.MapList(implied, unobtrusive)
 }
 
-// unobtrusive returns a form of cond that neither fails nor warns. It keeps the rows for which cond would, so that the
-// join reports them if they get that far.
-func unobtrusive(cond expr.Expr) expr.Expr {
-	if !expr.ChecksCasts(cond) {
-		return expr.Tentative(cond)
-	}
-	quiet, err := expr.NewCall("isnotfalse", []expr.Expr{expr.Unchecked(cond)}, cond.Span())
-	if err != nil {
-		return expr.Bool(true)
-	}
-	return expr.Tentative(quiet)
-}
-
 // compute adds the parts of cond to r.parts. Their errors and warnings are for the join to report.
 func (r *keyRows) compute(ctx context.Context, s *funcs.Session, cond expr.Expr) (err error) {
 	fields, placed := make([]arrow.Field, len(r.fields)), make([]expr.Expr, len(r.fields))

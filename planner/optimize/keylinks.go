@@ -60,8 +60,9 @@ func linksOf(n logical.Node) (links []*link) {
 		return nil
 	}
 	left, right := mayFilter(j.Kind)
+	lefts, rights := logical.Output(j.Left), logical.Output(j.Right)
 	for _, cond := range j.On {
-		readsOneSide := logical.Output(j.Left).Covers(cond) || logical.Output(j.Right).Covers(cond)
+		readsOneSide := lefts.Covers(cond) || rights.Covers(cond)
 		if readsOneSide || expr.IsVolatile(cond) || operatorOf(cond) == "<>" {
 			continue
 		}
@@ -128,6 +129,9 @@ func (d *deriver) findReaches(ctx context.Context) error {
 		for _, filter := range s.Filters {
 			parts := expr.Children(filter)
 			if len(parts) != 2 || marks[parts[1]] == nil {
+				continue
+			}
+			if !hasScan(marks[parts[1]].target(), s.ID) { // inference has brought it back to the other side
 				continue
 			}
 			key, skips := marks[parts[1]].key(), d.skippingBy(s, parts[0])

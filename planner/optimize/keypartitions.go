@@ -35,6 +35,9 @@ func (d *deriver) partitionValues(ctx context.Context, s *logical.Scan, l *lead)
 	if err := k.list(ctx, listed); err != nil {
 		return nil, err
 	}
+	if err := k.checkDerivedFilter(ctx, listed.Pruned); err != nil {
+		return nil, unlessRefusal(err)
+	}
 	parts := make([]catalog.PartitionSpec, len(listed.Pruned.Partitions))
 	for i, p := range listed.Pruned.Partitions {
 		parts[i] = catalog.PartitionSpec{Values: p.Values, Location: p.Location, Own: p.Own}

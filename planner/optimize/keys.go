@@ -123,8 +123,7 @@ func (d *deriver) follow(ctx context.Context, l *lead) (err error) {
 	if size == 0 || size > min(mostDerivedTerms, d.env.Meter.Spare()) {
 		return nil
 	}
-	d.plan, err = applyAll(ctx, d.env, replace(d.plan, l.join, l.filteredBy(conds)),
-		pushDown, inferPredicates, pushDown, fold)
+	d.plan, err = pushDerived(ctx, d.env, replace(d.plan, l.join, l.filteredBy(conds)))
 	return err
 }
 
@@ -168,8 +167,10 @@ func isListOfScalars(t arrow.DataType) bool {
 
 // sharesFiles reports whether part and the rest of plan have a scan in common.
 func sharesFiles(plan, part logical.Node) bool {
-	rest := Partitions(replace(plan, part, &logical.Values{Out: part.Fields()}))
-	return slices.ContainsFunc(Partitions(part), func(s *logical.Scan) bool {
-		return slices.ContainsFunc(rest, func(other *logical.Scan) bool { return other.ID == s.ID })
-	})
+	rest := replace(plan, part, &logical.Values{Out: part.Fields()})
+	return slices.ContainsFunc(Partitions(part), func(s *logical.Scan) bool { return hasScan(rest, s.ID) })
+}
+
+func hasScan(n logical.Node, id uint32) bool {
+	return slices.ContainsFunc(Partitions(n), func(s *logical.Scan) bool { return s.ID == id })
 }

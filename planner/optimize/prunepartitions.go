@@ -132,20 +132,6 @@ func wantsFilter(s *funcs.Session, t *catalog.Table) bool {
 	return property.PartitionFilter.Get(t.Props) || settings.HivePartitionFilter.Get(s.Settings)
 }
 
-// checkDerivedFilter refuses a scan whose required filter is only a derived one that has excluded nothing. A join with
-// a whole calendar is the kind of accident that the requirement is to prevent.
-func (k *keyFilter) checkDerivedFilter(ctx context.Context, p *logical.Pruned) error {
-	s := k.scan
-	sawAll := k.table == s.Table || len(p.Partitions) == p.Total // else its catalog or projection has chosen
-	if s.Stated == nil || k.hasExcluded.Load() || !sawAll || len(p.Partitions) <= 1 {
-		return nil
-	}
-	written := *s
-	written.Filters = s.Stated.Own
-	_, err := newKeyFilter(ctx, k.env, &written, s.Stated.Outer, false)
-	return err
-}
-
 // keyFilter holds the partition filters of one scan.
 type keyFilter struct {
 	env   *Env

@@ -33,20 +33,6 @@ func (k *keyFilter) rowsOn(time *timecolumn.Column) (r *rowFilter, restricts boo
 	return r, restricts
 }
 
-// stated returns the conditions that may prune by the dates in paths; see logical.Scan.Stated.
-func (k *keyFilter) stated() logical.Conditions {
-	if k.scan.Stated != nil {
-		return *k.scan.Stated
-	}
-	return logical.Conditions{Own: k.scan.Filters, Outer: k.outer}
-}
-
-// withStated sets logical.Scan.Stated, before a rule derives further conditions.
-func withStated(n logical.Node) logical.Node {
-	outer := outerConditions(n)
-	return mapScans(n, func(s *logical.Scan) { s.Stated = new((&keyFilter{scan: s, outer: outer[s.ID]}).stated()) })
-}
-
 // useTime lets conditions prune by time, which may be nil. It reports whether they restrict the time.
 func (k *keyFilter) useTime(time *timecolumn.Column) (restricted bool) {
 	if k.time = time; time == nil {

@@ -245,9 +245,7 @@ func (p *pusher) scan(n *logical.Scan, conds []expr.Expr) logical.Node {
 		if computes {
 			e = onPartitionColumns(n, e)
 		}
-		if isRepeated := n.Stated != nil && !needsGuard(e) && expr.Contains(n.Filters, e); !isRepeated {
-			c.Filters = append(c.Filters, e)
-		}
+		c.Filters = append(c.Filters, e)
 	}
 	c.Filters = withoutCopies(c.Filters)
 	return filtered(&c, stay)

@@ -22,7 +22,7 @@ func pushFurther(ctx context.Context, env *Env, n logical.Node) (logical.Node, e
 	if !env.pushesFurther {
 		return n, nil
 	}
-	return applyAll(ctx, env, withStated(n), pushDown, inferPredicates, pushDown, fold)
+	return pushDerived(ctx, env, withStated(n))
 }
 
 // belowSets returns cond over the input of n. ok is false unless it reads only keys that are in every grouping set.

@@ -30,7 +30,7 @@ func unshare(ctx context.Context, env *Env, n logical.Node) (logical.Node, error
 	if !changed || err != nil {
 		return n, err
 	}
-	return applyAll(ctx, env, out, pushDown, fold)
+	return pushDerived(ctx, env, out)
 }
 
 // onlyRearranges reports whether n filters, projects and concatenates partitioned tables in a repeatable way, and is
