@@ -158,7 +158,9 @@ func (s *estimator) computeStored(n *logical.Scan) estimate {
 		return estimate{unknownRows, false}
 	case stats != nil && stats.Rows > 0:
 		const widest = 8 // a few long records at the start must not make a large table look small
-		return estimate{max(float64(stats.Rows), float64(b)/textWidth(n.Table.Columns)/widest), true}
+		width := textWidth(n.Table.Columns)
+		sampled := max(float64(stats.Rows), float64(b)/width/widest)
+		return estimate{corrected(float64(stats.TextBytes)/width, sampled), true}
 	case stats != nil:
 		b = stats.TextBytes
 	}
@@ -253,7 +255,8 @@ func (s *estimator) joinSelectivity(n *logical.Join) float64 {
 			share *= s.selectivity(n, c)
 			continue
 		}
-		v := min(s.keyValues(n.Left, l, n.Right, r), sampledValues(s.origin(n.Left, l), s.origin(n.Right, r)))
+		v := s.keyValues(n.Left, l, n.Right, r)
+		v = min(v, corrected(v, sampledValues(s.origin(n.Left, l), s.origin(n.Right, r))))
 		values, most = values*v, max(most, v)
 	}
 	return share / min(values, max(most, min(s.largestTable(n.Left), s.largestTable(n.Right))))

@@ -193,7 +193,7 @@ func (o *orderer) graph(inputs []logical.Node, on []expr.Expr) *graph {
 	}
 	for _, t := range g.conds {
 		if !t.measured {
-			t.values = min(fewest[t.class], t.sampled)
+			t.values = min(fewest[t.class], corrected(fewest[t.class], t.sampled))
 		}
 	}
 	return g

@@ -43,6 +43,16 @@ func measureJoined(ctx context.Context, env *Env, plan logical.Node) {
 	}
 }
 
+// corrected returns the guess, unless a sample shows it to be far off. The start of a file is too rough for more, and
+// close calls between two plans would flip by chance.
+func corrected(guess, sampled float64) float64 {
+	const farOff = 4
+	if sampled > guess*farOff || sampled < guess/farOff {
+		return sampled
+	}
+	return guess
+}
+
 // sample is a column or an expression in the sampled rows of a scan.
 type sample struct {
 	scan     *Statistics

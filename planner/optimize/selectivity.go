@@ -22,7 +22,8 @@ const (
 // filter estimates how many of the rows of n meet conds. all is their number before.
 func (s *estimator) filter(all estimate, n logical.Node, conds []expr.Expr) estimate {
 	share, unseen := s.sampledShare(n, conds)
-	all.rows *= share
+	seen := slices.DeleteFunc(expr.Conjuncts(conds...), expr.SetOf(unseen).Has)
+	all.rows *= corrected(s.selectivity(n, seen...), share)
 	if len(unseen) > 0 {
 		all.rows = max(all.rows*s.selectivity(n, unseen...), min(all.rows, s.leastGuess(n)))
 	}
