@@ -3,6 +3,7 @@ package fragment
 import (
 	"slices"
 
+	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -50,8 +51,8 @@ func (c *cutter) streams(n *winnowpb.Node) bool {
 		return len(op.Exchange.MergeBy) == 0 && c.plan.Stages[op.Exchange.Stage].Tasks != 1
 	case *winnowpb.Node_Aggregate, *winnowpb.Node_Window, *winnowpb.Node_Sort, *winnowpb.Node_Write, *winnowpb.Node_SetOp:
 		return false
-	case *winnowpb.Node_Join:
-		return c.streams(n.Inputs[0])
+	case *winnowpb.Node_Join: // one that keeps the rows of a list reads a whole log for them
+		return logical.JoinKind(op.Join.Kind).ByLeftRow() && c.streams(n.Inputs[0])
 	case *winnowpb.Node_Limit:
 		return op.Limit.Offset == 0 && c.streams(n.Inputs[0])
 	}
