@@ -186,6 +186,11 @@ const eventTimeHint = "use the column `$time`, which is the time of the record a
 
 func beginsWithYear(text []byte) bool { return len(text) > 4 && text[4] == '-' }
 
+func incomparableTime(text []byte) error {
+	return diag.Errorf(diag.BadValue, "the string %q cannot be compared with a date or a timestamp", text).
+		WithHint(eventTimeHint)
+}
+
 func sortableTime(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	texts := bytesOf(args[0])
 	for i := range n {
@@ -197,8 +202,7 @@ func sortableTime(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 			continue
 		}
 		if _, isTime := logtime.Parse(b); isTime || logtime.IsClock(b) {
-			return nil, diag.Errorf(diag.BadValue, "the string %q cannot be compared with a date or a timestamp", b).
-				WithHint(eventTimeHint)
+			return nil, incomparableTime(b)
 		}
 	}
 	return sameKernel(c, args, n)

@@ -46,7 +46,7 @@ func hiveFamilies() []family[Scalar] {
 		{internal, lets},
 		{internal, jsonProblems},
 		{internal, slices.Concat(subqueryChecks, partOrders, computedIntervals, regexGroups, sortElements, parseJSONAs, jsonMembers, eventTimes)},
-		{internal, slices.Concat(serverSettings, assignments, writtenValues)},
+		{internal, slices.Concat(serverSettings, assignments, writtenValues, textOrders)},
 	}
 }
 

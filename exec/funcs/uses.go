@@ -29,6 +29,9 @@ const (
 	ElementMaximized            // the greatest element is chosen
 )
 
+// Orders reports whether the result depends on the order of the values.
+func (u Use) Orders() bool { return u >= Compared }
+
 // Uses returns the Use of args[i].
 type Uses func(args []Arg, i int) Use
 

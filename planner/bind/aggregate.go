@@ -44,13 +44,7 @@ func (p *exprContext) aggregateCall(f *funcs.Aggregate, e *ast.Call) (call logic
 	if err := b.widenReals(e, form.args); err != nil {
 		return call, nil, err
 	}
-	uses, given := funcs.UsesOf(f.Name), expr.Args(form.args)
-	for i, x := range form.args {
-		if use := uses(given, i); use == funcs.Minimized || use == funcs.Maximized {
-			b.warnOfTextOrder(x)
-		}
-	}
-	args, err := meaning.Arguments(form.args, uses, func(args []funcs.Arg) ([]arrow.DataType, error) {
+	args, err := meaning.Arguments(form.args, funcs.UsesOf(f.Name), func(args []funcs.Arg) ([]arrow.DataType, error) {
 		bound, err := f.Bind(args)
 		return bound.Casts, err
 	})
@@ -80,7 +74,12 @@ func (p *exprContext) aggregateCall(f *funcs.Aggregate, e *ast.Call) (call logic
 	}
 	if f.UsesOrder && len(form.keys) > 0 {
 		call.Name = funcs.Ordering{Keys: form.order, Distinct: call.Distinct}.Of(f).Name
-		call.Args = slices.Concat(call.Args, form.keys)
+		for i, key := range form.keys {
+			if key, err = meaning.AggregateKey(key, form.order[i].Desc); err != nil {
+				return call, nil, err
+			}
+			call.Args = append(slices.Clip(call.Args), key)
+		}
 		isSet := f.IgnoresDistinct && bound.Type.ID() == arrow.LIST
 		call.Distinct = e.Distinct || isSet // so that repeated rows are not kept for the sort
 	}

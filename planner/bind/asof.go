@@ -8,6 +8,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -131,6 +132,9 @@ func (b *binder) asofPairs(left, right relation, j *ast.Join, c fromCtx) ([]asof
 	for i := range pairs {
 		m := build(j.Span())
 		both := b.comparedValues(m, pairs[i].op, pairs[i].left, pairs[i].right)
+		if m.Err == nil && meaning.AreOrderedTexts(both) {
+			both, m.Err = meaning.Compared(both, funcs.Compared, meaning.WarnOfWords)
+		}
 		pairs[i].left, pairs[i].right = both[0], both[1]
 		t, err := funcs.CommonCompare(pairs[i].left.Type(), pairs[i].right.Type())
 		if err != nil {

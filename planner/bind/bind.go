@@ -100,8 +100,6 @@ type Env struct {
 	Expanded func()
 	// Incomparable is called with each string that is compared with a value of a type that cannot hold it. It may be nil.
 	Incomparable func(text string)
-	// Quantities returns two sampled values such as 9ms and 120ms, if a column or field of a path has those. It may be nil.
-	Quantities func(location, name string) []string
 	// Rights holds the user's privileges; nil means unrestricted read access. If it is set, Snapshot is the Catalog of these privileges.
 	Rights *privileges.Set
 	// Closed is called when the plan reads data that the user may only see in part. It may be nil.

@@ -112,7 +112,7 @@ func (b *binder) usesAsText(e ast.Expr, bound, x expr.Expr, operands []expr.Expr
 // number in a test of order.
 func (b *binder) hasText(operands []expr.Expr, areOrdered bool) bool {
 	return slices.ContainsFunc(operands, func(x expr.Expr) bool {
-		if x == nil || !datatype.IsText(x.Type()) || meaning.Has(x) {
+		if x == nil || !datatype.IsText(x.Type()) || meaning.HasMixed(x) {
 			return false
 		}
 		lit, isConstant := x.(*expr.Literal)

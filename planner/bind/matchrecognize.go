@@ -37,7 +37,7 @@ func (b *binder) matchRecognize(t *ast.MatchRecognize, c fromCtx) (relation, err
 	if err != nil {
 		return relation{}, err
 	}
-	orderBy, err := meaning.SortKeys(order)
+	orderBy, err := meaning.SortKeys(order, len(order))
 	if err != nil {
 		return relation{}, err
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -24,8 +25,15 @@ func mapAll(list []expr.Expr, f func(expr.Expr) (expr.Expr, error)) (out []expr.
 	return out, nil
 }
 
-func sortedBy(n logical.Node, keys []logical.SortKey) (logical.Node, error) {
-	keys, err := meaning.SortKeys(keys)
+// sortedBy sorts the rows of the query q. If they are groups, the keys after the first only break ties.
+func sortedBy(n logical.Node, keys []logical.SortKey, q *ast.Query, areGroups bool) (logical.Node, error) {
+	selecting := len(keys)
+	if q.Limit == nil && q.Offset == nil {
+		selecting = 0
+	} else if areGroups {
+		selecting = 1
+	}
+	keys, err := meaning.SortKeys(keys, selecting)
 	return &logical.Sort{Input: n, Keys: keys}, err
 }
 

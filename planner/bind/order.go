@@ -25,7 +25,6 @@ type orderKey struct {
 // sortKey returns the sort key for o. In Hive 4 NULL is the largest value. With hive.default.nulls.last=false it is the smallest, as in
 // Hive 1 to 3.
 func (b *binder) sortKey(x expr.Expr, o ast.OrderItem) logical.SortKey {
-	b.warnOfTextOrder(x)
 	k := logical.SortKey{Expr: x, Descending: o.Desc}
 	switch o.Nulls {
 	case ast.NullsFirst:
@@ -162,7 +161,7 @@ func (b *binder) ordered(n logical.Node, q *ast.Query, c queryCtx) (logical.Node
 	}
 	if len(keys) > 0 {
 		var err error
-		if n, err = sortedBy(n, keys); err != nil {
+		if n, err = sortedBy(n, keys, q, false); err != nil {
 			return nil, err
 		}
 	}

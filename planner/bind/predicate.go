@@ -27,8 +27,12 @@ func (b *binder) comparedBy(m *exprBuilder, rule meaning.WordRule, op ast.Op, ar
 	args = b.comparedAsWritten(m, b.comparedFractions(args...))
 	if op == ast.OpEq || op == ast.OpNe {
 		args = b.equatedWithWords(m, op, args)
-	} else {
-		b.warnOfTextOrder(args...)
+	} else if m.Err == nil {
+		args, m.Err = meaning.BesideDates(args, b.isNestedJSON)
+		b.meanings = b.meanings || slices.ContainsFunc(args, meaning.Has)
+		if meaning.AreOrderedTexts(args) {
+			return args
+		}
 	}
 	if !slices.ContainsFunc(args, meaning.Has) {
 		return args
@@ -46,6 +50,11 @@ func (b *binder) comparedBy(m *exprBuilder, rule meaning.WordRule, op ast.Op, ar
 	args, err := meaning.Compared(args, use, rule)
 	m.Err = cmp.Or(m.Err, err)
 	return args
+}
+
+// isNestedJSON reports whether x is from below the top level of inferred JSON, where a time does not get a type.
+func (b *binder) isNestedJSON(x expr.Expr) bool {
+	return slices.ContainsFunc(b.placesOf(x), func(p place) bool { return len(p.steps) > 1 })
 }
 
 // between binds x BETWEEN lo AND hi where its result is used as a value. It is two comparisons, except that in Hive's

@@ -51,7 +51,9 @@ func (b *binder) shapeAt(places []place) arrow.DataType {
 
 // textType returns the type for the text of the values at places.
 func (b *binder) textType(places []place) arrow.DataType {
-	return meaning.TextOf(b.shapeAt(places), places[0].name())
+	p := places[0]
+	path := strings.NewReplacer("."+datatype.ItemStep, "", "."+anyKey, "").Replace(p.name())
+	return meaning.WithOrder(meaning.TextOf(b.shapeAt(places), p.name()), p.table.Props, path)
 }
 
 // textStruct returns the type for the named members of the objects at places.
@@ -170,6 +172,9 @@ func (b *binder) withSampledType(x expr.Expr) (expr.Expr, error) {
 		return x, nil
 	}
 	t := b.textType(places)
+	if !datatype.HasMeaning(t) { // the values of a map may have one together
+		return x, nil
+	}
 	b.meanings = true
 	x, err := meaning.Labelled(x, t)
 	if err != nil || datatype.IsUntyped(t) || !areCorrected(places) {
@@ -277,7 +282,7 @@ func (b *binder) callOnSampled(name string, args []expr.Expr, bind func([]expr.E
 	isParsed := !datatype.IsNested(args[0].Type())
 	switch dialect.PlainName(name) {
 	case "index", "element_at":
-		if ofMap := args[0].Type().ID() == arrow.MAP; isParsed || (ofMap && !meaning.Has(x)) {
+		if ofMap := args[0].Type().ID() == arrow.MAP; isParsed || (ofMap && !meaning.HasMixed(x)) {
 			return b.withSampledType(x)
 		}
 	case "size", "cardinality":
@@ -407,19 +412,4 @@ func (b *binder) isWordAmong(x expr.Expr, t arrow.DataType) bool {
 		return false
 	}
 	return (datatype.IsNumeric(t) || t.ID() == arrow.BOOL) && b.castFails(x.(*expr.Literal), datatype.Double)
-}
-
-// warnOfTextOrder warns if values that are ordered against each other are strings such as 9ms and 120ms.
-func (b *binder) warnOfTextOrder(values ...expr.Expr) {
-	isTyped := func(x expr.Expr) bool { return x == nil || !datatype.IsText(x.Type()) || meaning.Has(x) }
-	if b.env.Quantities == nil || !b.ownText() || slices.ContainsFunc(values, isTyped) {
-		return
-	}
-	for _, p := range b.placesAmong(datatype.String, values) {
-		if pair := b.env.Quantities(p.table.Location, p.name()); pair != nil {
-			b.warn(warning.SuspiciousSQL.Newf("%s has strings such as %q and %q, which are ordered as text, not by size: "+
-				"if all have one unit, write cast(regexp_replace(%[1]s, '[^0-9.-]', '') as double)",
-				p.name(), pair[0], pair[1]))
-		}
-	}
 }

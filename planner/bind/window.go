@@ -98,7 +98,7 @@ func (w *windows) add(e *ast.Call, p *exprContext) (expr.Expr, error) {
 		}
 		c.orderBy = append(c.orderBy, w.s.sortKey(k, o))
 	}
-	if c.orderBy, err = meaning.SortKeys(c.orderBy); err != nil {
+	if c.orderBy, err = meaning.SortKeys(c.orderBy, len(c.orderBy)); err != nil {
 		return nil, err
 	}
 	p.neighbour = func(e *ast.Call) (expr.Expr, error) {

@@ -127,7 +127,7 @@ func renameInProperties(t *catalog.Table, from, to string) {
 	}
 	t.Props, t.Format.Props = maps.Clone(t.Props), maps.Clone(t.Format.Props)
 	own := []settings.Setting[string]{
-		property.ColumnFormats, property.Currency, property.Mostly, property.Notation, property.Shape,
+		property.ColumnFormats, property.Currency, property.Mostly, property.Notation, property.Order, property.Shape,
 	}
 	detected := property.Detect.Get(t.Properties())
 	readsHeaders := slices.Contains(detected, property.DetectHeader) || slices.Contains(detected, property.DetectColumns)

@@ -57,7 +57,6 @@ type Guess struct {
 	delimited bool              // the records are fields between delimiters
 	spaced    bool              // they are words between spaces, without a header
 
-	quantities map[string][]string // of a decoded Guess, which has no values; see Quantities
 }
 
 // Prop is one property.
@@ -79,6 +78,7 @@ type Column struct {
 	Misfits    []Misfit
 	Mostly     []Prop     // values of property.Mostly, by the path below the column, such as "" or ".field"
 	Shapes     []Prop     // values of property.Shape, likewise
+	Orders     []Prop     // values of property.Order, likewise
 	values     []cell     // of the sample, without words for missing ones
 	place      *jsonPlace // takes the place of values for JSON
 	damaged    bool       // some values are not of the type, and no other type is wanted for them

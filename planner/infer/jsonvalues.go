@@ -51,6 +51,7 @@ type jsonPlace struct {
 	numerals int      // the numbers
 	scalars  int      // the strings and numbers
 	examples []string // the first of them
+	texts    textTally
 }
 
 // jsonField is a key of a JSON object in one exact spelling, with a summary of its values.
@@ -103,6 +104,9 @@ func (s *jsonSurvey) value(p *jsonPlace, depth int) bool {
 		p.kinds |= jsonText
 		text, ok := s.w.Text()
 		p.note(text)
+		if ok {
+			p.texts.add(text)
+		}
 		if ok && !p.words {
 			if !mayBeTime(text) {
 				p.odd++
@@ -227,6 +231,7 @@ func (p *jsonPlace) merge(o *jsonPlace) {
 	p.kinds, p.words, p.odd, p.times = p.kinds|o.kinds, p.words || o.words, p.odd+o.odd, append(p.times, o.times...)
 	p.objects, p.members, p.sampled = p.objects+o.objects, p.members+o.members, p.sampled || o.sampled
 	p.numbers.merge(o.numbers)
+	p.texts.merge(o.texts)
 	p.arrays += o.arrays
 	p.scalars += o.scalars
 	p.numerals += o.numerals

@@ -15,18 +15,20 @@ import (
 // mostlyTyped returns a column with the type that the majority of values have, or nil.
 func mostlyTyped(name string, parts []part, values []cell) *Column {
 	for _, fits := range []func(text string, point byte) bool{isTrueOrFalse, isWrittenNumber, isOtherTime} {
-		some := slices.DeleteFunc(slices.Clone(values[:min(len(values), 8)]), func(v cell) bool { return !fits(v.text, parts[0].point) })
-		hasMisfit := func(p part) bool { return !all(p.cells, func(s string) bool { return fits(s, p.point) }) }
-		if len(some) == 0 || !slices.ContainsFunc(parts, hasMisfit) {
+		misfits := 0
+		for _, p := range parts {
+			for i := 0; i < len(p.cells) && 2*misfits < len(values); i++ {
+				if !fits(p.cells[i].text, p.point) {
+					misfits++
+				}
+			}
+		}
+		if misfits == 0 || 2*misfits >= len(values) {
 			continue
 		}
-		kept, n := slices.Clone(parts), 0
+		kept := slices.Clone(parts)
 		for i, p := range kept {
 			kept[i].cells = slices.DeleteFunc(slices.Clone(p.cells), func(v cell) bool { return !fits(v.text, p.point) })
-			n += len(kept[i].cells)
-		}
-		if 2*n <= len(values) {
-			continue
 		}
 		c := typedParts(name, kept)
 		if c.Type == "boolean" || isTime(c.Type) || (c.Type != "string" && areQuantities(parts, len(values))) {
@@ -52,7 +54,7 @@ func areQuantities(parts []part, n int) bool {
 				}
 			case wholeNumber().MatchString(v.text):
 				return false
-			case strings.ContainsAny(v.text, "0123456789"):
+			case strings.ContainsAny(v.text, "0123456789") && !isListOfNumbers([]byte(v.text)):
 				codes++
 			}
 		}
@@ -158,6 +160,11 @@ func (g *Guess) mostlyProps() (props []Prop) {
 		for _, m := range c.Mostly {
 			if !c.Stated && !isTime(c.Type) {
 				props = append(props, Prop{property.Mostly.For(c.Name + m.Key).Key, m.Value})
+			}
+		}
+		for _, o := range c.Orders {
+			if !c.Stated {
+				props = append(props, Prop{property.Order.For(c.Name + o.Key).Key, o.Value})
 			}
 		}
 		for _, s := range c.Shapes {

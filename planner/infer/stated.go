@@ -55,6 +55,7 @@ func (g *Guess) State(o Options, location string) error {
 	g.stateTimes("date_format", o.DateFormat, datatype.Date)
 	g.stateTimes("timestamp_format", o.TimestampFormat, datatype.Timestamp)
 	g.declareEventTime()
+	g.declareOrders()
 	return nil
 }
 

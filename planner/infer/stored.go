@@ -7,7 +7,6 @@ type storedGuess struct {
 	Guess
 	Details           []storedColumn
 	Nested, Delimited bool
-	Quantities        map[string][]string
 }
 
 type storedColumn struct {
@@ -18,7 +17,7 @@ type storedColumn struct {
 
 // Encode returns what is needed to define and query the table, for a cache. Invalid UTF-8 is not preserved.
 func (g *Guess) Encode() ([]byte, error) {
-	s := storedGuess{Guess: *g, Nested: g.nested, Delimited: g.delimited, Quantities: g.Quantities()}
+	s := storedGuess{Guess: *g, Nested: g.nested, Delimited: g.delimited}
 	for _, c := range g.Columns {
 		s.Details = append(s.Details, storedColumn{Damaged: c.damaged, Unseen: c.unseen, Mostly: c.mostly})
 	}
@@ -31,7 +30,7 @@ func Decode(b []byte) (*Guess, error) {
 	if err := json.Unmarshal(b, &s); err != nil {
 		return nil, err
 	}
-	s.nested, s.delimited, s.quantities = s.Nested, s.Delimited, s.Quantities
+	s.nested, s.delimited = s.Nested, s.Delimited
 	for i, d := range s.Details {
 		c := &s.Columns[i]
 		c.damaged, c.unseen, c.mostly = d.Damaged, d.Unseen, d.Mostly

@@ -54,7 +54,7 @@ func (b *builder) converted(args []expr.Expr, types []arrow.DataType, use func(i
 	// An array or map of both host names and numbers holds plain strings.
 	var diluted []arrow.DataType
 	for i, x := range args {
-		isTextColumn := datatype.IsText(x.Type()) && !Has(x) && len(expr.Columns(x)) > 0
+		isTextColumn := datatype.IsText(x.Type()) && !HasMixed(x) && len(expr.Columns(x)) > 0
 		if m := asMixed(target(i)); m != nil && !m.Canonical && isTextColumn && use(i) == funcs.AsCast {
 			diluted = append(diluted, m)
 		}
@@ -93,8 +93,8 @@ func (b *builder) amongThemselves(args []expr.Expr, use funcs.Use) []expr.Expr {
 func (b *builder) alone(x expr.Expr, use funcs.Use) expr.Expr {
 	m := asMixed(x.Type())
 	switch {
-	case use == funcs.AsTime && x.Type() == datatype.LogTime:
-		return b.call(funcs.ParsableTime, x)
+	case use == funcs.AsTime && isOrdered(x):
+		return b.parsable(x, WarnOfWords)
 	case m == nil, m.Open:
 		return x
 	case use == funcs.AllDigits && orderType(m) == datatype.MixedDecimal:
@@ -156,15 +156,18 @@ func (b *builder) argument(x expr.Expr, t arrow.DataType, use funcs.Use) expr.Ex
 	if use == funcs.Equated {
 		return b.mapMixed(x, func(x expr.Expr, _ *datatype.Mixed) expr.Expr { return b.present(x) })
 	}
-	if needsKey := isUntyped(x) || (HasMixed(x) && isNested(x)); !needsKey {
+	if !use.Orders() {
 		return x
+	}
+	if needsKey := isUntyped(x) || (HasMixed(x) && isNested(x)) || datatype.Contains(t, isTimeText); !needsKey {
+		return b.checked(x)
 	}
 	switch use {
 	case funcs.Compared:
-		if datatype.Contains(t, datatype.IsUntyped) {
-			return b.sortKey(x, false)
+		if !datatype.Contains(t, datatype.IsUntyped) {
+			x = b.comparable(x, WarnOfWords)
 		}
-		return b.comparable(x, WarnOfWords)
+		return b.sortKey(x, false)
 	case funcs.Minimized, funcs.Maximized:
 		return b.keyed(x, use == funcs.Maximized)
 	case funcs.ElementsSorted, funcs.ElementMaximized:

@@ -6,6 +6,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
@@ -75,6 +76,9 @@ func NewCall(name string, args []expr.Expr, at diag.Span) (expr.Expr, error) {
 	args = b.withAnyDate(f.Name, args)
 	uses := funcs.UsesOf(f.Name)
 	given := expr.Args(args)
+	if len(args) == 2 && uses(given, 0) == funcs.Compared && AreOrderedTexts(args) {
+		args = b.against(dialect.PlainName(f.Name), args)
+	}
 	args = b.arguments(args, uses, func(args []funcs.Arg) ([]arrow.DataType, error) {
 		bound, err := f.Bind(args)
 		return bound.Casts, err

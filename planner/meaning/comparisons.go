@@ -39,7 +39,10 @@ func (b *builder) compared(args []expr.Expr, use funcs.Use, rule WordRule) []exp
 	if use == funcs.Compared && areUntyped(args) {
 		return logical.MapList(args, func(x expr.Expr) expr.Expr { return b.plain(b.sortKey(x, false)) })
 	}
-	args = b.checkedTimes(b.likeOthers(args), use)
+	if use == funcs.Compared && AreOrderedTexts(args) {
+		return b.comparedKeys(args)
+	}
+	args = b.besideTimes(b.likeOthers(args), use)
 	first := slices.IndexFunc(args, HasMixed)
 	if first < 0 {
 		return logical.MapList(args, b.plain)

@@ -13,7 +13,10 @@ import (
 
 // builder builds the forms of expressions. After an error its methods return an operand, so that callers need to check
 // err only at the end.
-type builder struct{ err error }
+type builder struct {
+	err          error
+	onlyArranges bool // the sort keys do not decide which values the result has
+}
 
 func (b *builder) orElse(x expr.Expr) func(expr.Expr, error) expr.Expr {
 	return func(made expr.Expr, err error) expr.Expr {
@@ -48,6 +51,9 @@ func SameMeanings(a, b arrow.DataType) bool {
 	}
 	if m, o := asMixed(a), asMixed(b); m != nil && o != nil {
 		return *m == *o
+	}
+	if o, p := asOrdered(a), asOrdered(b); o != nil && p != nil {
+		return *o == *p
 	}
 	return a == b || !(datatype.HasMeaning(a) || datatype.HasMeaning(b))
 }
@@ -132,13 +138,26 @@ func (b *builder) structFor(x expr.Expr, fields ...field) expr.Expr {
 
 // mapMixed returns x with f applied to each mixed string in it.
 func (b *builder) mapMixed(x expr.Expr, f func(expr.Expr, *datatype.Mixed) expr.Expr) expr.Expr {
-	if m := asMixed(x.Type()); m != nil {
-		return f(x, m)
-	}
 	if !HasMixed(x) {
 		return x
 	}
-	return b.mapParts(x, func(part expr.Expr, _ int) expr.Expr { return b.mapMixed(part, f) })
+	return b.mapMeanings(x, func(x expr.Expr) expr.Expr {
+		if m := asMixed(x.Type()); m != nil {
+			return f(x, m)
+		}
+		return x
+	})
+}
+
+// mapMeanings returns x with f applied to each string with a meaning in it.
+func (b *builder) mapMeanings(x expr.Expr, f func(expr.Expr) expr.Expr) expr.Expr {
+	switch {
+	case !Has(x):
+		return x
+	case !isNested(x):
+		return f(x)
+	}
+	return b.mapParts(x, func(part expr.Expr, _ int) expr.Expr { return b.mapMeanings(part, f) })
 }
 
 func asMixed(t arrow.DataType) *datatype.Mixed {
@@ -147,8 +166,10 @@ func asMixed(t arrow.DataType) *datatype.Mixed {
 }
 
 // HasMixed reports whether x is or contains a mixed string.
-func HasMixed(x expr.Expr) bool {
-	return datatype.Contains(x.Type(), func(t arrow.DataType) bool { return asMixed(t) != nil })
+func HasMixed(x expr.Expr) bool { return hasMixed(x.Type()) }
+
+func hasMixed(t arrow.DataType) bool {
+	return datatype.Contains(t, func(t arrow.DataType) bool { return asMixed(t) != nil })
 }
 
 // Has reports whether x is or contains a string with a meaning.

@@ -1,4 +1,4 @@
-// Package meaning has the coercion rules for strings with a meaning: datatype.Mixed and datatype.LogTime.
+// Package meaning has the coercion rules for strings with a meaning: datatype.Mixed and datatype.Ordered.
 //
 // A column of numbers with a few words is a string, so that no word is lost. The other rows must still give the answers
 // that they would give without the words. So each use of such a string gets one of these forms:
@@ -8,7 +8,8 @@
 //	canonical  one text for each value equality, groups and partitions; a word equals only itself
 //	sort key   words after all values  ORDER BY, and functions that sort or choose within containers
 //
-// A string of datatype.Untyped keeps its text in all uses but sort keys, casts and comparisons with typed values.
+// A string of datatype.Untyped keeps its text in all uses but sort keys, casts and comparisons with typed values. One of
+// datatype.Ordered keeps it in all but sort keys, tests of order and casts to times.
 //
 // ColumnTypes gives the columns of a table their types, which then pass through operators and containers like any other.
 // The binder builds all expressions with NewCall, NewCast, NewCase and Arguments. These choose the form from the casts

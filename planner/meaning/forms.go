@@ -126,7 +126,7 @@ func (b *builder) rewritten(x expr.Expr, to *datatype.Mixed) expr.Expr {
 
 // operand returns what to cast in the place of x to get the type t.
 func (b *builder) operand(x expr.Expr, t arrow.DataType, rule WordRule) expr.Expr {
-	if !Has(x) && !datatype.HasMeaning(t) {
+	if keepsText := !HasMixed(x) && datatype.Equal(x.Type(), t); (keepsText || !Has(x)) && !hasMixed(t) {
 		return x
 	}
 	if datatype.IsNested(x.Type()) {
@@ -144,8 +144,8 @@ func (b *builder) operand(x expr.Expr, t arrow.DataType, rule WordRule) expr.Exp
 	switch {
 	case asMixed(t) != nil:
 		return b.rewritten(x, asMixed(t))
-	case x.Type() == datatype.LogTime && datatype.IsMoment(t) && rule == WarnOfWords:
-		return b.call(funcs.ParsableTime, x)
+	case isOrdered(x) && datatype.IsMoment(t):
+		return b.parsable(x, rule)
 	case m == nil, datatype.IsText(t), datatype.Equal(t, datatype.Binary):
 		return x
 	case datatype.IsNumeric(m.Value) && datatype.IsInteger(t): // the cast or the writer decides about fractions

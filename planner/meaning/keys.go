@@ -22,10 +22,12 @@ func RangeKey(x expr.Expr) (expr.Expr, error) {
 	return x, b.err
 }
 
-// SortKeys returns keys that sort by values. The words follow them in either direction.
-func SortKeys(keys []logical.SortKey) (out []logical.SortKey, err error) {
+// SortKeys returns keys that sort by values. The words follow them in either direction. selecting is the number of
+// leading keys that decide which values the result has, as they do before a LIMIT.
+func SortKeys(keys []logical.SortKey, selecting int) (out []logical.SortKey, err error) {
 	var b builder
-	for _, k := range keys {
+	for i, k := range keys {
+		b.onlyArranges = i >= selecting
 		if asMixed(k.Expr.Type()) == nil {
 			k.Expr = b.sortKey(k.Expr, k.Descending)
 			out = append(out, k)
@@ -38,14 +40,27 @@ func SortKeys(keys []logical.SortKey) (out []logical.SortKey, err error) {
 	return out, b.err
 }
 
+// AggregateKey returns the key for ORDER BY x within an aggregate.
+func AggregateKey(x expr.Expr, descending bool) (expr.Expr, error) {
+	b := builder{onlyArranges: true}
+	x = b.sortKey(x, descending)
+	return x, b.err
+}
+
 // valueAndWord returns the value of a mixed string, and the text that orders the rows in which that is NULL.
 func (b *builder) valueAndWord(x expr.Expr) (value, word expr.Expr) {
+	if isUntyped(x) {
+		return b.comparable(x, AllowWords), b.orderKey(x, &datatype.Ordered{Order: datatype.TimeOrder}, "")
+	}
 	return b.comparable(x, AllowWords), b.canonicalText(b.present(x), asMixed(x.Type()))
 }
 
 // sortKey is SortKeys for a single key. It has no NULL in the place of a word, since some functions refuse those.
 func (b *builder) sortKey(x expr.Expr, descending bool) expr.Expr {
-	return b.mapMixed(x, func(x expr.Expr, _ *datatype.Mixed) expr.Expr {
+	return b.mapMeanings(x, func(x expr.Expr) expr.Expr {
+		if o := asOrdered(x.Type()); o != nil {
+			return b.orderKey(x, o, afterTimes(descending))
+		}
 		value, word := b.valueAndWord(x)
 		rank, filler := b.call("isnull", value), "0"
 		if descending {

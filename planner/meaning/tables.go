@@ -32,7 +32,7 @@ func ColumnTypes(t *catalog.Table) func(catalog.Column) arrow.DataType {
 		is := func(pattern string) bool {
 			return strings.HasPrefix(strings.ToLower(key), strings.TrimSuffix(pattern, "*"))
 		}
-		declaresAny = declaresAny || is(property.Mostly.Key) || is(property.Notation.Key)
+		declaresAny = declaresAny || is(property.Mostly.Key) || is(property.Notation.Key) || is(property.Order.Key)
 	}
 	props := sync.OnceValue(t.Properties)
 	return func(c catalog.Column) arrow.DataType {
@@ -43,11 +43,11 @@ func ColumnTypes(t *catalog.Table) func(catalog.Column) arrow.DataType {
 			})
 		}
 		namesTime := slices.Contains([]string{"time", "timestamp", "ts", "log_time"}, c.Name)
-		isPlain := namesTime && datatype.Equal(typ, datatype.String) && !datatype.HasMeaning(typ)
+		isPlain := namesTime && datatype.Equal(typ, datatype.String) && asMixed(typ) == nil
 		if isPlain && isLog(props()) {
-			typ = datatype.LogTime
+			typ = logTime(props(), c.Name)
 		}
-		if typ == datatype.LogTime && (t.ColumnIndex(c.Name) < 0 || property.TimeColumn.Get(props()) == c.Name) {
+		if asOrdered(typ) != nil && (t.ColumnIndex(c.Name) < 0 || property.TimeColumn.Get(props()) == c.Name) {
 			return c.Type // conditions on a partition key or the time column must stay as they are, to prune
 		}
 		return typ
@@ -66,9 +66,11 @@ func declared(props map[string]string, t arrow.DataType, path string) arrow.Data
 	own := property.Notation.For(path).Get(props)
 	switch {
 	case own == logNotation && datatype.Equal(t, datatype.String):
-		return datatype.LogTime
+		return logTime(props, path)
 	case property.Mostly.For(path).Get(props) == property.AnyType && datatype.Equal(t, datatype.String):
 		return datatype.Untyped(path)
+	case value == nil && datatype.Equal(t, datatype.String):
+		return WithOrder(t, props, path)
 	case value == nil || !datatype.IsText(t):
 		return t
 	}
@@ -85,6 +87,21 @@ func declared(props map[string]string, t arrow.DataType, path string) arrow.Data
 	return m
 }
 
+// WithOrder returns t, the type of the strings at path, with the order that the table's properties give them.
+func WithOrder(t arrow.DataType, props map[string]string, path string) arrow.DataType {
+	order := property.Order.For(path).Get(props)
+	hasOwnOrder := asMixed(t) != nil && (!datatype.IsUntyped(t) || order == datatype.TextOrder)
+	if order == "" || hasOwnOrder {
+		return t
+	}
+	return &datatype.Ordered{Column: path, Order: order}
+}
+
+func logTime(props map[string]string, path string) arrow.DataType {
+	order := cmp.Or(property.Order.For(path).Get(props), datatype.TimeOrder)
+	return &datatype.Ordered{Column: path, Order: order, OfLog: true}
+}
+
 // Declare is the reverse of ColumnTypes. It sets the properties by which the column c of the new table t has the
 // meanings of source, the type of its values, unless the table states others.
 func Declare(t *catalog.Table, c catalog.Column, source arrow.DataType) {
@@ -98,11 +115,16 @@ func Declare(t *catalog.Table, c catalog.Column, source arrow.DataType) {
 		if t.Props == nil {
 			t.Props = map[string]string{}
 		}
-		m := asMixed(leaf)
-		if m == nil {
-			t.Props[property.Notation.For(path).Key] = logNotation
+		if o := asOrdered(leaf); o != nil {
+			if _, stated := property.Order.For(path).Text(t.Props); !stated {
+				t.Props[property.Order.For(path).Key] = o.Order
+			}
+			if o.OfLog {
+				t.Props[property.Notation.For(path).Key] = logNotation
+			}
 			return leaf
 		}
+		m := asMixed(leaf)
 		isKey := strings.HasSuffix(path, keyPath)
 		if isKey && !m.Canonical {
 			return leaf

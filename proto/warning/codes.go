@@ -56,6 +56,7 @@ var (
 	ReadTwice         = changed("READ_TWICE", "a file or folder was read twice")
 	ShadowedTable     = changed("SHADOWED_TABLE", "a view read a temporary table in place of the permanent one")
 	SplitLine         = changed("SPLIT_LINE", "the parts of a long line of a container log could not be joined")
+	TextOrder         = changed("TEXT_ORDER", "numbers or times in strings were selected by an order that is not that of their values")
 	TotalRow          = changed("TOTAL_ROW", "a row of totals was read as data")
 	TruncatedDates    = changed("TRUNCATED_DATES", "text after a date was ignored")
 	Unclassified      = changed("UNCLASSIFIED", "a node of an earlier version gave a warning without a code")

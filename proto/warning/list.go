@@ -19,6 +19,10 @@ const (
 
 // Add adds w. A warning that is there already, or for which there is no room, adds to the count of another.
 func (l *List) Add(w Warning) {
+	if w.Code == extremesCode {
+		l.addExtremes(w)
+		return
+	}
 	list := *l
 	if at := slices.IndexFunc(list, w.repeats); at >= 0 {
 		list[at].Count += w.Count

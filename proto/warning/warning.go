@@ -67,7 +67,7 @@ func Unconverted(column, typeName string, example []byte) Warning {
 
 // isUnconverted reports whether w is about the values of a column in an expression, rather than in a file or a write.
 func (w Warning) isUnconverted() bool {
-	ofValues := w.Code == BadValues || w.Code == SuspiciousSQL
+	ofValues := w.Code == BadValues || w.Code == SuspiciousSQL || w.Code == TextOrder
 	return ofValues && w.Column != "" && w.Table == "" && w.File == "" && w.Count == 0
 }
 

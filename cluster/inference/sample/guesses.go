@@ -106,16 +106,6 @@ func (g *Guesses) Compared(text string) { g.doubts = append(g.doubts, valueNeedl
 // Passed records that a name would be bound otherwise if the files turned out to have it; see bind.Env.Unseen.
 func (g *Guesses) Passed(name string) { g.doubts = append(g.doubts, nameNeedle(name)) }
 
-// Quantities is bind.Env.Quantities.
-func (g *Guesses) Quantities(location, name string) []string {
-	for _, t := range g.list {
-		if t.bound != nil && t.bound.Location == location {
-			return t.Quantities()[name]
-		}
-	}
-	return nil
-}
-
 // Searched reports whether the files have been searched for name.
 func (g *Guesses) Searched(name string) bool {
 	_, done := g.searched[name]

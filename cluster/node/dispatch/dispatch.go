@@ -25,6 +25,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/exec/text/textorder"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -229,7 +230,8 @@ func (q *Query) root(ctx context.Context, s *winnowpb.Stage, emit worker.Emit) e
 	local := &Local{Inputs: q.x, Shared: q.shared, Budget: q.budget, Counters: op.NewCounters(), Root: true}
 	if q.cfg.Strict {
 		local.Refusal = func() error {
-			return warning.Refusal(slices.Concat(q.Progress().Stats.WarningList(), local.Counters.Snapshot().WarningList()))
+			own := textorder.Judged(local.Counters.Snapshot().WarningList())
+			return warning.Refusal(slices.Concat(q.Progress().Stats.WarningList(), own))
 		}
 	}
 	err := q.cfg.Runner.Run(ctx, worker.NewTask(q.common, s, &winnowpb.Assignment{}), local, emit)
@@ -276,6 +278,7 @@ func warnOfTotals(stats *winnowpb.Stats) {
 		}
 	}
 	stats.Headers = nil
+	stats.SetWarnings(textorder.Judged(stats.WarningList()))
 	stats.Warn(found...)
 }
 

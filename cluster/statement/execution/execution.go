@@ -176,7 +176,6 @@ func (s *Statement) BindEnv(ctx context.Context) (*bind.Env, error) {
 		Steps:        func(distinct bool) (bind.Steps, error) { return s.newSteps(ctx, distinct) },
 		Incomparable: s.Guesses.Compared, Expanded: s.Guesses.Starred, Unseen: s.Guesses.Passed,
 		MayExist: s.Guesses.MayExist, KeptStrings: s.Guesses.KeptStrings(), Searched: s.Guesses.Searched,
-		Quantities: s.Guesses.Quantities,
 	}
 	if s.MayOffload() {
 		env.Foreign = func(t *catalog.Table) (*catalog.Table, error) {

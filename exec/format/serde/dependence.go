@@ -9,11 +9,11 @@ import (
 
 // This file tells caches which parts of a table's definition its values depend on.
 
-// notOfReaders lists the properties that only say which files are read, which definitions are valid, or how
-// files are written and cached. So a new property costs a miss and cannot give a wrong hit.
+// notOfReaders lists the properties that only say which files are read, which definitions are valid, how strings
+// are ordered, or how files are written and cached. So a new property costs a miss and cannot give a wrong hit.
 var notOfReaders = settings.ListOf(property.Recursive, property.Partitions, property.PartitionFilter, property.Template,
 	property.Exclude, property.Layout, property.Cache, property.Index, property.ReadRestored, property.Compression,
-	property.WriteCompression, property.Export, property.RegexGroups)
+	property.WriteCompression, property.Export, property.RegexGroups, property.Order)
 
 // AffectsReading reports whether a property can change the values that are read, or the warnings about them.
 func AffectsReading(key string) bool {

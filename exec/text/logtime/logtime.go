@@ -108,6 +108,15 @@ func IsClock(b []byte) bool {
 	return ok && r.done() && bytes.IndexByte(b, ':') > 0
 }
 
+// Clock returns the seconds since midnight of the time of day that follows a date, such as " 3:04 PM".
+func Clock(b []byte) (sec int64, ok bool) {
+	r := reader{b: b}
+	r.skipAny(" ,T-:")
+	s, ok := r.clock()
+	r.afterClock(&s, &date{year: leapYear})
+	return s.Sec - int64(s.Offset), ok && r.done()
+}
+
 type date struct{ year, month, day int } // year is 0 if none was written
 
 func packedDate(n int) date { return date{n / 1e4, n / 100 % 100, n % 100} }

@@ -50,20 +50,32 @@ func (m *Mixed) WrittenIn() string {
 // MixedDecimal is the type of mixed numbers that have too many digits for a double.
 var MixedDecimal = Decimal(MaxPrecision, 6)
 
-// LogTime is a string with the time of a log record, which may be written like "May  1 10:00:08".
-var LogTime arrow.DataType = &logTimeType{}
+// Ordered is a string that holds times or numbers, and is plain text in all but its order and its casts to times.
+type Ordered struct {
+	arrow.StringType
+	Column string // where the strings come from, for messages
+	Order  string // a value of the table property winnow.order.*
+	// OfLog is set for the time of a log record, which may be written like "May  1 10:00:08". It is an error to seek a
+	// date among such times.
+	OfLog bool
+}
 
-type logTimeType struct{ arrow.StringType }
+// The values of Ordered.Order that say nothing about the notation.
+const (
+	TimeOrder = "time"
+	TextOrder = "text" // the order stays, but is checked against that of the values
+)
 
-func (m *Mixed) String() string     { return Name(cmp.Or(m.Text, String)) }
-func (*logTimeType) String() string { return "string" }
+func (m *Mixed) String() string { return Name(cmp.Or(m.Text, String)) }
+func (*Ordered) String() string { return "string" }
 
 func isMeaning(t arrow.DataType) bool {
 	_, mixed := t.(*Mixed)
-	return mixed || t == LogTime
+	_, ordered := t.(*Ordered)
+	return mixed || ordered
 }
 
-// HasMeaning reports whether t is or contains a Mixed or LogTime.
+// HasMeaning reports whether t is or contains a Mixed or Ordered.
 func HasMeaning(t arrow.DataType) bool { return Contains(t, isMeaning) }
 
 // WithoutMeaning returns t with plain strings in their place.
@@ -103,13 +115,32 @@ func WithMeanings(common, a, b arrow.DataType) arrow.DataType {
 		}
 		return arrow.StructOf(fields...)
 	}
-	switch {
-	case !IsText(common):
+	if !IsText(common) {
 		return common
-	case a == LogTime || b == LogTime:
-		return LogTime
+	}
+	if o, isOrdered := a.(*Ordered); isOrdered {
+		return o.joined(b)
+	}
+	if o, isOrdered := b.(*Ordered); isOrdered {
+		return o.joined(a)
 	}
 	return a.(*Mixed).joined(b)
+}
+
+// joined returns the type of a string column with the values of o and values of the type t.
+func (o *Ordered) joined(t arrow.DataType) arrow.DataType {
+	if m, isMixed := t.(*Mixed); isMixed && !o.OfLog {
+		return m.joined(String)
+	}
+	other, isOrdered := t.(*Ordered)
+	if !isOrdered {
+		return o
+	}
+	both := Ordered{Column: o.Column, Order: o.Order, OfLog: o.OfLog || other.OfLog}
+	if saysMore := other.Order != TextOrder && (o.Order == TextOrder || o.Order == TimeOrder); saysMore {
+		both.Order = other.Order
+	}
+	return &both
 }
 
 // joined returns the type of a string column with the values of m and values of the type t.

@@ -24,7 +24,7 @@ var (
 	// OfLayout lists the properties that determine which files belong to a table. They cannot be SerDe properties.
 	OfLayout = settings.ListOf(Recursive, Partitions, PartitionFilter,
 		Projection, Template, ProjectionType, ProjectionValues, ProjectionRange, ProjectionFormat, ProjectionInterval, ProjectionUnit, ProjectionDigits,
-		Exclude, Layout, Mostly, Notation, Shape, OtherFormats,
+		Exclude, Layout, Mostly, Notation, Order, Shape, OtherFormats,
 		EventTime, TimeColumn, TimePattern, TimeZone, TimeSlack, TimeExample, DefaultedFormat, DroppedColumns, RenamedColumns)
 	// OfFiles lists the properties that apply to files of all formats. They and the following groups may be SerDe properties too.
 	OfFiles = settings.ListOf(Cache, Index, OnBadFile, ReadRestored, Compression, WriteCompression, Export)
@@ -51,7 +51,7 @@ func OfHandler(name string) settings.List {
 	switch name {
 	case "xlsx":
 		return settings.ListOf(Headers, Formats, Period, XLSXSheet, XLSXHeaders, XLSXStart, XLSXTotals, Chart, Mostly, Notation,
-			Currency, Mapping, Stated, KeyColumns, GrowRanges)
+			Order, Currency, Mapping, Stated, KeyColumns, GrowRanges)
 	case "csv":
 		return settings.ListOf(Headers, CSVDelimiter, CSVMark, KeyColumns)
 	case "html":
@@ -187,6 +187,9 @@ var (
 	Notation = settings.Text("winnow.notation.*", "", ",",
 		"with winnow.mostly.* or xlsx.start: the decimal separator or the time patterns of the column *, if they are not the table's; "+
 			"or log, if it holds the times of a log")
+	Order = settings.Text("winnow.order.*", "", "time",
+		"how the string column or field * is ordered: time, its time patterns, the first month of its times "+
+			"without a year, or text, which warns if the order of its values differs")
 	Currency = settings.Text("winnow.currency.*", "", "$", "with winnow.exact: the currency symbol that numbers in the column * may have")
 	Exact    = settings.Bool("winnow.exact", "false", "parse a field as a number or time only if no information is lost, read n/a as NULL, and follow RFC 4180 for quotes")
 	Stated   = settings.Names("winnow.stated.columns", "", "n", nil, "the columns, separated by commas, that accept every valid value of their type even though winnow.exact is set")

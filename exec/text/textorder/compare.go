@@ -1,0 +1,114 @@
+package textorder
+
+import (
+	"bytes"
+	"cmp"
+	"time"
+
+	"github.com/winnowdb/winnow/exec/text/logtime"
+)
+
+// Verdict says how far the result of a comparison can be trusted.
+type Verdict uint8
+
+// The verdicts.
+const (
+	Right        Verdict = iota
+	Doubtful             // the values may have another order
+	NoTime               // a word is neither before nor after a time
+	Incomparable         // a time without a year meets a date or a clock
+)
+
+// bound is the second operand of a comparison.
+type bound struct {
+	text   []byte
+	time   logtime.Stamp // at which the period begins that text names
+	isTime bool
+	isDate bool // it is a time, and not also a number such as 2024
+	value  measure
+	buffer []byte
+}
+
+// completions turn the beginning of a time into a whole one.
+var completions = []string{"", ":00", " 00:00", "-01", "-01-01", " 1 00:00"}
+
+func (r *Reader) setBound(text []byte) {
+	b := &r.bound
+	b.text, b.value = text, measureOf(text)
+	b.time, b.isTime = r.byPattern(text)
+	for i := 0; i < len(completions) && !b.isTime; i++ {
+		b.buffer = append(append(b.buffer[:0], text...), completions[i]...)
+		b.time, b.isTime = logtime.Parse(b.buffer)
+	}
+	b.isDate = b.isTime && b.value.kind != number && !b.time.NoYear
+	if b.isDate && b.value.kind == unreadable {
+		at := float64(seconds(b.time, 0))
+		b.value = measure{group: group{kind: ambiguousDate}, readings: [2]float64{at, at}}
+	}
+}
+
+// Compare returns the sign of x - y, where x has the order of r and y is any string. equalIsGreater says with which
+// sign the caller's operator counts equality, as >= and < do with the positive one.
+func (r *Reader) Compare(x, y []byte, equalIsGreater bool) (int, Verdict) {
+	asText := bytes.Compare(x, y)
+	if !r.keepsText && isOwnPrefix(x, y) {
+		return asText, Right
+	}
+	b := &r.bound
+	if !bytes.Equal(y, b.text) {
+		r.setBound(y)
+	}
+	s, isTime := r.Time(x)
+	if !isTime && b.isDate && isDecimal(x) { // a Unix time
+		s, isTime = logtime.Parse(x)
+	}
+	switch {
+	case isTime && b.isTime && s.NoYear == b.time.NoYear:
+		return r.compareTimes(s, b.time)
+	case isTime && s.NoYear && (b.isTime || logtime.IsClock(y)), b.isDate && logtime.IsClock(x):
+		return 0, Incomparable
+	case b.isDate && !r.keepsText && !hasDigit(x):
+		return 0, NoTime
+	}
+	isGreater := func(sign int) bool { return sign > 0 || (sign == 0 && equalIsGreater) }
+	differs := func(x, y float64) bool { return isGreater(cmp.Compare(x, y)) != isGreater(asText) }
+	value := measureOf(x)
+	areAligned := value.kind == number && value.group == b.value.group && value.rank > 0 && len(x) == len(y)
+	meetsOtherNotation := (isTime && hasDigit(y)) || (b.isDate && hasDigit(x) && value.kind == unreadable)
+	haveYearsFirst := beginsWithYear(x) && beginsWithYear(y) // as has 9999-99-99
+	if (!areAligned && value.mayBe(differs, b.value)) || (meetsOtherNotation && !haveYearsFirst) {
+		return asText, Doubtful
+	}
+	return asText, Right
+}
+
+// isOwnPrefix reports whether x begins with a year, and y is spelled like x but ends before the seconds.
+func isOwnPrefix(x, y []byte) bool {
+	if len(y) >= len(time.DateTime) || !beginsWithYear(x) || isDecimal(x) {
+		return false
+	}
+	for i, c := range y {
+		if isAlike := i < len(x) && (c == x[i] || (isDigit(c) && isDigit(x[i]))); !isAlike {
+			return false
+		}
+	}
+	return true
+}
+
+func (r *Reader) compareTimes(x, y logtime.Stamp) (int, Verdict) {
+	from := func(first time.Month) int {
+		return cmp.Or(cmp.Compare(seconds(x, first), seconds(y, first)), cmp.Compare(x.Nano, y.Nano))
+	}
+	if !x.NoYear {
+		return from(0), Right
+	}
+	nearest := from((Month(y)+5)%12 + 1) // x is within half a year of y
+	if r.firstMonth == 0 {
+		return nearest, Right
+	}
+	sign := from(r.firstMonth)
+	if areNeighbours := (Month(x)-Month(y)+13)%12 <= 2; areNeighbours && sign != nearest {
+		return sign, Doubtful
+	}
+	return sign, Right
+}

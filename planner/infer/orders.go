@@ -1,0 +1,239 @@
+package infer
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/text/logtime"
+	"github.com/winnowdb/winnow/exec/text/textorder"
+	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
+)
+
+// This file finds the strings that hold times or numbers, at any depth and in any format; see property.Order. It only
+// spares other strings the work: what happens to a value is decided when a statement orders it.
+
+// textTally summarizes the sampled strings of a column or a JSON path.
+type textTally struct {
+	numbers, codes, words int      // a code has digits, but is no number
+	someNumbers           []cell   // the first notedValues
+	someWords             []string // distinct ones, up to manyWords
+	dated                 []cell   // all that may be times
+}
+
+// manyWords is the number of distinct words from which they are data, and not the states in which a number is missing.
+const manyWords = 16
+
+func (t *textTally) add(text []byte) {
+	if isOtherText := t.codes > notedValues+t.numbers+len(t.dated); isOtherText {
+		return
+	}
+	text = text[:min(len(text), longestTime+1)]
+	switch {
+	case !bytes.ContainsAny(text, "0123456789"):
+		t.words++
+		if len(t.someWords) < manyWords && !slices.Contains(t.someWords, string(text)) {
+			t.someWords = append(t.someWords, string(text))
+		}
+	case isAmount(text):
+		t.numbers++
+		if len(t.someNumbers) < notedValues {
+			t.someNumbers = append(t.someNumbers, cell{text: string(text)})
+		}
+	case isListOfNumbers(text):
+	case hasPartsOfTime(text):
+		t.dated = append(t.dated, cell{text: string(text)})
+	default:
+		t.codes++
+	}
+}
+
+func (t *textTally) merge(o textTally) {
+	t.numbers, t.codes, t.words = t.numbers+o.numbers, t.codes+o.codes, t.words+o.words
+	t.dated = append(t.dated, o.dated...)
+	if len(o.someNumbers) > len(t.someNumbers) {
+		t.someNumbers = slices.Clip(o.someNumbers)
+	}
+	if len(o.someWords) > len(t.someWords) {
+		t.someWords = slices.Clip(o.someWords)
+	}
+}
+
+// isAmount reports whether text is a number, unlike 007 and long IDs.
+func isAmount(text []byte) bool {
+	digits := len(text) - len(bytes.TrimLeft(text, "0123456789"))
+	isPadded := digits > 1 && text[0] == '0'
+	return !isPadded && digits <= safeDigits && textorder.IsNumber(text)
+}
+
+// isListOfNumbers reports whether text is like "0.5, 1.2" or "30 : 45", which nginx writes for several attempts.
+func isListOfNumbers(text []byte) bool {
+	first, _, isList := bytes.Cut(text, []byte(", "))
+	if !isList {
+		first, _, isList = bytes.Cut(text, []byte(" : "))
+	}
+	return isList && textorder.IsNumber(first)
+}
+
+// hasPartsOfTime is a quick test that times pass, and most addresses, hashes and messages do not.
+func hasPartsOfTime(text []byte) bool {
+	const maxWords = 4 // as in Mon, 1 May 2024 10:00 PM GMT
+	words, inWord := 0, false
+	for _, c := range text {
+		isLetter := c|0x20-'a' < 26
+		if isLetter && !inWord {
+			words++
+		}
+		inWord = isLetter
+	}
+	isAddress := bytes.Count(text, []byte(".")) == 3 && bytes.IndexByte(text, ' ') < 0
+	return words <= maxWords && !isAddress && isOtherTime(string(text), 0)
+}
+
+// idName matches the names of IDs and codes that codeName does not, also if they were written like userId.
+var idName = lazyregexp.New(`[^a]ids?$|code$|(^|_)(key|sku|no|nr|hash|sha|tag|ref|serial|name)$|.number$`)
+
+// order returns the value of property.Order for the strings, or "". name is that of their column or key.
+func (t textTally) order(name string) string {
+	others := t.codes + len(t.dated)
+	mayBeTimes := len(t.dated) > t.numbers+t.codes
+	mayBeNumbers := t.numbers > 0 && others*20 <= t.numbers && (len(t.someWords) < manyWords || t.numbers > t.words)
+	if !mayBeTimes && !mayBeNumbers {
+		return ""
+	}
+	name = strings.NewReplacer("-", "_", ".", "_").Replace(name)
+	if mayBeTimes {
+		return orderOfTimes(name, t.dated)
+	}
+	isNamedCode := codeName().MatchString(name) || versionName().MatchString(name) || idName().MatchString(name)
+	if (isNamedCode && name != "bid") || areVersions(name, t.someNumbers) {
+		return ""
+	}
+	return datatype.TextOrder
+}
+
+// orderOfTimes is order for values that may be times.
+func orderOfTimes(name string, values []cell) string {
+	var months []time.Month // of the times without a year
+	var patterned []cell
+	var series logtime.Series
+	var last []timeFormat
+	misfits := 0
+	for i, v := range values {
+		text := []byte(v.text)
+		s, isKnown := series.Parse(text)
+		if isKnown && s.NoYear {
+			months = append(months, textorder.Month(s))
+		}
+		if mayBeAmbiguous := bytes.IndexByte(text[:len("31.")], '.') >= 0; isKnown && !mayBeAmbiguous {
+			continue
+		}
+		reads := func(f timeFormat) bool {
+			_, _, ok := f.pattern.ParseExact(text)
+			return ok
+		}
+		if !slices.ContainsFunc(last, reads) {
+			last = formatsOf(v.text)
+		}
+		if last != nil {
+			patterned = append(patterned, v)
+		} else if misfits++; 2*misfits > min(len(values), i+manyWords) {
+			return ""
+		}
+	}
+	switch {
+	case months != nil:
+		return firstMonth(months).String()
+	case patterned == nil:
+		return datatype.TimeOrder
+	}
+	c, _ := timeColumn(name, patterned)
+	if areAmbiguous := c.Formats == nil && c.Note != ""; areAmbiguous && !versionName().MatchString(name) {
+		return datatype.TextOrder
+	}
+	return strings.Join(c.Formats, ",")
+}
+
+// firstMonth returns the beginning of twelve months that hold the times of a log, given those of its sample. It is
+// January unless the log may cross the new year, and else in the middle of the longest gap.
+func firstMonth(seen []time.Month) time.Month {
+	slices.Sort(seen)
+	first, last := seen[0], seen[len(seen)-1]
+	if first > time.February && last < time.October {
+		return time.January
+	}
+	end, gap := first, first+12-last
+	for i, month := range seen[1:] {
+		if month-seen[i] > gap {
+			end, gap = month, month-seen[i]
+		}
+	}
+	return (end+11-(gap-1)/2)%12 + 1
+}
+
+// maxOrders bounds the properties of a column, whose keys may be data.
+const maxOrders = 500
+
+// declareOrders sets Column.Orders.
+func (g *Guess) declareOrders() {
+	for i := range g.Columns {
+		c := &g.Columns[i]
+		t, err := datatype.Parse(c.Type)
+		c.Orders = nil
+		switch {
+		case err != nil: // CREATE TABLE reports it
+		case c.place != nil:
+			c.addOrders(c.place, t, c.Name, "")
+		case datatype.IsText(t):
+			var p jsonPlace
+			for _, v := range c.values {
+				p.texts.add([]byte(v.text))
+			}
+			c.addOrders(&p, t, c.Name, "")
+		}
+	}
+}
+
+// addOrders adds those of the values at p and below it. They have the type t, or are a part of JSON text.
+func (c *Column) addOrders(p *jsonPlace, t arrow.DataType, name, path string) {
+	if len(c.Orders) >= maxOrders {
+		return
+	}
+	texts := p.texts
+	if texts.numbers+texts.words > 0 { // bare numbers among strings are strings too
+		texts.numbers += p.numerals
+	}
+	hasPath := func(p Prop) bool { return p.Key == path }
+	if !slices.ContainsFunc(c.Mostly, hasPath) && !slices.ContainsFunc(c.Orders, hasPath) && !datatype.IsMoment(t) {
+		if order := texts.order(name); order != "" {
+			c.Orders = append(c.Orders, Prop{path, order})
+		}
+	}
+	if p.item != nil {
+		c.addOrders(p.item, datatype.Below(t, datatype.ItemStep), name, path)
+	}
+	fields := distinct(p.fields)
+	m, isMap := t.(*arrow.MapType)
+	keysAreNames := t.ID() == arrow.STRUCT || (p.more == nil && len(fields) <= manyKeys)
+	for _, f := range fields {
+		isData := isMap && strings.ContainsAny(f.key, "0123456789")
+		if keysAreNames && !isData && ast.Quotable(f.name) {
+			c.addOrders(&f.jsonPlace, datatype.Below(t, f.name), f.name, path+"."+f.name)
+		}
+	}
+	if isMap { // its values have the path of the map
+		values := &jsonPlace{}
+		for _, f := range fields {
+			values.merge(&f.jsonPlace)
+		}
+		values.merge(p.more)
+		if isJSONText := datatype.IsText(m.ItemType()) && values.kinds != jsonText; !isJSONText {
+			c.addOrders(values, m.ItemType(), name, path)
+		}
+	}
+}

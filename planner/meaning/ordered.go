@@ -1,0 +1,179 @@
+package meaning
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
+)
+
+// This file has the forms of datatype.Ordered. The values decide while the statement runs; see package textorder.
+
+var beginsWithYear = lazyregexp.New(`^(19|20)\d\d-`)
+
+func asOrdered(t arrow.DataType) *datatype.Ordered {
+	o, _ := t.(*datatype.Ordered)
+	return o
+}
+
+func isOrdered(x expr.Expr) bool { return asOrdered(x.Type()) != nil }
+
+func isTimeText(t arrow.DataType) bool {
+	o := asOrdered(t)
+	return o != nil && o.Order != datatype.TextOrder
+}
+
+func isLogTime(x expr.Expr) bool { return isOrdered(x) && asOrdered(x.Type()).OfLog }
+
+// orderKey returns the key that sorts x as the strings of o. Words get a prefix; see afterTimes.
+func (b *builder) orderKey(x expr.Expr, o *datatype.Ordered, wordPrefix string) expr.Expr {
+	return b.call(funcs.OrderKey, b.plain(x), expr.String(o.Order), expr.String(o.Column),
+		expr.String(strconv.FormatBool(!b.onlyArranges)), expr.String(wordPrefix))
+}
+
+// afterTimes returns the prefix with which words follow all times.
+func afterTimes(descending bool) string {
+	if descending {
+		return "!"
+	}
+	return "~"
+}
+
+// checked returns x unchanged, but lets the statement check the order of the strings in it that are ordered as text.
+func (b *builder) checked(x expr.Expr) expr.Expr {
+	return b.mapMeanings(x, func(x expr.Expr) expr.Expr {
+		if !isOrdered(x) || isTimeText(x.Type()) {
+			return x
+		}
+		return b.labelled(b.orderKey(x, asOrdered(x.Type()), ""), x.Type())
+	})
+}
+
+// AreOrderedTexts reports whether args are strings that NewCall compares by their order, two at a time.
+func AreOrderedTexts(args []expr.Expr) bool {
+	isOther := func(x expr.Expr) bool { return isTyped(x) || (HasMixed(x) && !isUntyped(x)) }
+	return slices.ContainsFunc(args, isOrdered) && !slices.ContainsFunc(args, isOther)
+}
+
+// BesideDates returns the operands of a test of order. The strings that mayBeTimes selects count as times if they meet a
+// date, although no sample has shown any.
+func BesideDates(args []expr.Expr, mayBeTimes func(expr.Expr) bool) ([]expr.Expr, error) {
+	var b builder
+	if slices.ContainsFunc(args, isDate) {
+		args = logical.MapList(args, func(x expr.Expr) expr.Expr {
+			if isPlain := x.Type() == datatype.String; isUntyped(x) || (isPlain && mayBeTimes(x)) {
+				return b.labelled(x, &datatype.Ordered{Column: expr.Print(x), Order: datatype.TimeOrder})
+			}
+			return x
+		})
+	}
+	return args, b.err
+}
+
+// against returns the two operands for an operator such as <. A plain string may be only the beginning of a time, so it
+// has no key of its own.
+func (b *builder) against(operator string, args []expr.Expr) []expr.Expr {
+	at := slices.IndexFunc(args, isOrdered)
+	x, other, o := args[at], args[1-at], asOrdered(args[at].Type())
+	joinsNumbers := !isTimeText(o) && len(expr.Columns(other)) > 0
+	if isOrdered(other) || joinsNumbers { // a join can look up keys
+		return args
+	}
+	if at == 1 {
+		operator = strings.NewReplacer("<", ">", ">", "<").Replace(operator)
+	}
+	args = []expr.Expr{expr.Int(0), expr.Int(0)}
+	args[at] = b.call(funcs.OrderAgainst, b.plain(x), b.plain(other),
+		expr.String(o.Order), expr.String(o.Column), expr.String(operator))
+	return args
+}
+
+// comparedKeys returns the keys of strings for which AreOrderedTexts holds.
+func (b *builder) comparedKeys(args []expr.Expr) []expr.Expr {
+	first := asOrdered(args[slices.IndexFunc(args, isOrdered)].Type())
+	return logical.MapList(args, func(x expr.Expr) expr.Expr {
+		o := *first // with one name and one first month, all are checked against each other
+		if own := asOrdered(x.Type()); own != nil && !(own.OfLog && first.OfLog) {
+			o.Order = own.Order
+		}
+		if isTimeText(&o) {
+			x = b.call(funcs.UnlessBlank, x)
+		}
+		return b.orderKey(x, &o, "")
+	})
+}
+
+// inISO returns x in a notation that CAST reads. If exactly is set, CAST also applies the offset.
+func (b *builder) inISO(x expr.Expr, exactly bool) expr.Expr {
+	if !isTimeText(x.Type()) {
+		return x
+	}
+	return b.call(funcs.ISOTime, x, expr.String(asOrdered(x.Type()).Order), expr.String(strconv.FormatBool(exactly)))
+}
+
+// parsable returns x for a cast to a time, or for a function that parses it like one.
+func (b *builder) parsable(x expr.Expr, rule WordRule) expr.Expr {
+	if isLogTime(x) && rule == WarnOfWords {
+		return b.call(funcs.ParsableTime, b.inISO(x, false))
+	}
+	return b.inISO(x, false)
+}
+
+// besideTimes returns the operands of a comparison with a date or a timestamp. A log's time such as "May  1 10:00:08"
+// would select all rows or none, so it is an error.
+func (b *builder) besideTimes(args []expr.Expr, use funcs.Use) []expr.Expr {
+	if !slices.ContainsFunc(args, isDate) {
+		return args
+	}
+	hasClock := func(x expr.Expr) bool { return !isOrdered(x) && x.Type().ID() != arrow.DATE32 }
+	return logical.MapList(args, func(x expr.Expr) expr.Expr {
+		read := x
+		if use == funcs.Compared {
+			read = b.inISO(x, slices.ContainsFunc(args, hasClock))
+		}
+		if isLogTime(x) {
+			return b.call(funcs.SortableTime, read)
+		}
+		return read
+	})
+}
+
+// withAnyDate returns the arguments of a function. One that reads only the clock can do without the year that syslog lacks.
+func (b *builder) withAnyDate(function string, args []expr.Expr) []expr.Expr {
+	isOfLog := len(args) == 1 && isLogTime(args[0])
+	if !isOfLog || !slices.Contains([]string{"hour", "minute", "second"}, dialect.PlainName(function)) {
+		return args
+	}
+	const monthAndDay = `^[A-Z][a-z]{2} +\d\d? (\d\d:)`
+	dated := b.call("regexp_replace", args[0], expr.String(monthAndDay), expr.String("1970-01-01 $1"))
+	return []expr.Expr{b.labelled(dated, args[0].Type())}
+}
+
+func isDate(x expr.Expr) bool {
+	if m := asMixed(x.Type()); m != nil {
+		return datatype.IsMoment(m.Value)
+	}
+	text, _ := expr.LiteralText(x)
+	return datatype.IsMoment(x.Type()) || beginsWithYear().MatchString(text)
+}
+
+// Matched returns the operand x of LIKE or RLIKE.
+func Matched(x expr.Expr, patterns []expr.Expr) (expr.Expr, error) {
+	seeksYear := func(pattern expr.Expr) bool {
+		text, _ := expr.LiteralText(pattern)
+		return beginsWithYear().MatchString(strings.TrimLeft(text, "^%"))
+	}
+	var b builder
+	if isLogTime(x) && slices.ContainsFunc(patterns, seeksYear) {
+		x = b.call(funcs.SortableTime, x)
+	}
+	return x, b.err
+}
