@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -117,6 +118,10 @@ func foldCall(x *Call, c *funcs.Ctx, warn warning.Func) Expr {
 			return x
 		}
 		warn(w)
+	}
+	if datatype.HasMeaning(a.DataType()) { // the kernel may have been bound before the meanings were erased
+		defer a.Release()
+		return &Literal{Value: datatype.Relabel(a, x.T), At: x.At}
 	}
 	return &Literal{Value: a, At: x.At}
 }

@@ -176,8 +176,8 @@ func firstMonth(seen []time.Month) time.Month {
 	return (end+11-(gap-1)/2)%12 + 1
 }
 
-// maxOrders bounds the properties of a column, whose keys may be data.
-const maxOrders = 500
+// Bounds for the properties of a column: its keys may be data, and a metastore refuses long names.
+const maxOrders, maxOrderPath = 500, 200
 
 // declareOrders sets Column.Orders.
 func (g *Guess) declareOrders() {
@@ -201,7 +201,7 @@ func (g *Guess) declareOrders() {
 
 // addOrders adds those of the values at p and below it. They have the type t, or are a part of JSON text.
 func (c *Column) addOrders(p *jsonPlace, t arrow.DataType, name, path string) {
-	if len(c.Orders) >= maxOrders {
+	if len(c.Orders) >= maxOrders || len(c.Name+path) > maxOrderPath {
 		return
 	}
 	texts := p.texts
