@@ -86,24 +86,29 @@ type Env struct {
 	Pin func(r *privileges.Set, t *catalog.Table) (*catalog.Table, error)
 	// Form returns the definition with which the statement reads a table of the catalog. It may be nil.
 	Form func(*catalog.Table) (*catalog.Table, error)
-	// Unseen is called, in a statement that reads paths, with a name that would bind otherwise if the samples had it: a
-	// key of JSON text, or an unqualified name in a subquery that resolves to an enclosing query. It may be nil.
-	Unseen func(name string)
-	// MayExist reports whether a search of the files for a name has ended early. Like Unseen and Incomparable, it is
-	// needed if File returns guessed tables.
-	MayExist func(name string) bool
-	// Searched is like MayExist, but also reports a search that was complete.
-	Searched func(name string) bool
-	// KeptStrings is filled with the empty columns of guessed tables that are used as text. It must outlast restarts.
-	KeptStrings map[string]bool
-	// Expanded is called when * or a pattern is expanded to columns. It may be nil.
-	Expanded func()
-	// Incomparable is called with each string that is compared with a value of a type that cannot hold it. It may be nil.
-	Incomparable func(text string)
+	// Guesses corrects the tables that File infers. It may be nil if File is.
+	Guesses Guesses
 	// Rights holds the user's privileges; nil means unrestricted read access. If it is set, Snapshot is the Catalog of these privileges.
 	Rights *privileges.Set
 	// Closed is called when the plan reads data that the user may only see in part. It may be nil.
 	Closed func()
+}
+
+// Guesses is what the binder tells and asks about the tables that were inferred from samples. It outlasts restarts.
+type Guesses interface {
+	// Unseen notes a name that would bind otherwise if the samples had it: a key of JSON text, or an unqualified name
+	// in a subquery that resolves to an enclosing query.
+	Unseen(name string)
+	// Incomparable notes a string that is compared with a value of a type that cannot hold it.
+	Incomparable(text string)
+	// Expanded notes that * or a pattern is expanded to columns.
+	Expanded()
+	// Searched reports whether the files have been searched for a name.
+	Searched(name string) bool
+	// MayExist reports whether that search has ended before the last file.
+	MayExist(name string) bool
+	// KeptStrings returns the set to which the binder adds the empty columns that are used as text.
+	KeptStrings() map[string]bool
 }
 
 // Query binds a query. The output fields have the names of the result's columns. An expression without an alias is named by its position: _c0, _c1, and
@@ -204,26 +209,42 @@ type binder struct {
 	// foreignText is set while a row filter, a mask or a view of another user is being bound.
 	foreignText   bool
 	conversions   conversions
-	compared      map[*ast.Literal]bool    // the constants of the comparisons that are being bound
-	besideIsNull  []diag.Span              // see noteBlankTests
-	decimalParams map[*ast.Param]bool      // see inferDecimals
-	warned        map[warning.Warning]bool // the warnings so far
-	withheld      []withheldColumn         // of the tables of the queries that are being bound
-	sources       map[uint32]source        // by expr.Origin.Source
-	shown         map[uint32]ShownColumn   // the select items so far, by the IDs of their columns
-	result        Header                   // of the outermost query, once it is bound
-	digits        int                      // the largest ShownDigits of the tables so far
+	compared      map[*ast.Literal]bool  // the constants of the comparisons that are being bound
+	besideIsNull  []diag.Span            // see noteBlankTests
+	decimalParams map[*ast.Param]bool    // see inferDecimals
+	withheld      []withheldColumn       // of the tables of the queries that are being bound
+	sources       map[uint32]source      // by expr.Origin.Source
+	shown         map[uint32]ShownColumn // the select items so far, by the IDs of their columns
+	result        Header                 // of the outermost query, once it is bound
+	digits        int                    // the largest ShownDigits of the tables so far
 
 	growth
+	lessons
 	levels
 	tracing
+}
+
+// lessons is the state that bindFitting passes from one binder of a statement to the next.
+type lessons struct {
+	asText         map[string][]string // the columns that are read as text, by the key of their table
+	keepsText      map[reference]bool
+	takesShape     map[reference]bool
+	warned         map[warning.Warning]bool // the warnings so far
+	hasProbedCells bool                     // see scanWorkbook
+}
+
+func newLessons() lessons {
+	return lessons{
+		asText: map[string][]string{}, keepsText: map[reference]bool{}, takesShape: map[reference]bool{},
+		warned: map[warning.Warning]bool{},
+	}
 }
 
 func newBinder(env *Env) *binder {
 	return &binder{env: env, d: dialect.Of(env.Session.Settings), db: strings.ToLower(env.Session.Database),
 		fractions: newFractions(), growth: newGrowth(env.Context), levels: newLevels(env),
 		conversions: conversions{inspected: map[expr.Expr]bool{}},
-		compared:    map[*ast.Literal]bool{}, warned: map[warning.Warning]bool{},
+		compared:    map[*ast.Literal]bool{}, lessons: newLessons(),
 		session: env.Session, decimalParams: map[*ast.Param]bool{}, tracing: newTracing(),
 		sources: map[uint32]source{}, shown: map[uint32]ShownColumn{}, digits: ShownDigits(nil, env.Session.Settings)}
 }

@@ -166,8 +166,8 @@ func (b *binder) watched(e *ast.Literal, x expr.Expr) expr.Expr {
 		}
 		if e.Kind == ast.LitString && b.castFails(lit, t) {
 			b.warnUnreadable(lit, t, "it is compared as NULL")
-			if b.env.Incomparable != nil {
-				b.env.Incomparable(e.Text)
+			if b.env.Guesses != nil {
+				b.env.Guesses.Incomparable(e.Text)
 			}
 		}
 	}

@@ -25,13 +25,13 @@ func emptyColumnKey(t *catalog.Table, column string) string { return fmt.Sprintl
 
 // withStringsKept returns t with the type that such columns had before any correction, and their names.
 func (b *binder) withStringsKept(t *catalog.Table) (_ *catalog.Table, kept []string) {
-	if !t.ByPath || len(b.env.KeptStrings) == 0 {
+	if !t.ByPath || len(b.env.Guesses.KeptStrings()) == 0 {
 		return t, nil
 	}
 	t = t.Clone()
 	for i, c := range t.Columns {
 		isWrittenAsText := datatype.IsText(c.Type) || datatype.IsMoment(c.Type) || !serde.ReadsJSON(t.Format.Reader())
-		if isWrittenAsText && b.env.KeptStrings[emptyColumnKey(t, c.Name)] {
+		if isWrittenAsText && b.env.Guesses.KeptStrings()[emptyColumnKey(t, c.Name)] {
 			t.Columns[i].Type = datatype.String
 			t.Props[property.Mostly.For(c.Name).Key] = property.AnyType
 			kept = append(kept, c.Name)
@@ -49,7 +49,7 @@ func (b *binder) scanWorkbook(t *catalog.Table, alias string, at diag.Span) rela
 		isParsed := !datatype.IsText(c.Type) && property.Notation.For(c.Name).Get(t.Props) != ""
 		switch {
 		case !isParsed || slices.Contains(property.Stated.Get(t.Props), property.StatedName(c.Name)):
-		case b.env.KeptStrings[emptyColumnKey(t, c.Name)]:
+		case b.env.Guesses.KeptStrings()[emptyColumnKey(t, c.Name)]:
 			meaning.ReadAsText(t, i)
 		case !b.hasProbedCells:
 			t.Columns[i].Type = datatype.String
@@ -79,8 +79,8 @@ func (b *binder) keepStrings(e ast.Expr, bound expr.Expr, operands []expr.Expr) 
 		for _, p := range b.placesOf(x) {
 			key := emptyColumnKey(p.table.Table, p.steps[0])
 			isRetyped := p.table.Guessed || p.table.Handler != ""
-			if isRetyped && len(p.steps) == 1 && !b.env.KeptStrings[key] {
-				b.env.KeptStrings[key] = true
+			if isRetyped && len(p.steps) == 1 && !b.env.Guesses.KeptStrings()[key] {
+				b.env.Guesses.KeptStrings()[key] = true
 				b.bindAgain = true
 			}
 		}

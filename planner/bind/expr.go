@@ -247,8 +247,8 @@ func (p *exprContext) name(parts []ast.Ident) (expr.Expr, error) {
 			return nil, diag.At(spanOf(name), diag.Unknown, "no column %q in the tables of the subquery", text(name)).
 				WithHint("to refer to a column of the enclosing query, qualify it with its table alias")
 		}
-		if p.b.paths > 0 && p.b.env.Unseen != nil && len(parts) == len(fields)+1 && len(p.scope.match(parts[:1])) == 0 {
-			p.b.env.Unseen(first)
+		if p.b.paths > 0 && len(parts) == len(fields)+1 && len(p.scope.match(parts[:1])) == 0 {
+			p.b.env.Guesses.Unseen(first)
 		}
 		if err := p.b.checkRepeated(p.scope.column(col.ID), col.At); err != nil {
 			return nil, err

@@ -44,22 +44,16 @@ type sampledTable struct {
 
 // tracing is the state of this file.
 type tracing struct {
-	places     [][]place           // by expr.Origin.Places - 1
-	asText     map[string][]string // the columns that are read as text, by the key of their table
-	keepsText  map[reference]bool
-	takesShape map[reference]bool
-	readWhole  map[reference][]place // the objects and arrays that are restored
-	bindAgain  bool                  // other types are wanted
-	operands   []expr.Expr           // of the expressions that are being bound; nil for one that has failed
+	places    [][]place             // by expr.Origin.Places - 1
+	readWhole map[reference][]place // the objects and arrays that are restored
+	bindAgain bool                  // other types are wanted
+	operands  []expr.Expr           // of the expressions that are being bound; nil for one that has failed
 
-	probesCells, hasProbedCells bool // see scanWorkbook
+	probesCells bool // see scanWorkbook
 }
 
 func newTracing() tracing {
-	return tracing{
-		asText: map[string][]string{}, keepsText: map[reference]bool{}, takesShape: map[reference]bool{},
-		readWhole: map[reference][]place{},
-	}
+	return tracing{readWhole: map[reference][]place{}}
 }
 
 // bindFitting calls bind with new binders until the tables fit the statement.
@@ -79,8 +73,7 @@ func bindFitting[T any](env *Env, bind func(*binder) (T, error)) (T, error) {
 			return bound, err
 		}
 		next := newBinder(env)
-		next.asText, next.keepsText, next.warned = b.asText, b.keepsText, b.warned
-		next.takesShape = b.takesShape
+		next.lessons = b.lessons
 		next.hasProbedCells = b.hasProbedCells || !b.bindAgain
 		b = next
 	}

@@ -117,7 +117,7 @@ func (b *binder) member(x expr.Expr, name ast.Ident) (expr.Expr, error) {
 	if ofItems {
 		places, shape = below(places, datatype.ItemStep), items
 	}
-	isUnknown := refusal.Missing != "" && areCorrected(places) && !b.env.MayExist(name.Name)
+	isUnknown := refusal.Missing != "" && areCorrected(places) && !b.env.Guesses.MayExist(name.Name)
 	if isUnknown && !b.lacksOptional(places[0], name.Name) {
 		return nil, err // the files are searched for it
 	}
@@ -154,7 +154,7 @@ func (b *binder) noteKey(places []place, shape arrow.DataType, key string) {
 		return
 	}
 	if areCorrected(places) {
-		b.env.Unseen(key)
+		b.env.Guesses.Unseen(key)
 	}
 	hint := diag.DidYouMean(key, known)
 	isUndeclared := !areCorrected(places) && shape.ID() != arrow.NULL
@@ -385,7 +385,7 @@ func (b *binder) equatedWithWords(m *exprBuilder, op ast.Op, args []expr.Expr) [
 	text, _ := expr.LiteralText(args[word])
 	switch {
 	case areCorrected(places):
-		b.env.Incomparable(text) // a scan would find the word too, but perhaps too late for a restart
+		b.env.Guesses.Incomparable(text) // a scan would find the word too, but perhaps too late for a restart
 		if op == ast.OpEq && b.ownText() {
 			b.warnUnreadable(args[word].(*expr.Literal), t, "no value equals it")
 		}

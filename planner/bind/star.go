@@ -137,7 +137,7 @@ func (s *block) forColumns(it *ast.SelectItem, stars []*ast.Star) error {
 }
 
 func (b *binder) noteStar() {
-	if b.env.Expanded != nil {
-		b.env.Expanded()
+	if b.env.Guesses != nil {
+		b.env.Guesses.Expanded()
 	}
 }

@@ -150,8 +150,8 @@ func (p *exprContext) synonym(parts []ast.Ident) (expr.Expr, error) {
 		if err := p.b.checkRepeated(c, col.At); err != nil {
 			return nil, err
 		}
-		if isOuter := n == 1 && p.scope.position(c.ID) < 0; isOuter && p.b.paths > 0 && p.b.env.Unseen != nil {
-			p.b.env.Unseen(parts[0].Name)
+		if isOuter := n == 1 && p.scope.position(c.ID) < 0; isOuter && p.b.paths > 0 {
+			p.b.env.Guesses.Unseen(parts[0].Name)
 		}
 		inputs = append(inputs, col)
 	}
@@ -174,9 +174,9 @@ func (p *exprContext) synonym(parts []ast.Ident) (expr.Expr, error) {
 // The files of a guessed table are searched first, which makes a column of the key.
 func (p *exprContext) recordWith(key string, c column) expr.Expr {
 	switch table := p.b.synonymsOf(c); {
-	case table.Guessed && !p.b.env.Searched(key):
+	case table.Guessed && !p.b.env.Guesses.Searched(key):
 		return nil
-	case table.Guessed && !p.b.env.MayExist(key):
+	case table.Guessed && !p.b.env.Guesses.MayExist(key):
 		return expr.Null(datatype.String)
 	default:
 		return p.recordOf(table)
@@ -195,7 +195,7 @@ func (p *exprContext) recordOf(table *synonym.Table) expr.Expr {
 
 // lacksOptional reports whether a search has not found a nested key that the vendor of a log writes only at times.
 func (b *binder) lacksOptional(at place, key string) bool {
-	return synonym.Of(at.table.Table).HasNested(key) && b.env.Searched(key)
+	return synonym.Of(at.table.Table).HasNested(key) && b.env.Guesses.Searched(key)
 }
 
 // redefines reports whether the select list uses name as a synonym, as in sum(numbytes) AS numbytes. Such a query is

@@ -29,8 +29,8 @@ func (s *block) aliasInWhere(parts []ast.Ident) (expr.Expr, error) {
 	if expr.IsVolatile(x) {
 		return nil, nil
 	}
-	if s.paths > 0 && s.env.Unseen != nil {
-		s.env.Unseen(parts[0].Name)
+	if s.paths > 0 {
+		s.env.Guesses.Unseen(parts[0].Name)
 	}
 	return s.fieldsOf(x, parts[1:])
 }

@@ -99,12 +99,12 @@ func (g *Guesses) Any() bool {
 	return slices.ContainsFunc(g.list, func(t *guessed) bool { return t.bound != nil && t.bound.Guessed })
 }
 
-// Compared records that the statement compares the given string with a value of a type that cannot represent it. If the files contain the string, the
+// Incomparable records that the statement compares the given string with a value of a type that cannot represent it. If the files contain the string, the
 // inferred type is wrong.
-func (g *Guesses) Compared(text string) { g.doubts = append(g.doubts, valueNeedle(text)) }
+func (g *Guesses) Incomparable(text string) { g.doubts = append(g.doubts, valueNeedle(text)) }
 
-// Passed records that a name would be bound otherwise if the files turned out to have it; see bind.Env.Unseen.
-func (g *Guesses) Passed(name string) { g.doubts = append(g.doubts, nameNeedle(name)) }
+// Unseen records that a name would be bound otherwise if the files turned out to have it.
+func (g *Guesses) Unseen(name string) { g.doubts = append(g.doubts, nameNeedle(name)) }
 
 // Searched reports whether the files have been searched for name.
 func (g *Guesses) Searched(name string) bool {
@@ -128,7 +128,7 @@ func (g *Guesses) Settle() error {
 	return errCorrected
 }
 
-// KeptStrings returns the value for bind.Env.KeptStrings.
+// KeptStrings implements bind.Guesses.
 func (g *Guesses) KeptStrings() map[string]bool {
 	if g.kept == nil {
 		g.kept = map[string]bool{}
@@ -136,8 +136,8 @@ func (g *Guesses) KeptStrings() map[string]bool {
 	return g.kept
 }
 
-// Starred notes that the statement may select columns that it does not name.
-func (g *Guesses) Starred() { g.starred = true }
+// Expanded notes that the statement may select columns that it does not name.
+func (g *Guesses) Expanded() { g.starred = true }
 
 // errCorrected signals that a table has changed since the statement was bound.
 var errCorrected = errors.New("an inferred table has changed")
@@ -145,7 +145,7 @@ var errCorrected = errors.New("an inferred table has changed")
 // Check verifies the inferred tables after the statement has been bound. If it changes a table, it returns an error, which the caller should pass to
 // Correct.
 //
-// A table changes if its files contain a value or name recorded by Compared or Passed.
+// A table changes if its files contain a value or name recorded by Incomparable or Unseen.
 func (g *Guesses) Check(ctx context.Context) error {
 	g.unbound = nil
 	for _, t := range g.list {

@@ -173,9 +173,8 @@ func (s *Statement) BindEnv(ctx context.Context) (*bind.Env, error) {
 	}
 	env := &bind.Env{
 		Context: ctx, Snapshot: snap, Session: s.Session, Rights: r, Closed: s.HideStatistics, Warn: s.Warn,
-		Steps:        func(distinct bool) (bind.Steps, error) { return s.newSteps(ctx, distinct) },
-		Incomparable: s.Guesses.Compared, Expanded: s.Guesses.Starred, Unseen: s.Guesses.Passed,
-		MayExist: s.Guesses.MayExist, KeptStrings: s.Guesses.KeptStrings(), Searched: s.Guesses.Searched,
+		Steps:   func(distinct bool) (bind.Steps, error) { return s.newSteps(ctx, distinct) },
+		Guesses: &s.Guesses,
 	}
 	if s.MayOffload() {
 		env.Foreign = func(t *catalog.Table) (*catalog.Table, error) {
