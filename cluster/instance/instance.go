@@ -99,6 +99,8 @@ type Cluster struct {
 	Remote  *dispatch.Remote // reaches the members that are not this process
 	// Runner, if it is set, returns the runner for the tasks in this process. Tests use it to change their environment.
 	Runner func(dispatch.InProcess) dispatch.Runner
+	// HeldBytes is that of execution.Cluster. Tests set it to 1, so that a query returns its first row at once.
+	HeldBytes int64
 	// Heap is set if the engine has its process to itself.
 	Heap budget.Heap
 
@@ -189,7 +191,7 @@ func Open(c Config, version string, cl Cluster) (*Engine, error) {
 		Source: tables, Catalog: attached, Warehouse: warehouse, Version: version, Zone: zone,
 		Defaults: c.sessionDefaults(),
 		Cluster: execution.Cluster{
-			Set: e.Set, Machine: m, MemoryBytes: bytes, Engines: engines, Cache: cache,
+			Set: e.Set, Machine: m, MemoryBytes: bytes, Engines: engines, Cache: cache, HeldBytes: cl.HeldBytes,
 			AllowTransform: len(c.AllowTransform) > 0, Runner: here, Members: member.Fixed{{Name: "here", Slots: c.TaskSlots()}},
 		},
 		Options: tracker.Options{

@@ -48,6 +48,10 @@ type Options struct {
 	Corrects     bool // a scan or a search has added to the samples
 	onlyEnvelope bool // payloads get no columns
 
+	// SampleAll makes a query hold back all its rows, so that any of them can correct the table. The first guess is
+	// the same, so it is no part of the keys of caches.
+	SampleAll bool `json:"-"`
+
 	// Guess.State applies the rest.
 	Names           []string // of the first columns
 	Types           []StatedType
@@ -65,7 +69,7 @@ type StatedType struct{ Name, Type string }
 // option is an option of read_csv and similar functions.
 type option struct {
 	names   []string // its own, then those of DuckDB
-	formats []string // that have it
+	formats []string // that have it; nil: all
 	nested  bool     // its value can be a list or a map
 	set     func(o *Options, given ast.FileOption) error
 }
@@ -94,6 +98,7 @@ func allOptions() []option {
 		plain("all_varchar", typed, func(o *Options, text string) error { return setBool(&o.AllText, text) }),
 		plain("date_format dateformat", typed, func(o *Options, text string) error { return setPattern(&o.DateFormat, text) }),
 		plain("timestamp_format timestampformat", typed, func(o *Options, text string) error { return setPattern(&o.TimestampFormat, text) }),
+		plain("sample_size", nil, (*Options).setSampleSize),
 	}
 }
 
@@ -108,14 +113,11 @@ func OptionsOf(t *ast.Table) (Options, error) {
 	all, seen := allOptions(), map[string]bool{}
 	var own []string
 	for _, known := range all {
-		if slices.Contains(known.formats, o.Format) {
+		if known.formats == nil || slices.Contains(known.formats, o.Format) {
 			own = append(own, known.names[0])
 		}
 	}
 	list := "the options of " + function + " are " + strings.Join(own, ", ")
-	if len(own) == 0 {
-		list = function + " has no options"
-	}
 	for _, given := range t.Options {
 		at := slices.IndexFunc(all, func(known option) bool { return slices.Contains(known.names, given.Name) })
 		var failed *diag.Error
@@ -237,6 +239,14 @@ func (o *Options) setPoint(text string) error {
 		return wanted("a point or a comma", text)
 	}
 	o.Point = text[0]
+	return nil
+}
+
+func (o *Options) setSampleSize(text string) error {
+	if text != "-1" {
+		return wanted("-1, which checks all rows", text)
+	}
+	o.SampleAll = true
 	return nil
 }
 

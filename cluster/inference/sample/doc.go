@@ -28,7 +28,8 @@
 // Values that do not fit a final table are NULL, with a warning.
 //
 // A statement can restart only until it has returned a row, so package execution holds back its first rows for a while.
-// A later misfit is an error. Corrections last for one statement, so two statements can give a column different types.
+// A later misfit is an error. Each correction is stored, so that the next statement expects it (see recall.go). That one
+// still begins with the sample, so two statements can give a column different types.
 // A stored definition is never corrected, which is why it gets the effort thorough and a query only quick.
 //
 // A Cache keeps the first guess, keyed by the options, the effort and the versions of the surveyed files. It keeps no

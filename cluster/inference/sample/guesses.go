@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"reflect"
 	"slices"
 	"strings"
@@ -32,6 +33,9 @@ type Guesses struct {
 	doubts   []needle        // what would change the meaning of the statement if the files had it
 	unbound  error           // why the statement did not bind before all tables got their plain forms
 	wrapped  string          // a table of the statement that has an envelope and no plain form
+
+	isLate      bool // the statement has returned rows; see TooLate
+	expectsMore bool // an earlier statement has failed at a misfit, and left the rest of the files unchecked
 }
 
 // guessed is the table inferred for a path and its options.
@@ -47,6 +51,7 @@ type guessed struct {
 	usage    usage          // see Revise
 	revised  warning.List   // what Revise has added last
 	final    bool           // correcting it does not help, so values that do not fit are NULL and get a warning
+	learnt   []correction   // what this statement has corrected
 }
 
 // maxRounds is the maximum number of times that a statement is restarted.
@@ -97,6 +102,33 @@ func (t *Table) watchingUnseen() *Table {
 // Any reports whether the statement uses an inferred table that may still be corrected, in which case the statement would have to be restarted.
 func (g *Guesses) Any() bool {
 	return slices.ContainsFunc(g.list, func(t *guessed) bool { return t.bound != nil && t.bound.Guessed })
+}
+
+// SamplesAll reports whether the statement has asked for types that fit all the rows that it reads.
+func (g *Guesses) SamplesAll() bool {
+	return slices.ContainsFunc(g.list, func(t *guessed) bool { return t.options.SampleAll })
+}
+
+// ExpectAll is like Expanded, for ANALYZE. That does not scan columnar files, so their footers are read here.
+func (g *Guesses) ExpectAll(ctx context.Context) error {
+	g.Expanded()
+	for _, t := range g.list {
+		if t.footers != nil && !t.final {
+			if _, _, err := g.addMatches(ctx, t, anyName, 0); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// Revert drops the tables if any was corrected. The result is for Correct, or nil.
+func (g *Guesses) Revert() error {
+	if !slices.ContainsFunc(g.list, func(t *guessed) bool { return t.learnt != nil }) {
+		return nil
+	}
+	*g = Guesses{Cache: g.Cache}
+	return &diag.Error{Msg: errCorrected.Error(), Err: errCorrected, Misfit: &diag.Misfit{}}
 }
 
 // Incomparable records that the statement compares the given string with a value of a type that cannot represent it. If the files contain the string, the
@@ -182,7 +214,9 @@ func (g *Guesses) refine(ctx context.Context, failed error) error {
 		return failed
 	}
 	limit := farSearch
-	if d.Misspelt {
+	if g.SamplesAll() {
+		limit = math.MaxInt64
+	} else if d.Misspelt {
 		limit = nearSearch
 	}
 	mayBindNow := !g.Searched(d.Missing)
@@ -190,7 +224,7 @@ func (g *Guesses) refine(ctx context.Context, failed error) error {
 	if err != nil || changed || mayBindNow {
 		return err
 	}
-	if !all {
+	if !all && !g.SamplesAll() {
 		told := *d
 		told.Hint = joinHints(d.Hint, fmt.Sprintf("only the newest %d MiB of the files were searched for it; to add a key, use the option types of read_json or read_log", limit>>20))
 		return &told
@@ -210,10 +244,14 @@ func joinHints(a, b string) string {
 func (g *Guesses) widen(ctx context.Context, failed *diag.Error) error {
 	m, met, changed := failed.Misfit, []*guessed{}, false
 	for _, t := range g.list {
-		if t.bound == nil || !t.bound.Guessed || redact.Text(t.bound.Location) != m.Location {
+		if !t.hasMet(m) {
 			continue
 		}
+		before := *t.Table
 		wider, err := t.addMisfit(ctx, m)
+		if err == nil {
+			err = g.learn(ctx, t, &before, m.File, m)
+		}
 		if err != nil {
 			return err
 		}
@@ -226,6 +264,11 @@ func (g *Guesses) widen(ctx context.Context, failed *diag.Error) error {
 		t.final = t.final || !changed
 	}
 	return nil
+}
+
+// hasMet reports whether m may come from a scan of t.
+func (t *guessed) hasMet(m *diag.Misfit) bool {
+	return t.bound != nil && t.bound.Guessed && redact.Text(t.bound.Location) == m.Location
 }
 
 // search looks for n in the files of all inferred tables and adds the matches to their samples. A search in vain is not repeated. The second result
@@ -242,7 +285,7 @@ func (g *Guesses) search(ctx context.Context, n needle, limit int64) (changed, a
 		if t.bound == nil || !t.bound.Guessed {
 			continue
 		}
-		wider, whole, err := t.addMatches(ctx, n, limit)
+		wider, whole, err := g.addMatches(ctx, t, n, limit)
 		if err != nil {
 			return false, false, err
 		}
@@ -282,14 +325,21 @@ func (t *guessed) addMisfit(ctx context.Context, m *diag.Misfit) (changed bool, 
 }
 
 // addMatches is Guesses.search for one table.
-func (t *guessed) addMatches(ctx context.Context, n needle, limit int64) (changed, all bool, err error) {
+func (g *Guesses) addMatches(ctx context.Context, t *guessed, n needle, limit int64) (changed, all bool, err error) {
+	before := *t.Table
 	if t.footers != nil {
 		changed, err = t.readFooters(ctx, "")
+		if changed && err == nil {
+			err = g.learn(ctx, t, &before, t.footers.schemas[len(t.footers.schemas)-1].path, nil)
+		}
 		return changed, t.footers.all, err
 	}
 	found, all, err := t.search(ctx, t.bound, n, limit)
 	if err == nil {
 		changed, err = t.add(ctx, found)
+	}
+	if changed && err == nil {
+		err = g.learn(ctx, t, &before, found[0].path, nil)
 	}
 	return changed, all, err
 }

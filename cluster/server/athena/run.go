@@ -50,7 +50,7 @@ func (j *job) execute(ctx context.Context, out *outcome) error {
 		return j.conn.Refuse(ctx, j.text, err)
 	}
 	out.Waited = j.now().Sub(j.Submitted)
-	res, err := j.conn.Run(ctx, j.text, j.statement)
+	res, err := j.conn.Run(coord.Unwatched(ctx), j.text, j.statement)
 	if err != nil {
 		return err
 	}

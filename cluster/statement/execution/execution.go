@@ -49,6 +49,7 @@ type Cluster struct {
 	Splits           splits.Config
 	BroadcastBytes   int64            // the largest table that a join sends to all workers; 0: by MemoryBytes
 	BatchRows        int64            // 0: default
+	HeldBytes        int64            // the rows that a query holds back for a restart; 0: heldBytes
 	Engines          *offload.Engines // other engines for queries; nil: none. Set has them as a handler too
 	ResultCacheBytes int64            // 0: by ProcessBytes, negative: no result is cached
 	Cache            *diskcache.Cache // for statistics of files and outputs of tasks; nil: none, and workers do not use theirs
@@ -148,6 +149,7 @@ type Statement struct {
 	delivered     bool  // the client has got a row
 	unforeseeable bool  // a wrong forecast has made it start again
 	admittedEarly bool  // Arrive has taken the slot, so the quota of bytes is still to be checked
+	checkedSample bool  // ANALYZE has stored the corrections of its path, and started again without them
 	hidden        bool  // see HideStatistics
 	planned       bool  // planning has begun in some attempt, so errors may reveal data
 }

@@ -42,12 +42,17 @@ func (s *Statement) Query(ctx context.Context, n logical.Node, p *planner.Planne
 		return out, err
 	}
 	mayBeWrong := s.Guesses.Any() || s.strict()
-	if running, ok := out.Rows.(interface{ holdBack(context.Context) error }); ok && mayBeWrong {
-		if err := running.holdBack(ctx); err != nil {
+	if running, ok := out.Rows.(heldRows); ok && mayBeWrong {
+		if err := running.holdBack(ctx, n); err != nil {
 			return nil, err
 		}
 	}
 	return out, nil
+}
+
+// heldRows is implemented by the rows of a running plan.
+type heldRows interface {
+	holdBack(ctx context.Context, bound logical.Node) error
 }
 
 // Execute runs n to completion and passes every batch to the callback. It adds the metrics of the run to the statement's metrics.

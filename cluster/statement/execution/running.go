@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"math"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -18,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/planner"
+	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -45,6 +47,8 @@ type runningRows struct {
 	waited bool       // err is set
 	err    error
 	before warning.List // the warnings of the statement when the plan began
+	// explain completes the error of a plan whose held rows were released. It is nil if none were held.
+	explain func(error) error
 	// These are copies, because a restart changes the statement while Progress may be called.
 	continues bool
 	remote    *offload.RemoteQuery
@@ -186,34 +190,50 @@ const (
 	heldTime  = 2 * time.Second
 )
 
-// holdBack buffers the first rows until the plan ends or reaches heldBytes or heldTime. If the plan fails because an inferred schema does not match the
-// files, or because they have changed, holdBack drops the rows and returns that error, so that the statement can be retried.
-func (r *runningRows) holdBack(ctx context.Context) error {
-	var late <-chan time.Time
+// holdBack buffers the first rows of the query bound, or all of them if holdsAll says so. If the plan fails meanwhile
+// because an inferred schema does not match the files, or because they have changed, holdBack drops the rows and
+// returns that error, so that the statement can be retried.
+func (r *runningRows) holdBack(ctx context.Context, bound logical.Node) error {
 	r.held = r.s.newSpool(r.schema)
-	for size := int64(0); size < heldBytes; {
+	r.explain = func(err error) error { return r.s.tooLate(ctx, err) }
+	if ended, err := r.hold(ctx, cmp.Or(r.s.executor.HeldBytes, heldBytes), heldTime); ended {
+		return err
+	}
+	all, err := r.holdsAll(ctx, bound)
+	if err != nil {
+		r.abandon(err)
+	} else if all {
+		_, err = r.hold(ctx, math.MaxInt64, math.MaxInt64)
+	}
+	return err
+}
+
+// hold buffers rows until the plan has ended, they have the given bytes, or the first has waited for the given time.
+func (r *runningRows) hold(ctx context.Context, bytes int64, wait time.Duration) (ended bool, err error) {
+	var late <-chan time.Time
+	for size := int64(0); size < bytes; {
 		select {
 		case rec, ok := <-r.rows:
 			if !ok {
-				return r.takeRestart()
+				return true, r.takeRestart()
 			}
 			if late == nil && rec.NumRows() > 0 {
-				late = time.After(heldTime)
+				late = time.After(wait)
 			}
 			size += rec.bytes
 			err := r.held.add(0, rec.Record)
 			r.drop(rec)
 			if err != nil {
 				r.s.aborted = err
-				return cmp.Or(err, r.Close())
+				return true, cmp.Or(err, r.Close())
 			}
 		case <-late:
-			return r.settleTypes()
+			return false, nil
 		case <-ctx.Done():
-			return nil // Next reports it
+			return true, nil // Next reports it
 		}
 	}
-	return r.settleTypes()
+	return false, nil
 }
 
 // takeRestart returns the error of a finished plan if the statement can run again. Otherwise it returns nil, and wait reports any error later.
@@ -302,6 +322,9 @@ func (r *runningRows) Close() error {
 func (r *runningRows) wait() error {
 	if !r.waited {
 		r.err, r.waited = <-r.ended, true
+		if r.explain != nil {
+			r.err = r.explain(r.err)
+		}
 	}
 	return r.err
 }

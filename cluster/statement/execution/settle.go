@@ -5,28 +5,8 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/planner/logical"
-	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
-
-// settleTypes is called before the held rows are released. It restarts a query that a late value in a column without
-// a type would otherwise fail; see sample.Guesses.Settle.
-func (r *runningRows) settleTypes() error {
-	if !awaitsValues(r.plan.Logical) {
-		return nil
-	}
-	err := r.s.Guesses.Settle()
-	if err == nil {
-		return nil
-	}
-	r.cancel(&diag.Error{Msg: err.Error(), Misfit: &diag.Misfit{}}) // as after a misfit, it keeps its slot
-	for rec := range r.rows {
-		r.drop(rec)
-	}
-	<-r.ended
-	r.dropHeld()
-	return err
-}
 
 // awaitsValues reports whether n can return rows while it still reads a column that was empty in the sample.
 func awaitsValues(n logical.Node) bool {

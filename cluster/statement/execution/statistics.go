@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/skipping"
 	"github.com/winnowdb/winnow/cluster/wire"
+	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -30,10 +31,30 @@ func (s *Statement) BuildStatistics(
 		return "", errors.New("statistics are stored in the cache, which is disabled")
 	}
 	outcome, err = s.analyze(withoutArchived(ctx), t, &a, allFiles, query)
-	if a.Index == nil {
-		return outcome, err
+	hasRead := err == nil || (t.Guessed && errors.As(err, new(skipping.NoStatistics))) // as for columnar files
+	if a.Index != nil {
+		if hasRead {
+			err = cmp.Or(s.Guesses.Share(ctx, a.Index), err)
+		}
+		failed := a.Index.Commit(allFiles && err == nil) // what was built before an error is kept
+		if hasRead && failed != nil {
+			return "", failed
+		}
 	}
-	return outcome, cmp.Or(err, a.Index.Commit(allFiles && err == nil)) // what was built before an error is kept
+	if err == nil && !s.checkedSample {
+		// Statistics belong to one definition, and a query that names its columns does not get the new ones.
+		err = s.Guesses.Revert()
+		s.checkedSample = true
+	}
+	return outcome, err
+}
+
+// CheckSample makes ANALYZE find the keys that the sample of t lacks. It reports whether all columns must be read.
+func (s *Statement) CheckSample(ctx context.Context, t *catalog.Table) (bool, error) {
+	if !t.Guessed || s.checkedSample {
+		return false, nil
+	}
+	return serde.HasRecords(t.Format.Reader()), s.Guesses.ExpectAll(ctx)
 }
 
 // HasIndex reports whether the statistics of t go to a shared index.
@@ -85,6 +106,9 @@ func (s *Statement) analyze(
 	}
 	if err := s.filterEveryLine(ctx, t, query); err != nil {
 		return "", err
+	}
+	if s.checkedSample { // earlier attempts have built most of the statistics
+		return "analyzed " + countOfFiles(stats.Files+stats.FilesCached+stats.FilesSkipped), nil
 	}
 	return fmt.Sprintf("analyzed %s; %d already had statistics", countOfFiles(stats.Files+stats.FilesCached), stats.FilesSkipped), nil
 }

@@ -45,7 +45,9 @@ func (s *Statement) Analyze(ctx context.Context, st *ast.Analyze) (out Outcome, 
 	} else {
 		out.Text, err = s.analyzeFiles(ctx, st, t)
 	}
-	restarts := errors.Is(err, catalog.ErrStale) || s.MayRestart(err)
+	d, ok := errors.AsType[*diag.Error](err)
+	isMisfit := ok && d.Misfit != nil
+	restarts := isMisfit || errors.Is(err, catalog.ErrStale) || s.MayRestart(err)
 	if kind := diag.KindOf(err); err != nil && (ctx.Err() != nil || restarts || kind == diag.Cancelled || kind == diag.Timeout) {
 		return Outcome{}, err
 	}
@@ -86,7 +88,13 @@ func (s *Statement) analyzeFiles(ctx context.Context, st *ast.Analyze, t *catalo
 		if st.Files == nil && env.Rights != nil && !env.Rights.SeesAll(t) {
 			return nil, skipping.NoStatistics("you may not read all of the table")
 		}
-		sql, err := statisticsQuery(st, t, a)
+		read := a
+		if st.ForColumns && len(st.Columns) == 0 {
+			if read.Columns, err = s.columnsToCheck(ctx, t, a); err != nil {
+				return nil, err
+			}
+		}
+		sql, err := statisticsQuery(st, t, read)
 		if err != nil {
 			return nil, err
 		}
@@ -97,6 +105,18 @@ func (s *Statement) analyzeFiles(ctx context.Context, st *ast.Analyze, t *catalo
 		env.Foreign = nil // no other engine can do this
 		return bind.Query(env, query.(*ast.Query))
 	})
+}
+
+// columnsToCheck returns the columns of a, or all columns if any of them may correct the sample of t.
+func (s *Statement) columnsToCheck(ctx context.Context, t *catalog.Table, a skipping.Analysis) ([]string, error) {
+	if all, err := s.CheckSample(ctx, t); !all || err != nil {
+		return a.Columns, err
+	}
+	var names []string
+	for _, c := range t.Columns {
+		names = append(names, c.Name)
+	}
+	return names, nil
 }
 
 // analysisOf returns the statistics that st asks for. It warns about named columns that do not support any.

@@ -50,6 +50,8 @@ type Host interface {
 	BuildStatistics(
 		ctx context.Context, t *catalog.Table, a skipping.Analysis, allFiles bool, query func() (logical.Node, error),
 	) (string, error)
+	// CheckSample makes ANALYZE find the keys that the sample of t lacks. It reports whether all columns must be read.
+	CheckSample(ctx context.Context, t *catalog.Table) (bool, error)
 	// HasIndex reports whether the statistics of t go to a shared index.
 	HasIndex(t *catalog.Table) bool
 	// MayRestart reports whether the statement starts again if it returns err before it has had an effect.

@@ -38,7 +38,7 @@ func (p *columnarScan) checkFooter(f columnar.File, rng *winnowpb.FileRange) err
 }
 
 func (p *columnarScan) footerMisfit(rng *winnowpb.FileRange, what string) error {
-	return p.misfit(&openFile{rng: rng}, nil, what, beginsAgain)
+	return p.misfit(&openFile{rng: rng}, nil, what)
 }
 
 // hides reports whether reading the given fields of a stored type as t drops a field, or turns values into strings.

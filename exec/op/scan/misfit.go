@@ -16,10 +16,8 @@ import (
 )
 
 // This file stops the scan of a table that was inferred from a sample as soon as it finds records that a different definition would read better. The
-// coordinator adds those records to the sample and reruns the query. Users see these errors only if it is too late for a rerun.
-
-// beginsAgain is the error hint for data that does not fit the inferred schema, in cases where no option can prevent the error.
-const beginsAgain = "write the rows with CREATE TABLE AS or COPY TO, which can restart with the corrected schema"
+// coordinator adds those records to the sample and reruns the query. Users see these errors only if it is too late
+// for a rerun, and sample.Guesses.TooLate then adds the new keys and a hint.
 
 // readsAllColumns reports whether a scan reads every data column, as for SELECT *.
 func readsAllColumns(spec *winnowpb.Scan) bool {
@@ -45,7 +43,7 @@ func (s *scan) checkHeader(f *openFile, unknown []string) error {
 	renamesTime := in == nil && slices.ContainsFunc(unknown, serde.NamesTime) && slices.ContainsFunc(s.columns.need.Columns,
 		func(column int) bool { return s.misses(column) && serde.NamesTime(s.spec.DataColumns[column].Name) })
 	if s.spec.Guessed && (all || renamesTime || !s.table.MatchesByName()) {
-		return s.misfit(f, nil, fmt.Sprintf("has the column %s, which the sample lacked", unknown[0]), "name the columns that you need, or "+beginsAgain)
+		return s.misfit(f, nil, fmt.Sprintf("has the column %s, which the sample lacked", unknown[0]))
 	}
 	switch {
 	case !s.table.MatchesByName():
@@ -80,7 +78,7 @@ func (s *scan) checkFit(records []byte, before colbuf.Counts, first int) error {
 	rows := int64(s.cols.Rows()-first) + now.LeftOut - before.LeftOut
 	for i, name := range s.columns.names {
 		if !s.textChecks[i].passes(s.cols.Cols[i], first) {
-			return s.misfit(f, records, "has a value of "+name+" whose type the sample did not show", beginsAgain)
+			return s.misfit(f, records, "has a value of "+name+" whose type the sample did not show")
 		}
 		if s.cols.BadValues(i) == 0 || s.table.IsStated(s.columns.need.Columns[i]) {
 			continue
@@ -89,39 +87,28 @@ func (s *scan) checkFit(records []byte, before colbuf.Counts, first int) error {
 		if _, texts := s.cols.Unread(i); len(texts) > 0 {
 			what += fmt.Sprintf(": %q", texts[0])
 		}
-		return s.misfit(f, records, what, s.withOption("types => '"+name+" string'"))
+		return s.misfit(f, records, what)
 	}
 	if len(s.columns.names) == 0 {
 		if hides, err := s.table.HidesRecords(records, int(rows)); err != nil {
 			return err
 		} else if hides {
-			return s.misfit(f, records, "has records that are not one to a line, which the sample lacked", beginsAgain)
+			return s.misfit(f, records, "has records that are not one to a line, which the sample lacked")
 		}
 	}
 	switch {
 	case now.UnknownKeys > before.UnknownKeys:
-		return s.misfit(f, records, "has a key that the sample lacked", "name the columns and the fields of structs that you need, or "+beginsAgain)
+		return s.misfit(f, records, "has a key that the sample lacked")
 	case s.table.MayReadBetter(records, now.Unclosed > before.Unclosed, now.StrayQuotes > before.StrayQuotes):
-		return s.misfit(f, records, "has line breaks or escapes within quotes, which the sample lacked", beginsAgain)
+		return s.misfit(f, records, "has line breaks or escapes within quotes, which the sample lacked")
 	case s.table.HasForms() && now.ExtraFields > before.ExtraFields && (now.ExtraFields-before.ExtraFields)*2 > rows:
-		return s.misfit(f, records, "has more fields than the sample had", beginsAgain)
+		return s.misfit(f, records, "has more fields than the sample had")
 	}
 	return nil
 }
 
-// withOption returns a hint that shows the function call for reading the scan's files with the given option.
-func (s *scan) withOption(option string) string {
-	function := "read_log"
-	if s.format.JSON {
-		function = "read_json"
-	} else if slices.Contains([]string{"csv", "delimited"}, s.format.Name) {
-		function = "read_csv"
-	}
-	return fmt.Sprintf("add the column to the declared types, as in %s('%s', %s)", function, s.spec.Path, option)
-}
-
-func (s *scan) misfit(f *openFile, records []byte, what, hint string) error {
-	err := diag.Errorf(diag.BadValue, "%s %s", f.rng.Path, what).WithHint("%s", hint)
+func (s *scan) misfit(f *openFile, records []byte, what string) error {
+	err := diag.Errorf(diag.BadValue, "%s %s", f.rng.Path, what)
 	err.Misfit = &diag.Misfit{Location: s.spec.Path, File: f.rng.Path, Records: bytes.Clone(records)}
 	return err
 }
