@@ -177,7 +177,8 @@ type printer func(ctx context.Context, rows client.Rows, bar *progress) error
 func (s *Shell) statement(ctx context.Context, sql string, show printer, args ...any) error {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	defer stop()
-	err := s.supervised(ctx, sql, func(ctx context.Context) error { return s.answer(ctx, sql, show, args...) })
+	answer := func(ctx context.Context) error { return s.answer(ctx, sql, show, args...) }
+	err := s.supervised(ctx, sql, func(ctx context.Context) error { return s.withRewind(ctx, answer) })
 	if err != nil && !errors.Is(err, syscall.EPIPE) && !errors.Is(err, errInterrupted) {
 		s.show(sql, err)
 	}

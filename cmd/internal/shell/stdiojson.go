@@ -16,6 +16,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/cluster/client"
+	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/exec/output/render"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 )
@@ -73,7 +74,7 @@ func (s *Shell) appendAnswer(ctx context.Context, dst []byte, request []byte) []
 
 // appendResult runs sql and appends its rows.
 func appendResult(ctx context.Context, dst []byte, c client.Client, sql string) (_ []byte, err error) {
-	rows, err := c.Query(ctx, sql)
+	rows, err := c.Query(coord.Unwatched(ctx), sql)
 	if err != nil {
 		return dst, err
 	}
