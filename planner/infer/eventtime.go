@@ -71,9 +71,11 @@ func (c *Column) examples(path []string) (texts []string, count int) {
 		return texts, len(c.values) * len(texts) / max(n, 1)
 	}
 	for _, name := range path {
-		i := slices.IndexFunc(p.fields, func(f *jsonField) bool {
-			return f.name == name || csvform.Name(f.name) == strings.Trim(name, "_")
-		})
+		i := slices.IndexFunc(p.fields, func(f *jsonField) bool { return f.name == name })
+		if i < 0 { // making names is costly, and this runs for each field
+			trimmed := strings.Trim(name, "_")
+			i = slices.IndexFunc(p.fields, func(f *jsonField) bool { return csvform.Name(f.name) == trimmed })
+		}
 		if i < 0 {
 			return nil, 0
 		}
