@@ -230,5 +230,14 @@ func (s *searcher) hasLiteral(b []byte) bool {
 	}
 	s.lower = append(s.lower[:0], b...)
 	textsearch.Lower(s.lower)
-	return bytes.Contains(s.lower, s.literal)
+	for rest := s.lower; ; {
+		at := bytes.Index(rest, s.literal)
+		if at < 0 {
+			return false
+		}
+		if end := at + len(s.literal); end == len(rest) || rest[end] < 'a' || rest[end] > 'z' {
+			return true
+		}
+		rest = rest[at+1:] // the start of a longer word is no match, and the pattern is slow
+	}
 }
