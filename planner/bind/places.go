@@ -147,9 +147,6 @@ func members(places []place, key string, byDot bool) []place {
 	return parts
 }
 
-// anyKey is the step to the values of a map whose keys are not known.
-const anyKey = "*"
-
 // choosers are functions that return one of their arguments.
 var choosers = []string{"coalesce", "nvl", "nullif", "if"}
 
@@ -225,7 +222,7 @@ func (b *binder) placesWithin(x expr.Expr) []place {
 	case arrow.LIST:
 		return below(b.placesOf(x), datatype.ItemStep)
 	case arrow.MAP:
-		return below(b.placesOf(x), anyKey)
+		return below(b.placesOf(x), meaning.AnyKey)
 	}
 	return nil
 }
@@ -251,13 +248,31 @@ func (b *binder) traceParams(args []expr.Expr, lambdas []expr.LambdaSource) []ex
 	body := lambdas[0].Body
 	lambdas[0].Body = func(params []*expr.Column) (expr.Expr, error) {
 		for _, c := range params {
-			if datatype.Equal(c.T, datatype.Below(t, datatype.ItemStep)) || datatype.Equal(c.T, datatype.Below(t, anyKey)) {
+			isItem := datatype.Equal(c.T, datatype.Below(t, datatype.ItemStep))
+			if isItem || datatype.Equal(c.T, datatype.Below(t, meaning.AnyKey)) {
 				c.Places = b.numbered(b.placesWithin(args[0]))
 			}
 		}
 		return body(params)
 	}
 	return lambdas
+}
+
+// seekKeys has the files searched for the keys of maps that lead to places and have no shape. It reports whether there
+// are any.
+func (b *binder) seekKeys(places []place) (seeks bool) {
+	for _, p := range places {
+		known := len(p.steps)
+		for p.table.Guessed && known > 1 && meaning.ShapeAt(p.table.Table, p.steps[:known]).ID() == arrow.NULL {
+			known--
+		}
+		lacksKey := known < len(p.steps) && p.steps[known] != meaning.AnyKey && p.steps[known] != datatype.ItemStep
+		if lacksKey && meaning.ShapeAt(p.table.Table, p.steps[:known]).ID() == arrow.MAP {
+			b.env.Unseen(p.steps[known])
+			seeks = true
+		}
+	}
+	return seeks
 }
 
 // wantText asks for a binding in which places are text.

@@ -81,6 +81,7 @@ func (b *binder) parsedAs(x expr.Expr, t arrow.DataType, rule meaning.WordRule) 
 		return nil, err
 	}
 	b.meanings = true
+	b.seekKeys(b.placesOf(x))
 	args := []expr.Expr{text, expr.String(datatype.Name(t))}
 	if rule == meaning.WarnOfWords {
 		args = append(args, expr.String(b.placesOf(x)[0].name()))
@@ -150,7 +151,7 @@ func (b *binder) member(x expr.Expr, name ast.Ident) (expr.Expr, error) {
 // noteKey deals with a key that the objects of a shape may lack: the files may show its type, or it may be misspelt.
 func (b *binder) noteKey(places []place, shape arrow.DataType, key string) {
 	known := fieldNames(shape)
-	if slices.Contains(known, key) || shape.ID() == arrow.MAP {
+	if slices.Contains(known, key) || shape.ID() == arrow.MAP || b.seekKeys(places) {
 		return
 	}
 	if areCorrected(places) {
@@ -192,7 +193,7 @@ func (b *binder) containersFor(x expr.Expr, isAlone bool, aliases []ast.Ident) [
 	if t := b.shapeAt(items); areCorrected(places) && (datatype.IsNumeric(t) || t.ID() == arrow.BOOL) {
 		list = datatype.Array(t)
 	}
-	object := datatype.Map(datatype.String, b.textType(below(places, anyKey)))
+	object := datatype.Map(datatype.String, b.textType(below(places, meaning.AnyKey)))
 	if names := fieldNames(b.shapeAt(items)); names != nil {
 		return []arrow.DataType{list, datatype.Array(b.textStruct(items, names...)), object}
 	}

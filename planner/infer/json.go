@@ -10,6 +10,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -201,6 +202,9 @@ func (t *jsonTyper) column(name string, p *jsonPlace) Column {
 	typ, note := t.typeOf(p, "")
 	c.Type, c.Note = ast.TypeOf(typ).String(), note
 	c.unseen, c.Mostly, c.Shapes = t.unseen, t.mostly, t.shapes
+	if shape := t.keyShapes(p); shape != "" {
+		c.Shapes = append(c.Shapes, Prop{serde.ByKey, shape})
+	}
 	c.Tell = c.Type == "string" && p.kinds&(jsonNumber|jsonBoolean) != 0
 	return c
 }
@@ -322,16 +326,24 @@ func (t *jsonTyper) shapeOf(p *jsonPlace) arrow.DataType {
 	}
 	var parts []arrow.Field
 	for _, f := range fields {
-		if ast.Quotable(f.name) && !f.first.clash && f.name != datatype.ItemStep {
+		if f.fitsShape() {
 			parts = append(parts, arrow.Field{Name: f.name, Type: t.shapeOf(&f.jsonPlace)})
 		}
 	}
-	if p.item != nil {
+	if p.item == nil {
+		return p.objectShape(parts, nil)
+	}
+	return p.objectShape(parts, t.shapeOf(p.item))
+}
+
+// objectShape returns the shape of the objects at p, which have the given parts. items is nil unless p has arrays too.
+func (p *jsonPlace) objectShape(parts []arrow.Field, items arrow.DataType) arrow.DataType {
+	if items != nil {
 		at := len(parts)
 		if p.arrays > p.objects { // the order tells the binder which are more
 			at = 0
 		}
-		parts = slices.Insert(parts, at, arrow.Field{Name: datatype.ItemStep, Type: t.shapeOf(p.item)})
+		parts = slices.Insert(parts, at, arrow.Field{Name: datatype.ItemStep, Type: items})
 	}
 	if parts == nil {
 		return datatype.Void

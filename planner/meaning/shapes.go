@@ -10,6 +10,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -18,17 +19,61 @@ import (
 
 // This file keeps the types of values that an inferred table reads as text.
 
+// AnyKey is the step to the values of a map whose keys are not known.
+const AnyKey = "*"
+
 // ShapeAt returns the shape of the values of t to which steps lead; see datatype.Below. The first step names a column.
+// All keys of a map share one shape, unless the table has their own shapes too; see serde.ByKey.
 func ShapeAt(t *catalog.Table, steps []string) arrow.DataType {
-	shape := shapeOf(t.Properties(), t.Columns[t.ColumnIndex(steps[0])].Type, steps[0])
+	props := t.Properties()
+	shared := shapeOf(props, t.Columns[t.ColumnIndex(steps[0])].Type, steps[0])
+	own, err := datatype.Parse(property.Shape.For(steps[0] + serde.ByKey).Get(props))
+	hasOwn, isInMap := err == nil, false
 	for _, step := range steps[1:] {
-		ofMap := shape.ID() == arrow.MAP
-		shape = datatype.Below(shape, step)
-		if ofMap && !datatype.IsNested(shape) && !datatype.IsText(shape) { // other keys say little about this one
-			return datatype.Void
-		}
+		hasOwn = hasOwn && step != AnyKey && own.ID() != arrow.MAP
+		isInMap = isInMap || shared.ID() == arrow.MAP
+		shared = sharedBelow(shared, step)
+		own = datatype.Below(own, step)
 	}
-	return shape
+	if !hasOwn || !isInMap {
+		return shared
+	}
+	return combined(own, shared, t.Guessed)
+}
+
+// sharedBelow is datatype.Below, except that numbers and booleans under other keys of a map say nothing of this key.
+func sharedBelow(shape arrow.DataType, step string) arrow.DataType {
+	part := datatype.Below(shape, step)
+	if shape.ID() == arrow.MAP && !datatype.IsNested(part) && !datatype.IsText(part) {
+		return datatype.Void
+	}
+	return part
+}
+
+// combined returns the own shape of a key with the plain leaves of the shared shape. Those decide the types of results,
+// and are what scans check. Only if isChecked is set do they also apply to values that the sample lacks.
+func combined(own, shared arrow.DataType, isChecked bool) arrow.DataType {
+	if list, isList := own.(*arrow.ListType); isList {
+		return datatype.Array(combined(list.Elem(), sharedBelow(shared, datatype.ItemStep), isChecked))
+	}
+	if datatype.IsNested(own) && shared.ID() == arrow.MAP {
+		return shared
+	}
+	if object, isObject := own.(*arrow.StructType); isObject {
+		fields := object.Fields()
+		for i, f := range fields {
+			fields[i].Type = combined(f.Type, sharedBelow(shared, f.Name), isChecked)
+		}
+		return datatype.Struct(fields...)
+	}
+	isKnown := own.ID() != arrow.NULL || (isChecked && !datatype.IsText(shared)) // any value passes for a string
+	switch {
+	case !datatype.IsPlainLeaf(own):
+		return own
+	case isKnown && datatype.IsPlainLeaf(shared):
+		return shared
+	}
+	return datatype.Void
 }
 
 // shapeOf returns the shape of the column or field at path, which has the type t.

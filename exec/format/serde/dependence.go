@@ -15,11 +15,15 @@ var notOfReaders = settings.ListOf(property.Recursive, property.Partitions, prop
 	property.Exclude, property.Layout, property.Cache, property.Index, property.ReadRestored, property.Compression,
 	property.WriteCompression, property.Export, property.RegexGroups, property.Order)
 
+// ByKey follows the name of a column in the property.Shape that gives each key of its maps a shape. Scans ignore it.
+const ByKey = ".$by_key"
+
 // AffectsReading reports whether a property can change the values that are read, or the warnings about them.
 func AffectsReading(key string) bool {
 	isDeclared := property.Tables.Find(key) != nil || strings.HasPrefix(key, property.ClosedShape(""))
 	onlyPrunes := strings.HasPrefix(key, property.TimePrefix) || strings.HasPrefix(key, "projection.")
-	return isDeclared && !onlyPrunes && notOfReaders.Find(key) == nil
+	onlyBinds := property.Shape.Names(key) && strings.HasSuffix(key, ByKey)
+	return isDeclared && !onlyPrunes && !onlyBinds && notOfReaders.Find(key) == nil
 }
 
 // onlyOfValues lists properties that apply once the records are found.
