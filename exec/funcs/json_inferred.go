@@ -53,6 +53,7 @@ func (o inferredJSON) kernel(t arrow.DataType) Kernel {
 		b.Reserve(n)
 		column, r, counted := newJSONColumn(b, t), jsonReader{verbatim: true}, 0
 		o.rename(&column)
+		r.tree.allowsNaN = datatype.IsNested(t)
 		for i := range n {
 			c.everyFewRows(i)
 			if docs.nulls.at(i) {

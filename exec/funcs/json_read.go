@@ -19,6 +19,7 @@ const ParseJSONAs = "json_parse as"
 var parseJSONAs = []Scalar{
 	{Name: ParseJSONAs, Bind: bindJSONRead(ParseJSONAs, func(t arrow.DataType) Kernel { return readJSON(t, afterJSONParse) })},
 	{Name: JSONAs, Bind: bindInferredJSON(JSONAs)},
+	{Name: JSONAt, Bind: bindJSONAt},
 	{Name: JSONDeclared, Bind: bindInferredJSON(JSONDeclared)},
 }
 

@@ -22,6 +22,8 @@ type jsonScanner struct {
 	b     []byte
 	i     int
 	depth int
+
+	allowsNaN bool // NaN and the infinities are numbers, as they are for the decoders of tables
 }
 
 func (s *jsonScanner) blanks() {
@@ -129,7 +131,10 @@ func (s *jsonScanner) atEnd() bool {
 func (s *jsonScanner) number() bool {
 	from := s.i
 	s.i, _ = textscan.EndOfNumber(s.b, from)
-	return s.i > from && s.atEnd()
+	if s.i > from {
+		return s.atEnd()
+	}
+	return s.allowsNaN && (s.word("NaN") || s.word("Infinity") || s.word("-Infinity"))
 }
 
 // members reads an object. It calls f, if not nil, for each member. If f returns false, members stops and returns false.

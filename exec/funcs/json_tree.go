@@ -11,6 +11,8 @@ import (
 type jsonTree struct {
 	b     []byte
 	nodes []jsonNode // in the order of the text; in an object, a key comes before each value
+
+	allowsNaN bool // see jsonScanner
 }
 
 // jsonNode is a value or a key.
@@ -62,7 +64,7 @@ func (t *jsonTree) value(i, depth int) int {
 			return t.leaf(i, end, true)
 		}
 	}
-	s := jsonScanner{b: b, i: i}
+	s := jsonScanner{b: b, i: i, allowsNaN: t.allowsNaN}
 	if !s.skip() {
 		return 0
 	}

@@ -97,7 +97,7 @@ func describeScan(n *Scan) string {
 		}
 		f := c.Field
 		if len(c.Path) > 0 && !c.Entry {
-			f.Name += "{" + strings.Join(c.Path, " ") + "}"
+			f.Name += "{" + strings.ReplaceAll(strings.Join(c.Path, " "), "\x00", "") + "}" // see serde.IntoEntry
 		}
 		shown = append(shown, f)
 	}

@@ -53,7 +53,8 @@ func (u uses) entryColumns(env *Env, scan *logical.Scan, made map[uint32]map[str
 	for _, col := range scan.Columns {
 		t, isMap := col.Field.T.(*arrow.MapType)
 		keys := u.keys(col.Field.ID)
-		if col.Source != logical.Data || !isMap || len(keys) == 0 || !datatype.Equal(t.KeyType(), datatype.String) {
+		readsWholeValues := len(keys) > 0 && !slices.ContainsFunc(col.Path, leadsIntoEntry)
+		if col.Source != logical.Data || !isMap || !readsWholeValues || !datatype.Equal(t.KeyType(), datatype.String) {
 			c.Columns = append(c.Columns, col)
 			continue
 		}

@@ -20,7 +20,8 @@ func shortenNested(_ context.Context, _ *Env, n logical.Node) (logical.Node, err
 		for merged := n; merged != nil; merged = withNestedInput(n) {
 			n = merged
 		}
-		return logical.MapExprs(n, func(e expr.Expr) expr.Expr { return expr.Rewrite(e, readJSONOnce) }), nil
+		shorten := func(e expr.Expr) expr.Expr { return joinChain(readJSONOnce(e)) }
+		return logical.MapExprs(n, func(e expr.Expr) expr.Expr { return expr.Rewrite(e, shorten) }), nil
 	})
 }
 

@@ -12,9 +12,11 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/format/serde"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // pruneFields records in each scan which fields of structs, entries of maps and members of JSON strings are used, so
@@ -28,6 +30,8 @@ func pruneFields(_ context.Context, _ *Env, n logical.Node) (logical.Node, error
 		}
 		c := *scan
 		c.Columns = slices.Clone(scan.Columns)
+		skipsMembers := serde.SkipsMembers(scan.Table.Format.Reader())
+		skipsInEntries := skipsMembers && property.Exact.Get(scan.Table.Properties())
 		for i := range c.Columns {
 			col := &c.Columns[i]
 			if col.Source != logical.Data {
@@ -35,13 +39,13 @@ func pruneFields(_ context.Context, _ *Env, n logical.Node) (logical.Node, error
 			}
 			switch col.Field.T.(type) {
 			case *arrow.StructType, *arrow.ListType:
-				col.Path = u.fields(col.Field.ID)
+				col.Path = withEntries(u.fields(col.Field.ID), skipsInEntries)
 			case *arrow.StringType:
-				if paths := u.fields(col.Field.ID); paths != nil && serde.SkipsMembers(scan.Table.Format.Reader()) {
+				if paths := u.fields(col.Field.ID); paths != nil && skipsMembers {
 					col.Path = paths
 				}
 			case *arrow.MapType:
-				col.Path = u.keys(col.Field.ID)
+				col.Path = withEntries(slices.Sorted(maps.Keys(u[col.Field.ID])), skipsInEntries)
 			}
 		}
 		return &c, nil
@@ -95,11 +99,27 @@ func (u uses) fields(id uint32) []string {
 
 // keys returns the keys with which a map is read, or nil if the map is also used in another way.
 func (u uses) keys(id uint32) []string {
-	if u[id][""] {
-		return nil
-	}
-	return slices.Sorted(maps.Keys(u[id]))
+	return withEntries(slices.Sorted(maps.Keys(u[id])), false)
 }
+
+// withEntries returns the sorted paths with the entries of maps into which they lead, or nil for the whole column.
+// A path into an entry is dropped if the whole entry is used too, or unless keepsParts is set.
+func withEntries(paths []string, keepsParts bool) (out []string) {
+	for _, path := range paths {
+		entry, _, _ := strings.Cut(path, serde.IntoEntry)
+		if entry == "" {
+			return nil
+		}
+		out = append(out, entry)
+		if _, isWhole := slices.BinarySearch(paths, entry); keepsParts && !isWhole {
+			out = append(out, path)
+		}
+	}
+	slices.Sort(out)
+	return slices.Compact(out)
+}
+
+func leadsIntoEntry(path string) bool { return strings.Contains(path, serde.IntoEntry) }
 
 // node records which parts of columns are used by n. Columns that a node uses by position count as used in full.
 func (u uses) node(n logical.Node) {
@@ -186,21 +206,35 @@ func (u uses) generate(g *logical.Generate) {
 func hasNoPath(f arrow.Field) bool { return f.Name == "" || strings.Contains(f.Name, ".") }
 
 // under returns the paths of a struct that lead to the given paths of one of its fields.
-func under(field string, paths []string) (longer []string) {
-	field = strings.ToLower(field)
+func under(field string, paths []string) []string {
+	return extended(strings.ToLower(field), ".", paths)
+}
+
+// extended returns each of paths after start and a separator, or start alone if paths is nil.
+func extended(start, separator string, paths []string) (longer []string) {
 	if paths == nil {
-		return []string{field}
+		return []string{start}
 	}
 	for _, path := range paths {
-		longer = append(longer, field+"."+path)
+		longer = append(longer, start+separator+path)
 	}
 	return longer
+}
+
+// inEntry returns the paths of a map that lead to the given paths of value, which it has under key.
+func inEntry(key string, value expr.Expr, paths []string) []string {
+	if value.Type().ID() != arrow.STRING {
+		return []string{key}
+	}
+	return extended(key, serde.IntoEntry, paths)
 }
 
 // parts records that the given paths of the value of e are used, or all of it if paths is nil.
 func (u uses) parts(e expr.Expr, paths []string) {
 	if col, key, ok := entry(e); ok {
-		u.add(col.ID, key)
+		for _, path := range inEntry(key, e, paths) {
+			u.add(col.ID, path)
+		}
 		return
 	}
 	switch e := e.(type) {
@@ -230,15 +264,18 @@ func pathsOfArgument(call *expr.Call, paths []string) []string {
 		return under(name, paths)
 	case isLookup(call) && t.ID() == arrow.LIST:
 		return paths
-	case isLookup(call) && t.ID() == arrow.MAP && isNamed:
-		return pathOfKeys(name)
+	case isLookup(call) && t.ID() == arrow.MAP && isNamed && name != "":
+		return inEntry(colbuf.StepOfKey(name), call, paths)
+	case call.Name == funcs.JSONAs && datatype.IsNested(call.T),
+		call.Name == funcs.JSONDeclared && call.T.ID() == arrow.MAP: // a struct warns of its unknown keys
+		return pathsInText(call.T, paths)
 	case datatype.Equal(t, datatype.String):
 		return pathOfKeys(call.JSONKeys()...)
 	}
 	return nil
 }
 
-// pathOfKeys returns the one path through the given keys of a map or of JSON objects, or nil if there is none.
+// pathOfKeys returns the one path through the given keys of JSON objects, or nil if there is none.
 func pathOfKeys(keys ...string) []string {
 	if len(keys) == 0 || slices.Contains(keys, "") {
 		return nil

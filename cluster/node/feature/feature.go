@@ -74,6 +74,7 @@ var all = []Feature{
 	{"renamed columns of ORC", 13, readsProperty(property.ORCRenames.Key)},
 	{"checks of inferred strings and footers", 13, checksGuesses},
 	{"scalars in the place of inferred structs", 13, readsInferredFields},
+	{"paths and NaN in inferred JSON text", Next, calls(funcs.JSONAs, funcs.JSONDeclared, funcs.JSONAt)},
 	{"CONCATENATE", 13, concatenates},
 	{"times with numbers that are padded with spaces", 13, parsesPadding},
 }

@@ -344,6 +344,9 @@ func (d *json) value(s *jsonShape, c *colbuf.Column) bool {
 	if s.quoted && d.b[d.i] != '"' {
 		return d.wrong(c)
 	}
+	if d.exact && len(s.members) > 0 && (d.b[d.i] == '{' || d.b[d.i] == '[') {
+		return d.wantedText(s, c)
+	}
 	return d.scalar(c)
 }
 
@@ -423,7 +426,7 @@ func (d *json) mapping(s *jsonShape, c *colbuf.Column) bool {
 			keys.Truncate(keys.N - 1)
 			return d.skip()
 		}
-		return d.value(s.kids[1], values)
+		return d.value(s.entryShape(key), values)
 	})
 	if ok {
 		colbuf.KeepLast(c, first)

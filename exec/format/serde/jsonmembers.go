@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/exec/values/colbuf"
+	"github.com/winnowdb/winnow/exec/values/datatype"
 )
 
 // This file reads some members of an object that the table declares as a map or as a string. They are located like the
@@ -17,19 +18,44 @@ func SkipsMembers(format string) bool {
 	return err == nil && f.fields
 }
 
-// wantEntries restricts s, the shape of a map, to the given keys. Without keys all entries are wanted.
-func (s *jsonShape) wantEntries(keys []string) {
-	s.keys, s.members = keys, map[string]*jsonShape{}
-	for _, key := range keys {
-		s.members[s.folded(key)] = s.kids[1]
+// IntoEntry separates the key of a map from a path in the JSON text of its value. Need.Fields lists the key alone too,
+// so a decoder that takes such a path for a further key reads the whole value.
+const IntoEntry = "\x00."
+
+// wantEntries restricts s, the shape of a map, to the given paths. Without paths all entries are wanted.
+func (s *jsonShape) wantEntries(paths []string) {
+	s.members, s.entries = map[string]*jsonShape{}, map[string]*jsonShape{}
+	below := map[string][]string{}
+	for _, path := range paths {
+		step, rest, isPart := strings.Cut(path, IntoEntry)
+		if key := colbuf.KeyOfStep(step); !isPart {
+			s.keys = append(s.keys, key)
+			s.members[s.folded(key)] = s.kids[1]
+		} else if s.fold {
+			below[key] = append(below[key], rest)
+		}
+	}
+	for key, paths := range below {
+		s.entries[key] = &jsonShape{fold: true}
+		s.entries[key].wantMembers(paths)
 	}
 }
 
-func convertKeys(keys []string, convert func(string) string) (converted []string) {
-	for _, key := range keys {
-		converted = append(converted, convert(key))
+// stepsOfKeys returns the wanted keys of a column as the paths that they would be in a nested map.
+func stepsOfKeys(keys []string) (paths []string) {
+	for _, path := range keys {
+		key, _, _ := strings.Cut(path, IntoEntry)
+		paths = append(paths, colbuf.StepOfKey(key)+path[len(key):])
 	}
-	return converted
+	return paths
+}
+
+// entryShape returns the shape of the value that a map has under key.
+func (s *jsonShape) entryShape(key []byte) *jsonShape {
+	if part := s.entries[string(key)]; part != nil && !s.kids[1].quoted {
+		return part
+	}
+	return s.kids[1]
 }
 
 // wantsEntry reports whether the scan reads the entry of a map with the given key.
@@ -39,15 +65,24 @@ func (s *jsonShape) wantsEntry(key []byte) bool {
 
 // wantMembers restricts s, the shape of a string, to the given paths. Without paths the whole string is wanted.
 func (s *jsonShape) wantMembers(paths []string) {
+	if len(paths) == 0 {
+		return
+	}
 	below := map[string][]string{}
 	for _, path := range paths {
 		step, rest, _ := strings.Cut(path, ".")
-		key := s.folded(colbuf.KeyOfStep(step))
+		key := colbuf.KeyOfStep(step)
+		if s.fold {
+			key = strings.ToLower(key)
+		}
 		below[key] = append(below[key], rest)
 	}
 	s.members = map[string]*jsonShape{}
+	s.asStruct = &jsonShape{fields: map[string]int{}, fold: s.fold}
 	for key, paths := range below {
 		s.members[key] = &jsonShape{fold: s.fold}
+		s.asStruct.fields[key] = len(s.asStruct.kids)
+		s.asStruct.kids = append(s.asStruct.kids, s.members[key])
 		if !slices.Contains(paths, "") {
 			s.members[key].wantMembers(paths)
 		}
@@ -82,7 +117,7 @@ func (d *jsonChunk) someEntries(f *jsonField, c *colbuf.Column) bool {
 		case key == nil || !f.shape.wantsEntry(key):
 		case c.Kind == colbuf.KindMap:
 			c.Children[0].AppendBytes(key)
-			ok = d.value(entry.shape, c.Children[1]) && ok
+			ok = d.value(f.shape.entryShape(key), c.Children[1]) && ok
 		default:
 			ok = d.value(entry.shape, c.Entry(key)) && ok
 		}
@@ -123,8 +158,78 @@ func (d *jsonChunk) copyMembers(o *jsonObject) {
 		if f.object != nil && d.b[d.i] == '{' {
 			d.copyMembers(f.object)
 		} else {
-			d.copyChecked()
+			d.copyWanted(f.shape) // the syntax is checked already
 		}
 	}
 	d.compact = append(d.compact, '}')
+}
+
+// wantedText is like someMembers for an object or array in which the wanted members have not been located.
+func (d *json) wantedText(s *jsonShape, c *colbuf.Column) bool {
+	start := d.i
+	d.compact = d.compact[:0]
+	d.sawOdd = d.checked != nil && d.hasOddNumber()
+	if !d.copyWanted(s) {
+		return false
+	}
+	if d.sawOdd {
+		d.i = start
+		return d.scalar(c)
+	}
+	c.AppendBytes(d.compact)
+	return true
+}
+
+// copyWanted is copyValue without the members that s does not want.
+func (d *json) copyWanted(s *jsonShape) (ok bool) {
+	if d.atEnd() {
+		return false
+	}
+	switch first, items := d.b[d.i], s.members[datatype.ItemStep]; {
+	case first == '{' && len(s.members) > 0:
+		d.compact = append(d.compact, '{')
+		ok = d.enter() && d.copyFields(s.asStruct)
+		d.compact = append(d.compact, '}')
+	case first == '[' && items != nil && len(s.members) == 1: // JSON functions may look for other keys in the items
+		d.compact = append(d.compact, '[')
+		ok = d.eachItem(func() bool {
+			d.separate()
+			return d.copyWanted(items)
+		})
+		d.compact = append(d.compact, ']')
+	default:
+		ok = d.copyValue()
+	}
+	return ok
+}
+
+// copyFields reads the rest of an object that has been entered, and copies the members that are fields of s.
+func (d *json) copyFields(s *jsonShape) (ok bool) {
+	for key := &s.seen.start; ; {
+		if d.blanks(); d.accept('}') {
+			d.depth--
+			return key == &s.seen.start
+		}
+		if key = d.nextKey(s, key); key == nil {
+			return false
+		}
+		if key.known {
+			d.separate()
+			d.compact = append(datatype.AppendQuoted(d.compact, colbuf.String(d.keyText(key.name))), ':')
+			ok = d.copyWanted(s.kids[key.field])
+		} else {
+			ok = d.skip()
+		}
+		if d.blanks(); !ok || !d.accept(',') {
+			d.depth--
+			return ok && d.accept('}')
+		}
+	}
+}
+
+// separate appends a comma to d.compact, unless an object or array has just begun.
+func (d *json) separate() {
+	if last := d.compact[len(d.compact)-1]; last != '{' && last != '[' {
+		d.compact = append(d.compact, ',')
+	}
 }

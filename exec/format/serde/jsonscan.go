@@ -32,6 +32,7 @@ type jsonScanner struct {
 	lower   bool   // keys are returned in lower case
 	lowered []byte // see keyText
 	skipped int    // the number of bytes that walk has read
+	sawOdd  bool   // walk has read a number that JSON does not allow
 
 	checked *jsonRecords // has checked the syntax of the text and knows its tokens; or nil
 }
@@ -296,6 +297,7 @@ func (s *jsonScanner) leaf(c byte, copied bool) bool {
 		return true
 	}
 	t, form := s.number()
+	s.sawOdd = s.sawOdd || form == oddNumber
 	if copied {
 		s.compact = s.appendNumber(s.compact, t, form)
 	}

@@ -26,9 +26,11 @@ type jsonShape struct {
 	partial bool // only some fields are wanted
 	quoted  bool // a value that is not a string is invalid: see property.JSONStrings
 
-	members map[string]*jsonShape // of a map or a string: the wanted members by their folded keys; empty: all
-	keys    []string              // of a map: the wanted keys; empty: all
-	seen    seenKeys
+	members  map[string]*jsonShape // of a map or a string: the wanted members by their folded keys; empty: all
+	keys     []string              // of a map: the wanted keys; empty: all
+	entries  map[string]*jsonShape // the shapes of those values of a map of which only parts are wanted, by key
+	asStruct *jsonShape            // has the wanted members of a string as fields, for nextKey
+	seen     seenKeys
 }
 
 // newRoot returns the jsonShape of a whole record. It honours these properties of OpenX's JsonSerDe: 'mapping.NAME'='key' for columns and fields called
@@ -51,7 +53,7 @@ func newRoot(s *spec, need Need) *jsonShape {
 		rules := jsonShape{fold: fold, dots: dots, closed: exact && !slices.Contains(stated, name)}
 		paths := need.wantedFields(out)
 		if s.types[c].ID() == arrow.MAP { // these are keys
-			paths = convertKeys(paths, colbuf.StepOfKey)
+			paths = stepsOfKeys(paths)
 		}
 		root.kids = append(root.kids, newShape(s.props, s.types[c], paths, rules))
 		root.kids[out].markQuoted(s.types[c], property.PathName(name), quoted)
@@ -162,10 +164,12 @@ func newShape(p props, t arrow.DataType, paths []string, rules jsonShape) *jsonS
 	case *arrow.MapType:
 		s.kids = []*jsonShape{newShape(p, t.KeyType(), nil, rules), newShape(p, t.ItemType(), nil, rules)}
 		if datatype.Equal(t.KeyType(), datatype.String) {
-			s.wantEntries(convertKeys(paths, colbuf.KeyOfStep))
+			s.wantEntries(paths)
 		}
 	case *arrow.StringType:
-		s.wantMembers(paths)
+		if s.fold || !property.Exact.Get(p) { // a.b ignores case in inferred text, even if the table does not
+			s.wantMembers(paths)
+		}
 	case *arrow.ListType:
 		s.kids = []*jsonShape{newShape(p, t.Elem(), paths, rules)}
 	case *arrow.StructType:

@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/format/serde"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/text/javaregex"
 	"github.com/winnowdb/winnow/exec/text/textsearch"
 	"github.com/winnowdb/winnow/exec/text/words"
@@ -186,7 +187,7 @@ func (s *scan) sourceOf(e expr.Expr) (from serde.Sought, ok bool) {
 	case "lower", "upper":
 		from.Cased = true
 		return from, ok && ofString
-	case "get_json_object", "json_extract_scalar":
+	case "get_json_object", "json_extract_scalar", funcs.JSONAt:
 		from.AtPath = true
 		return from, ok && ofString && !from.Cased
 	}
