@@ -52,7 +52,7 @@ func (b *binder) shapeAt(places []place) arrow.DataType {
 // textType returns the type for the text of the values at places.
 func (b *binder) textType(places []place) arrow.DataType {
 	p := places[0]
-	path := strings.NewReplacer("."+datatype.ItemStep, "", "."+anyKey, "").Replace(p.name())
+	path := strings.NewReplacer("."+datatype.ItemStep, "", "."+meaning.AnyKey, "").Replace(p.name())
 	return meaning.WithOrder(meaning.TextOf(b.shapeAt(places), p.name()), p.table.Props, path)
 }
 

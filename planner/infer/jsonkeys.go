@@ -32,11 +32,7 @@ func (t *jsonTyper) keyShapes(p *jsonPlace) string {
 // of another kind than the shape that they share with other keys. A map in the result leaves its keys to that shape.
 func (t *jsonTyper) ownShape(p *jsonPlace, shared arrow.DataType, levels int) (_ arrow.DataType, differs bool) {
 	if len(p.fields) == 0 && p.item == nil {
-		leaf := t.shapeOf(p)
-		if datatype.IsPlainLeaf(leaf) {
-			return leaf, p.kinds&^jsonObject != 0 && datatype.IsNested(shared)
-		}
-		return leaf, !datatype.Equal(leaf, shared)
+		return t.shapeOf(p), p.kinds&^jsonObject != 0 && datatype.IsNested(shared)
 	}
 	var items arrow.DataType
 	if p.item != nil {

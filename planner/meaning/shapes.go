@@ -50,7 +50,7 @@ func sharedBelow(shape arrow.DataType, step string) arrow.DataType {
 	return part
 }
 
-// combined returns the own shape of a key with the plain leaves of the shared shape. Those decide the types of results,
+// combined returns the own shape of a key with the leaves of the shared shape. Those decide the types of results,
 // and are what scans check. Only if isChecked is set do they also apply to values that the sample lacks.
 func combined(own, shared arrow.DataType, isChecked bool) arrow.DataType {
 	if list, isList := own.(*arrow.ListType); isList {
@@ -68,9 +68,9 @@ func combined(own, shared arrow.DataType, isChecked bool) arrow.DataType {
 	}
 	isKnown := own.ID() != arrow.NULL || (isChecked && !datatype.IsText(shared)) // any value passes for a string
 	switch {
-	case !datatype.IsPlainLeaf(own):
+	case datatype.IsNested(own):
 		return own
-	case isKnown && datatype.IsPlainLeaf(shared):
+	case isKnown && !datatype.IsNested(shared):
 		return shared
 	}
 	return datatype.Void

@@ -26,9 +26,3 @@ func Below(shape arrow.DataType, step string) arrow.DataType {
 	}
 	return Void
 }
-
-// IsPlainLeaf reports whether a shape is Void, a number, a boolean or a string without a meaning.
-func IsPlainLeaf(shape arrow.DataType) bool {
-	isPlainText := IsText(shape) && !HasMeaning(shape)
-	return isPlainText || IsNumeric(shape) || shape.ID() == arrow.BOOL || shape.ID() == arrow.NULL
-}
