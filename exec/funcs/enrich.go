@@ -2,6 +2,7 @@ package funcs
 
 import (
 	"net/netip"
+	neturl "net/url"
 	"strings"
 	"sync"
 
@@ -32,7 +33,7 @@ var userAgentType = datatype.Struct(
 // userAgentKernel is the kernel of parse_user_agent. It parses each distinct string in the batch only once, because a log has few distinct user agents.
 func userAgentKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	return oncePerText(c, userAgentType, args[0], n, func(b *array.StructBuilder, s string) bool {
-		ua := useragent.Parse(s)
+		ua := useragent.Parse(decodedAgent(s))
 		device := "other"
 		switch {
 		case ua.Bot:
@@ -51,6 +52,21 @@ func userAgentKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		b.FieldBuilder(4).(*array.BooleanBuilder).Append(ua.Bot)
 		return true
 	}), nil
+}
+
+// decodedAgent restores the spaces of a user agent. CloudFront writes them as %20, formerly as %2520, and IIS as +.
+func decodedAgent(s string) string {
+	if strings.Contains(s, " ") {
+		return s
+	}
+	s = strings.ReplaceAll(s, "%2520", "%20")
+	if plusIsSpace := strings.Contains(s, "+(") || strings.Contains(s, "+%28"); plusIsSpace {
+		s = strings.ReplaceAll(strings.ReplaceAll(s, "+", "%20"), "%20http", "+http") // bots write +http://…
+	}
+	if decoded, err := neturl.PathUnescape(s); err == nil && strings.Contains(decoded, " ") {
+		return decoded
+	}
+	return strings.ReplaceAll(s, "%20", " ") // a log may cut the agent within an escape
 }
 
 func appendNonEmpty(b *array.StringBuilder, s string) {

@@ -77,6 +77,7 @@ var all = []Feature{
 	{"paths and NaN in inferred JSON text", Next, calls(funcs.JSONAs, funcs.JSONDeclared, funcs.JSONAt)},
 	{"CONCATENATE", 13, concatenates},
 	{"times with numbers that are padded with spaces", 13, parsesPadding},
+	{"encoded user agents", Next, calls("parse_user_agent")},
 }
 
 // Needed returns the first protocol that has all features of the tasks of a plan, or 0 if they use none.
