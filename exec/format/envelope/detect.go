@@ -57,18 +57,23 @@ func isDocker(text []byte) bool {
 	if !bytes.Contains(text, []byte(`log"`)) { // scans ask this of every file
 		return false
 	}
-	lines, good, ends := 0, 0, false
+	const partBytes = 16 << 10
+	lines, good, full, ends := 0, 0, 0, false
 	for line := range bytes.Lines(text) {
 		if p, ok := dockerPart(line); ok && hasDockerKeys(line) {
 			good++
 			size := p.to - p.from
+			if size >= partBytes {
+				full++
+			}
 			ends = ends || p.last || lines == 0 && size >= shortestPart && len(line) == len(text)
 		}
 		if lines++; lines >= tried && (ends || good == 0) {
 			break
 		}
 	}
-	return ends && 2*good >= lines
+	isOneLongLine := full > 0 && full == good
+	return (ends || isOneLongLine) && 2*good >= lines
 }
 
 func hasDockerKeys(line []byte) bool {

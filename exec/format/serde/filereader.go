@@ -79,6 +79,9 @@ func (t *Table) knownReader(path string, head []byte) *reader {
 func (c *fileChoice) readStart(in *textfile.Input) (whole bool, _ error) {
 	b := bytes.NewBuffer(slices.Grow(c.start[:0], StartBytes+bytes.MinRead))
 	_, err := io.CopyN(b, in.Reader, StartBytes)
+	if mayBeDocker := bytes.HasPrefix(b.Bytes(), []byte(`{"log":`)); err == nil && mayBeDocker {
+		_, err = io.CopyN(b, in.Reader, 16*StartBytes) // one part of a long line is longer than StartBytes
+	}
 	if err != nil {
 		// The records before damage may be salvaged, so the reader of the text reports it.
 		if _, damaged := errors.AsType[*textfile.DamagedError](err); !damaged && err != io.EOF {
