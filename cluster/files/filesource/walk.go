@@ -328,7 +328,7 @@ func (w *walk) visibleAmong(
 	ctx context.Context, markers []connectors.Object, listed iter.Seq2[connectors.Object, error], each batch,
 ) error {
 	if w.visible != nil {
-		return w.visible.Among(ctx, w.set, w.Table, w.top, markers, listed, w.warn, each)
+		return w.visible.Among(ctx, w.set, w.Table, w.top, markers, w.notingDotFiles(listed), w.warn, each)
 	}
 	for o, err := range visibility.Guarded(ctx, w.set, w.Table, listed) {
 		if err == nil {

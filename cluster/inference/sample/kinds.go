@@ -1,6 +1,7 @@
 package sample
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -64,16 +65,24 @@ func (l look) sharesPrefix(other look) bool { return l.prefix != "" && l.prefix 
 // vague reports whether the file's format is inconclusive. Such a file could be a damaged or nearly empty file of any format.
 func (l look) vague() bool { return l.class == "" || l.class == infer.LinesKind }
 
+// isEmpty reports whether the file has no text, like a compressed copy of an empty log.
+func (l look) isEmpty() bool { return l.text.Whole && len(bytes.TrimSpace(l.text.Text)) == 0 }
+
 // kind is a set of files that appear to have the same format.
 type kind struct {
 	look
-	files  []connectors.Object
-	others []look // of files in other formats, which its table reads too
-	mixed  string // describes a file that differs from the others although its name is similar
+	files    []connectors.Object
+	others   []look // of files in other formats, which its table reads too
+	mixed    string // describes a file that differs from the others although its name is similar
+	empty    bool   // none of the files has text
+	hasEmpty bool   // an empty kind has joined it
 }
 
 // size estimates the bytes of text in the files.
 func (k *kind) size() (n int64) {
+	if k.empty {
+		return 0
+	}
 	for _, f := range k.files {
 		if textfile.HasCompressedName(f.Path) {
 			n += compression * f.Size
@@ -257,6 +266,12 @@ func (s *sorter) kindsOf(groups [][]connectors.Object, looks map[string]look, us
 // kindOf returns a single kind that holds all the files. Its format is that of the largest file with a recognizable format.
 func (s *sorter) kindOf(files []connectors.Object, looks map[string]look) *kind {
 	k, shown := &kind{files: slices.Clip(files)}, ""
+	k.empty = !slices.ContainsFunc(files, func(o connectors.Object) bool {
+		const emptyGzip = 20 // bytes, without the name that its header may have
+		l, seen := looks[o.Path]
+		mayBeEmpty := !seen && strings.HasSuffix(o.Path, ".gz") && o.Size <= int64(emptyGzip+len(path.Base(o.Path)))
+		return !l.isEmpty() && !mayBeEmpty
+	})
 	bySize := slices.Clone(files)
 	slices.SortStableFunc(bySize, func(a, b connectors.Object) int { return cmp.Compare(b.Size, a.Size) })
 	for _, f := range bySize {
@@ -301,9 +316,10 @@ func (k *kind) differs() bool { return k.mixed != "" || k.others != nil }
 // toSample is like spread, with a file of each format that was seen.
 func (k *kind) toSample(files []connectors.Object) []connectors.Object {
 	some, seen := spread(files), map[string]bool{}
+	mayMissText := k.hasEmpty && k.file.Path != ""
 	for _, l := range k.looks() {
 		isIt := func(o connectors.Object) bool { return o.Path == l.file.Path }
-		if k.others != nil && !seen[l.class] && !slices.ContainsFunc(some, isIt) {
+		if (k.others != nil || mayMissText) && !seen[l.class] && !slices.ContainsFunc(some, isIt) {
 			some = append(some, l.file)
 		}
 		seen[l.class] = true
@@ -356,6 +372,9 @@ func (s *sorter) merge(found []*kind) (kinds []*kind) {
 				}
 				return s.shareFormat(known, k)
 			})
+			if k.empty && !s.families {
+				i = slices.IndexFunc(kinds, func(known *kind) bool { return known.text.Text != nil || known.empty })
+			}
 			if i < 0 && k.class == "" {
 				i = slices.IndexFunc(kinds, func(known *kind) bool { return known.class != workbookFile })
 			}
@@ -363,6 +382,7 @@ func (s *sorter) merge(found []*kind) (kinds []*kind) {
 				kinds = append(kinds, k)
 			} else {
 				kinds[i].files, kinds[i].mixed = append(kinds[i].files, k.files...), cmp.Or(kinds[i].mixed, k.mixed)
+				kinds[i].hasEmpty = kinds[i].hasEmpty || k.empty
 				if k.others != nil {
 					kinds[i].others = append(kinds[i].others, k.looks()...)
 				}

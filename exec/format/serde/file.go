@@ -165,6 +165,11 @@ func (t *Table) needsLines(head []byte) bool {
 	if property.Exact.Get(t.spec.props) {
 		return textfile.NeedsValueLines(head)
 	}
+	if items, isArray := bytes.CutPrefix(bytes.TrimSpace(head), []byte("[")); isArray {
+		if isEmpty := string(bytes.TrimSpace(items)) == "]"; isEmpty {
+			return true
+		}
+	}
 	if len(t.Types) > 0 && datatype.IsNested(t.Types[0]) && bytes.HasPrefix(bytes.TrimSpace(head), []byte("[")) {
 		return false // a record may be an array of the columns' values, the first of them an object
 	}
