@@ -24,6 +24,7 @@ func directives(s Sample) *Guess {
 	var names, fields []string
 	var places []int // of the fields that the last directive names
 	var values [][]cell
+	isBool := map[int]bool{} // by column, as Zeek declares
 	g, sep := &Guess{What: "a log that names its fields", Family: "log of directives"}, " "
 	lines := linesOf(s.Text)
 	for _, l := range lines {
@@ -34,6 +35,11 @@ func directives(s Sample) *Guess {
 				}
 				places, names = logfields.Places(names, named)
 				values = append(values, make([][]cell, len(names)-len(values))...)
+			}
+			if types := strings.Fields(l.text); types[0] == "#types" && len(types) == len(places)+1 {
+				for i, column := range places {
+					isBool[column] = types[i+1] == "bool"
+				}
 			}
 			continue
 		}
@@ -68,6 +74,11 @@ func directives(s Sample) *Guess {
 	g.set(property.LogFields.Key, strings.Join(names, " "))
 	g.skipBlankLines(s.Text)
 	g.typeColumns(columns, values)
+	for i, c := range g.Columns {
+		if isBool[i] && c.Type == "string" {
+			g.setTable(property.Notation.For(c.Name).Key, property.BoolNotation)
+		}
+	}
 	return g
 }
 

@@ -69,6 +69,8 @@ func declared(props map[string]string, t arrow.DataType, path string) arrow.Data
 		return logTime(props, path)
 	case property.Mostly.For(path).Get(props) == property.AnyType && datatype.Equal(t, datatype.String):
 		return datatype.Untyped(path)
+	case own == property.BoolNotation && datatype.Equal(t, datatype.String):
+		return datatype.Untyped(path)
 	case value == nil && datatype.Equal(t, datatype.String):
 		return WithOrder(t, props, path)
 	case value == nil || !datatype.IsText(t):

@@ -97,6 +97,9 @@ func DetectsFormat(props map[string]string) bool {
 // AnyType is the value of Mostly for a column in which no value has been seen.
 const AnyType = "any"
 
+// BoolNotation is the value of Notation for a string that is a boolean only where it meets one.
+const BoolNotation = "bool"
+
 // IsAnyType reports whether a property sets Mostly to AnyType.
 func IsAnyType(key, value string) bool {
 	return value == AnyType && strings.HasPrefix(key, Mostly.For("").Key)
@@ -186,7 +189,7 @@ var (
 		"names the further formats that inference has seen; such a table cannot be exported or offloaded")
 	Notation = settings.Text("winnow.notation.*", "", ",",
 		"with winnow.mostly.* or xlsx.start: the decimal separator or the time patterns of the column *, if they are not the table's; "+
-			"or log, if it holds the times of a log")
+			"log, if it holds the times of a log; or bool, if it holds T and F")
 	Order = settings.Text("winnow.order.*", "", "time",
 		"how the string column or field * is ordered: time, its time patterns, the first month of its times "+
 			"without a year, or text, which warns if the order of its values differs")
