@@ -87,7 +87,15 @@ func dropColumn(t *catalog.Table, a *ast.DropColumn) error {
 			WithHint("first write ALTER TABLE %s NOT CLUSTERED", t.FullName())
 	}
 	t.Columns = slices.Delete(t.Columns, i, i+1)
+	forgetLostTime(t)
 	return nil
+}
+
+// forgetLostTime removes the event time that CREATE TABLE AS may have declared unasked, once its column is gone.
+func forgetLostTime(t *catalog.Table) {
+	if t.Kind == catalog.Managed && eventtime.Check(t) != nil {
+		delete(t.Props, property.EventTime.Key)
+	}
 }
 
 func setComment(t *catalog.Table, a *ast.SetComment) error {
@@ -114,6 +122,7 @@ func addColumns(t *catalog.Table, a *ast.AddColumns) error {
 	}
 	if a.Replace {
 		t.Columns = cols
+		forgetLostTime(t)
 	} else {
 		t.Columns = append(t.Columns, cols...)
 	}

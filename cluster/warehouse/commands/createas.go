@@ -35,6 +35,7 @@ func (s *Statement) createAs(ctx context.Context, st *ast.CreateTable) error {
 	for i, c := range t.AllColumns() {
 		meaning.Declare(t, c, meanings[from[i]].T)
 	}
+	s.keepZone(ctx, t, n, from)
 	if err := s.checkTimeColumn(ctx, nil, t, nil); err != nil {
 		return err
 	}
