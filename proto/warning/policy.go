@@ -25,9 +25,13 @@ func KeptByDrop(table, format string, args ...any) Warning {
 	return OldFiles.Newf(format, args...).OnTable(table)
 }
 
-// ShownWhenQuiet reports whether a shell prints w although it hides warnings. That is so for KeptByDrop, because a
-// script that relies on an empty folder has no other way to notice.
-func (w Warning) ShownWhenQuiet() bool { return w.Code == OldFiles && w.Table != "" }
+// ShownWhenQuiet reports whether a shell prints w although it hides warnings. A script that relies on an empty folder
+// has no other way to notice KeptByDrop, and a guess may skip files only because it says so.
+func (w Warning) ShownWhenQuiet() bool {
+	keptByDrop := w.Code == OldFiles && w.Table != ""
+	skippedByGuess := w.Code == PrunedByPath || (w.Code == OtherKinds && !w.Note)
+	return keptByDrop || skippedByGuess
+}
 
 // errorKinds has the error code for a warning of each class.
 var errorKinds = map[Class]diag.Kind{RowsMissing: diag.BadFile, ValuesChanged: diag.BadValue, Advice: diag.Config}
