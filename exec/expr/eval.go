@@ -225,6 +225,9 @@ func computeCall(c *funcs.Ctx, e *Call, in *input) (funcs.Vec, error) {
 		a.Release()
 		return funcs.Vec{}, diag.At(e.At, diag.Internal, "%s returned %d values for %d rows", e.Name, got, n)
 	}
+	if e.IsWatched() && c.Doubt != nil {
+		e.judge(c.Doubt, args, a)
+	}
 	if e.check != noCheck {
 		if err := in.noteLosses(c, e, args, a); err != nil {
 			a.Release()

@@ -65,6 +65,7 @@ type Call struct {
 
 	tentative bool             // see Tentative
 	check     check            // see implicit.go
+	watch     watch            // see doubts.go
 	json      *funcs.JSONQuery // as in funcs.Bound
 	notes     *notes
 }

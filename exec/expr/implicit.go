@@ -83,10 +83,15 @@ func (c *Call) mark(with check) {
 	if hasPattern := c.parsesTime() && len(c.Args) > 1; hasPattern && (c.ReadsRow(1) || IsNull(c.Args[1])) {
 		return // a NULL may come from the pattern
 	}
-	inner, isCall := c.Args[at].(*Call)
-	if warnsItself := isCall && inner.Name == funcs.ParsableTime; !warnsItself {
+	if !warnsItself(c.Args[at]) {
 		c.check = with
 	}
+}
+
+// warnsItself reports whether the string e warns if a cast cannot read it.
+func warnsItself(e Expr) bool {
+	call, ok := e.(*Call)
+	return ok && call.Name == funcs.ParsableTime
 }
 
 // ChecksCasts reports whether e warns of strings that it cannot convert.
@@ -95,11 +100,12 @@ func ChecksCasts(e Expr) bool {
 	return (ok && call.check != noCheck) || slices.ContainsFunc(Children(e), ChecksCasts)
 }
 
-// Unchecked returns e without those warnings.
+// Unchecked returns e without those warnings, and without watches.
 func Unchecked(e Expr) Expr {
 	return Rewrite(e, func(x Expr) Expr {
-		if call, ok := x.(*Call); ok && call.check != noCheck {
+		if call, ok := x.(*Call); ok && (call.check != noCheck || call.IsWatched()) {
 			quiet := *call
+			quiet.watch = watch{}
 			quiet.check = noCheck
 			return &quiet
 		}

@@ -91,6 +91,9 @@ type preparer struct {
 func (p *preparer) unify(e Expr) Expr {
 	id := p.describe(e)
 	if one, ok := p.first[id]; ok {
+		if call, isCall := e.(*Call); isCall && call.IsWatched() {
+			one.(*Call).watch = call.watch
+		}
 		return one
 	}
 	switch x := e.(type) {

@@ -167,6 +167,7 @@ func computeQuietly(c *funcs.Ctx, e Expr, n *notes, source arrow.Array) arrow.Ar
 	}
 	trial, warned := *c, false
 	trial.Warn = func(warning.Warning) { warned = true }
+	trial.Doubt = trial.Warn
 	v, err := compute(&trial, e, all)
 	if err != nil {
 		return nil

@@ -42,6 +42,7 @@ func toProto(e Expr, levels int) *winnowpb.Expr {
 		}
 		lambdasToProto(e, call, levels-1)
 		out.Kind = &winnowpb.Expr_Call{Call: call}
+		out.Name = e.watch.subject
 	case *Case:
 		c := &winnowpb.Case{Whens: make([]*winnowpb.When, len(e.Whens)), Else: toProto(e.Else, levels-1)}
 		for i, w := range e.Whens {
@@ -100,7 +101,11 @@ func fromProto(p *winnowpb.Expr, depth int) (Expr, error) {
 		}
 		return &Literal{Value: v}, nil
 	case *winnowpb.Expr_Call:
-		return callFromProto(k.Call, t, depth)
+		e, err := callFromProto(k.Call, t, depth)
+		if err == nil {
+			e.(*Call).watchAs(p.GetName())
+		}
+		return e, err
 	case *winnowpb.Expr_Case:
 		return caseFromProto(k.Case, t, depth)
 	}

@@ -70,6 +70,8 @@ type Ctx struct {
 	Session *Session
 	// Warn records a warning of the running statement, once per distinct message. It is never nil.
 	Warn warning.Func
+	// Doubt receives the results of warning.Doubt. It is nil where nobody settles them.
+	Doubt warning.Func
 	// Seq counts the batches that a task evaluates. rand(seed) uses Seq and Task to continue its sequence.
 	Task int
 	// Slot lets other tasks run first, and runs the parts of a long step in parallel. It is nil outside a task.

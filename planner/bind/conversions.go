@@ -24,6 +24,8 @@ type conversions struct {
 	precaution precaution         // the strongest around the expression that is being bound
 	operands   []*expr.Literal    // constants of the expressions that are being bound, which report their casts
 	inspected  map[expr.Expr]bool // so that each call is checked once
+
+	watchesTimes bool // a call has a watch that a fallback may end; see doubts.go
 }
 
 // precaution is how far an expression expects a conversion in it to fail.
@@ -87,18 +89,18 @@ func hasNoNames(e ast.Expr) bool {
 	return !found
 }
 
-// checkingConversions is respelling with the checks of this file.
+// checkingConversions is watching with the checks of this file.
 func (p *exprContext) checkingConversions(e ast.Expr) (expr.Expr, error) {
 	b, c := p.b, &p.b.conversions
 	if !b.ownText() {
-		return p.respelling(e)
+		return p.watching(e)
 	}
 	outer, first := c.precaution, len(c.operands)
 	c.precaution = max(outer, precautionOf(e))
 	if b.exprDepth == 1 && hasNoNames(e) { // it hides no values of a column
 		c.precaution = max(c.precaution, hasFallback)
 	}
-	x, err := p.respelling(e)
+	x, err := p.watching(e)
 	for _, lit := range c.operands[first:] {
 		lit.OnCast = nil
 	}
@@ -138,6 +140,7 @@ func (b *binder) inspect(x expr.Expr) {
 		b.checkCast(call.Args[0], call.T)
 	case funcs.IsOfTimes(call.Name):
 		b.checkTimeCall(call)
+		b.checkUnixConstant(call)
 	default:
 		b.checkTimeText(call)
 	}

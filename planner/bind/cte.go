@@ -139,6 +139,7 @@ func (b *binder) finishAll(plans []logical.Node) ([]logical.Node, error) {
 	}
 	readers := map[uint32]int{}
 	for _, n := range plans {
+		b.trustFallbacks(n)
 		countReaders(n, readers)
 	}
 	in := inliner{readers: readers, done: map[uint32]logical.Node{}}

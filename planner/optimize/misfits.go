@@ -19,7 +19,7 @@ import (
 func Misfits(ctx context.Context, session *funcs.Session, s *logical.Scan) (warning.List, error) {
 	k := &keyFilter{env: &Env{Session: session}, scan: s}
 	if tested := s.Pruned.Filter.Misfits; tested != nil {
-		k.misfits = slices.Clone(*tested)
+		k.misfits = tested.Settled()
 	}
 	converted := slices.DeleteFunc(slices.Clone(s.Columns), func(c logical.ScanColumn) bool {
 		return c.Source != logical.PartitionKey || datatype.IsText(c.Field.T)

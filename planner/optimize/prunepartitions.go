@@ -274,6 +274,9 @@ func (k *keyFilter) satisfy(ctx context.Context, conds []expr.Expr, keys, typed 
 			k.env.WarnValues(w)
 		}
 	}
+	if !catalog.IsForNames(ctx) {
+		c.Doubt = k.misfits.Add
+	}
 	var known []expr.Expr
 	for _, cond := range conds {
 		placed, ok := k.place(cond, func(i int) bool { return i < have && keys.Column(i).DataType().ID() != arrow.NULL })

@@ -61,7 +61,7 @@ func (w Warning) resembles(other Warning) bool {
 }
 
 func (w Warning) repeats(other Warning) bool {
-	onlyExamplesDiffer := w.isUnconverted() && other.isUnconverted()
+	onlyExamplesDiffer := w.IsDoubt() || (w.isUnconverted() && other.isUnconverted())
 	return w.resembles(other) && w.File == other.File && (w.Text == other.Text || onlyExamplesDiffer)
 }
 

@@ -90,3 +90,23 @@ func TestRedacted(t *testing.T) {
 		t.Errorf("the original has changed to %#v", original)
 	}
 }
+
+func TestOneRefutationSettlesDoubts(t *testing.T) {
+	var l List
+	for _, found := range [][2]string{{"a", "x"}, {"a", ""}, {"a", "y"}, {"b", "z"}, {"b", "w"}, {"c", ""}} {
+		l.Add(Doubt(found[0], found[1]))
+	}
+	if got := l.Settled(); len(got) != 1 || got[0] != SuspiciousSQL.New("w") {
+		t.Errorf("got %v", got)
+	}
+}
+
+func TestQuietShowsGuesses(t *testing.T) {
+	for w, want := range map[Warning]bool{
+		PrunedByPath.New("x"): true, OtherKinds.New("x"): true, OtherKinds.New("x").AsNote(): false, Unsure.New("x"): false,
+	} {
+		if w.ShownWhenQuiet() != want {
+			t.Errorf("%s, %v: want %t", w.Code, w, want)
+		}
+	}
+}

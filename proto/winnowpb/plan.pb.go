@@ -909,7 +909,7 @@ type Expr struct {
 	//	*Expr_Call
 	//	*Expr_Case
 	Kind          isExpr_Kind `protobuf_oneof:"kind"`
-	Name          string      `protobuf:"bytes,6,opt,name=name,proto3" json:"name,omitempty"` // of a column, for people
+	Name          string      `protobuf:"bytes,6,opt,name=name,proto3" json:"name,omitempty"` // of a column, for people; a call has one if it is watched
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

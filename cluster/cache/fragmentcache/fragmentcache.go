@@ -37,7 +37,7 @@ func New(c *diskcache.Cache, s *winnowpb.Stage, session *winnowpb.Session, looku
 // NoteWarnings must be called with the counters of each task that has run. If a warning may concern the other tasks
 // too, the stage stores nothing, because a query that reused only those would lack it.
 func (s *Stage) NoteWarnings(stats *winnowpb.Stats) {
-	hasNoFile := func(w warning.Warning) bool { return w.File == "" }
+	hasNoFile := func(w warning.Warning) bool { return w.File == "" && !w.IsRefutation() }
 	if s != nil && s.sharesWarnings && slices.ContainsFunc(stats.WarningList(), hasNoFile) {
 		s.store.Abort()
 	}

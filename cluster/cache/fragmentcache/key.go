@@ -73,7 +73,9 @@ func digest(s *winnowpb.Stage, session *winnowpb.Session, lookups [][]byte) (sum
 	wire.EachMessage(shape, func(m proto.Message) bool {
 		switch m := m.(type) {
 		case *winnowpb.Expr:
-			m.Name = ""
+			if m.GetCall() == nil { // the name of a call identifies its doubts
+				m.Name = ""
+			}
 		case *winnowpb.Output:
 			m.Partitions = 0
 		case *winnowpb.Exchange:

@@ -90,6 +90,7 @@ type Query struct {
 	damage damage
 	needs  needs
 	shelf  *shelf
+	isOver atomic.Bool // no further task can refute a warning.Doubt
 
 	uploads *uploads
 
@@ -145,6 +146,7 @@ func (q *Query) Run(ctx context.Context, emit worker.Emit) (err error) {
 			err = rerr
 		}
 		q.budget.Close()
+		q.isOver.Store(true)
 	}()
 	g, gctx := errgroup.WithContext(ctx)
 	tasks, stopTasks := context.WithCancel(gctx)
@@ -247,6 +249,7 @@ func (q *Query) Slow() error {
 
 // Progress returns a copy of the counters. They include the bytes and rows that running tasks have read.
 func (q *Query) Progress() Progress {
+	ended := q.isOver.Load()
 	q.mu.Lock()
 	p := q.progress
 	p.Stats = &winnowpb.Stats{}
@@ -257,6 +260,8 @@ func (q *Query) Progress() Progress {
 	p.SplitsRunning, p.BytesDone = splits, min(p.BytesDone+running.BytesDone, p.BytesTotal)
 	p.Stats.SpilledBytes += q.store.Spilled()
 	p.Stats.PeakMemory = max(p.Stats.PeakMemory, q.budget.Peak())
+	isDecided := func(w warning.Warning) bool { return ended || !w.IsDoubt() }
+	p.Stats.SetWarnings(p.Stats.WarningList().Where(isDecided).Settled())
 	warnOfTotals(p.Stats)
 	return p
 }

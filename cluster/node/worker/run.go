@@ -105,6 +105,7 @@ func NewEnv(ctx context.Context, base op.Env, task *winnowpb.Task, inputs op.Inp
 		},
 		Warn: func(w warning.Warning) { env.Counters.Warn(w) },
 	}
+	env.Funcs.Doubt = env.Funcs.Warn
 	return &env, nil
 }
 

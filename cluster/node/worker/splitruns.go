@@ -64,6 +64,7 @@ func combination(t *winnowpb.Task) *winnowpb.Node {
 func withCounters(env *op.Env, counters *op.Counters) *op.Env {
 	own, funcs := *env, *env.Funcs
 	funcs.Warn = func(w warning.Warning) { counters.Warn(w) }
+	funcs.Doubt = funcs.Warn
 	own.Funcs, own.Counters = &funcs, counters
 	return &own
 }

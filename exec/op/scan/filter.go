@@ -61,7 +61,7 @@ func (s *scan) predicate(f expr.Expr) (p colbuf.Predicate, ok bool, err error) {
 // comparison returns filter f as a predicate without a column, and what it tests. operand is nil if f has another form.
 func comparison(f expr.Expr) (p colbuf.Predicate, operand expr.Expr, err error) {
 	call, isCall := f.(*expr.Call)
-	if !isCall || call.Volatile || len(call.Args) == 0 {
+	if !isCall || call.Volatile || call.IsWatched() || len(call.Args) == 0 {
 		return p, nil, nil
 	}
 	args := call.Args

@@ -118,9 +118,9 @@ func (t *tester) inAllAlternatives(e *expr.Call) []outcome {
 func (t *tester) predicate(e *expr.Call) []outcome {
 	switch name := nameOf(e); name {
 	case "isnull":
-		return t.nullTest(e.Args[0], isTrue)
+		return t.watchedNullTest(e, isTrue)
 	case "isnotnull":
-		return t.nullTest(e.Args[0], isFalse)
+		return t.watchedNullTest(e, isFalse)
 	case "=", "<=>", "<>", "<", "<=", ">", ">=":
 		return t.compare(name, e.Args[0], e.Args[1])
 	case "in":
@@ -129,6 +129,19 @@ func (t *tester) predicate(e *expr.Call) []outcome {
 		return t.match(e)
 	}
 	return t.unknown()
+}
+
+// watchedNullTest leaves the zones with empty strings to a test that gives advice about them.
+func (t *tester) watchedNullTest(test *expr.Call, ofNull outcome) []outcome {
+	out := t.nullTest(test.Args[0], ofNull)
+	if !test.IsWatched() {
+		return out
+	}
+	least := t.summarize(test.Args[0]).least
+	for i := range out {
+		out[i] |= when(has(least, i) && least.ValueStr(least.At(i)) == "", isTrue|isFalse)
+	}
+	return out
 }
 
 func (t *tester) connect(args []expr.Expr, op func(a, b outcome) outcome) []outcome {

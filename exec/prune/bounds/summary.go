@@ -31,7 +31,7 @@ type tester struct {
 
 func newTester(c *funcs.Ctx, zones int, column func(*expr.Column) *Column) *tester {
 	quiet := *c
-	quiet.Warn = warning.Discard // a bound is not a row
+	quiet.Warn, quiet.Doubt = warning.Discard, nil // a bound is not a row
 	return &tester{c: &quiet, zones: zones, column: column, locations: map[string]*time.Location{}}
 }
 
