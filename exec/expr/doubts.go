@@ -53,7 +53,7 @@ func (c *Call) WatchTimes() bool {
 		written := *c
 		written.Name = strings.TrimPrefix(c.Name, "try_") // the statement has an alias such as strptime
 		written.Args = append([]Expr{uncast(c.Args[0])}, c.Args[1:]...)
-		reader.watchAs(strings.ReplaceAll(Print(&written), dialect.Athena.Functions, ""))
+		reader.watchAs(strings.ReplaceAll(Written(&written), dialect.Athena.Functions, ""))
 	}
 	return reader.IsWatched()
 }

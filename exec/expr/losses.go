@@ -24,7 +24,7 @@ type loss struct {
 
 func (l loss) warning(example []byte) warning.Warning {
 	at, to := l.call.conversion()
-	column := Print(l.call.Args[at])
+	column := Written(l.call.Args[at])
 	if !l.call.parsesTime() {
 		return warning.Unconverted(column, datatype.Name(to), example)
 	}

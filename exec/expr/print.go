@@ -6,6 +6,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 )
 
@@ -21,6 +22,23 @@ func Print(e Expr) string {
 	var b strings.Builder
 	write(&b, e, false)
 	return b.String()
+}
+
+// Written is like Print for warnings. It leaves out the conversions that the statement does not show.
+func Written(e Expr) string {
+	return Print(Rewrite(e, func(x Expr) Expr {
+		call, ok := x.(*Call)
+		switch {
+		case !ok:
+		case call.Name == funcs.ISOTime, call.Name == funcs.JSONAs,
+			call.Name == CastName && datatype.Equal(call.T, call.Args[0].Type()):
+			return call.Args[0]
+		case call.Name == "getfield":
+			field, _ := LiteralText(call.Args[1])
+			return &Column{Name: Print(call.Args[0]) + "." + field, T: call.T}
+		}
+		return x
+	}))
 }
 
 // write appends e to b. inner means that e is part of a larger expression, so an operator needs parentheses.

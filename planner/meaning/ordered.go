@@ -70,7 +70,7 @@ func BesideDates(args []expr.Expr, mayBeTimes func(expr.Expr) bool) ([]expr.Expr
 	if slices.ContainsFunc(args, isDate) {
 		args = logical.MapList(args, func(x expr.Expr) expr.Expr {
 			if isPlain := x.Type() == datatype.String; isUntyped(x) || (isPlain && mayBeTimes(x)) {
-				return b.labelled(x, &datatype.Ordered{Column: expr.Print(x), Order: datatype.TimeOrder})
+				return b.labelled(x, &datatype.Ordered{Column: expr.Written(x), Order: datatype.TimeOrder})
 			}
 			return x
 		})
