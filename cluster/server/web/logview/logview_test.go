@@ -149,12 +149,12 @@ func TestQueries(t *testing.T) {
 	kind := f.values(hour.Kinds)[0]
 	for _, c := range [][2]string{
 		{hour.From + " " + hour.Bar, "2024-03-17 11:00:01 1 minute"},
-		{f.first(hour.Records), "2024-03-17 11:30:00|ERROR|lost 4 of r77|s4|/t/a|111|" + crc("2024-03-17 11:30:00,ERROR,lost 4 of r77,s4")},
+		{f.first(hour.Records), "2024-03-17 11:30:00|ERROR|lost 4 of r77|s4|/t/a|111|" + crc("2024-03-17 11:30:00,ERROR,lost 4 of r77,s4") + "|2024-03-17 11:30:00,ERROR,lost 4 of r77,s4"},
 		{f.first(hour.Histogram), "2024-03-17 11:10:00|INFO|1"},
 		{strings.TrimPrefix(f.first(hour.Kinds), *kind), "|1|2024-03-17 11:30:00|2024-03-17 11:30:00|0"}, // the new one comes first
 		{f.count(f.plan(Search{Table: "t", Range: "1h", Filters: []Filter{{Column: "message", Value: kind, Template: true, Not: true}}}).Records), "2"},
 		{f.first(all.Records) + " " + f.count(all.Records), "2024-03-17 11:30:01|u|1710675001,saw R77|/u/a|0|" + crc("1710675001,saw R77") + " 2"},
-		{f.first(f.plan(Search{Table: "u", From: "2024-03-17T11:30"}).Records), "2024-03-17 11:30:01|1710675001|saw R77|/u/a|0|" + crc("1710675001,saw R77")},
+		{f.first(f.plan(Search{Table: "u", From: "2024-03-17T11:30"}).Records), "2024-03-17 11:30:01|1710675001|saw R77|/u/a|0|" + crc("1710675001,saw R77") + "|1710675001,saw R77"},
 		{f.first(around.SQL) + " " + f.count(around.SQL), "0|2024-03-17 10:10:00,INFO,served 1,s1 3"},
 	} {
 		if c[0] != c[1] {

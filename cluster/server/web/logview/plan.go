@@ -33,7 +33,7 @@ type Plan struct {
 	Untimed  bool     `json:"untimed,omitempty"` // the records have no time, so there is no range and no histogram
 
 	Limit     int    `json:"limit"`
-	Records   string `json:"records"`   // its columns are Fields, and then path, offset and checksum if the records have them
+	Records   string `json:"records"`   // its columns are Fields, and then path, offset, checksum and text if the records have them
 	Histogram string `json:"histogram"` // time, the value of Split if there is one, and records; "" if no record has a time
 	Kinds     string `json:"kinds"`     // kind, records, first, last, and if the range has a beginning, the records before it
 

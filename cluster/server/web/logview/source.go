@@ -26,7 +26,7 @@ type source struct {
 	hidden []Field                      // what else filters can name
 	time   string                       // of a record; "": no table has one
 	order  []string                     // what sorts the records from old to new
-	place  []string                     // path, offset and checksum of a record; nil: it has none
+	place  []string                     // path, offset and checksum of a record, and its text unless that is a field; nil: it has none
 	notes  []string
 }
 
@@ -54,7 +54,7 @@ func newField(name, sql string, typ arrow.DataType) Field {
 func tableSource(t *catalog.Table, log *logsearch.Table) *source {
 	s := &source{table: t, logs: []*logsearch.Table{log}, hidden: []Field{newField(wholeRecord, log.Text, datatype.String)}}
 	if log.Records {
-		s.place = placeOf(log.Text)
+		s.place = append(placeOf(log.Text), s.hidden[0].item())             // the text has the keys without a column too
 		s.order = []string{"`$file_modified_time`", "`$path`", "`$offset`"} // as in winnow grep
 		s.hidden = append(s.hidden, newField(file, "`$path`", datatype.String))
 	}

@@ -26,6 +26,8 @@ export const copyValue = (run: string, c: Chosen): Promise<string> =>
 interface Props {
   run: string;
   columns: Column[];
+  /** hidden is the index of a column that is not shown. */
+  hidden?: number;
   chosen: Chosen;
   onClose: () => void;
   /** tools are the buttons for the whole record, and actions those for one value. */
@@ -55,6 +57,7 @@ export function RecordPanel(p: Props) {
       </div>
       {trouble && <p class="bad" role="alert">{trouble}</p>}
       {cells.slice(0, p.columns.length).map((cell, i) => {
+        if (i === p.hidden) return null;
         const c = { row: at, column: i, cell };
         const load = Array.isArray(cell) && (long++ < mostLoaded || i === column);
         return (

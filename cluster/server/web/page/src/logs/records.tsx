@@ -57,7 +57,7 @@ export function Records({ status: s, tools, onTrouble }: { status: Status; tools
         actions={actions} onCopy={tools.copy(s.id)} onLost={onTrouble} />
       <aside class="side">
         {chosen && (
-          <RecordPanel run={s.id} columns={s.columns.slice(0, checksum)} chosen={chosen} onClose={() => setChosen(undefined)} actions={actions}
+          <RecordPanel run={s.id} columns={s.columns} hidden={checksum} chosen={chosen} onClose={() => setChosen(undefined)} actions={actions}
             tools={(row, cells) => cells[path] && cells[offset] && <button type="button" onClick={() => void around(row, cells).catch(onTrouble)}>Context lines</button>} />
         )}
         <Faults status={s} />
