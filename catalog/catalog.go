@@ -107,8 +107,12 @@ type Table struct {
 
 	// LikeFile is set for a temporary table whose definition was inferred from its files.
 	LikeFile bool `json:"-"`
-	// Enriched is the definition that was inferred for a temporary table, if its files also have a plain form.
-	Enriched *Table `json:"-"`
+	// Inferred is the first definition of such a table, if a statement may read its files by another.
+	Inferred *Table `json:"-"`
+	// Opened is set if such a table is a name for its path. It holds what package sample needs to correct it.
+	Opened any `json:"-"`
+	// Unlisted names the columns that a statement has added to its copy of such a table, and that * leaves out.
+	Unlisted []string `json:"-"`
 
 	// AskedPaths restricts $path for the same query as Asked. A listing may leave out the other paths.
 	AskedPaths Prefixes `json:"-"`
@@ -117,8 +121,8 @@ type Table struct {
 
 	Asked   []KeyCondition `json:"-"` // conditions of the query for which Source.Partitions is called; nil in definitions
 	ByPath  bool           `json:"-"` // it was inferred for one query, which names its location
-	Guessed bool           `json:"-"` // with ByPath: the query restarts if the files do not match
-	Named   bool           `json:"-"` // with ByPath: the query names all columns that it reads, so other columns do not matter
+	Guessed bool           `json:"-"` // with ByPath or Opened: the query restarts if the files do not match
+	Named   bool           `json:"-"` // likewise: the query names all columns that it reads, so other columns do not matter
 	Glue    string         `json:"-"` // the address of the Data Catalog of AWS Glue that defines it, with its region; "": none does
 	Created time.Time
 	Found   bool           // its partitions are its folders, until one is registered

@@ -49,7 +49,7 @@ func inferCommand() *cobra.Command {
 				o.Format = infer.FormatXLSX
 			}
 			o.Plain = !f.Level().Has(compat.EnrichedPaths)
-			t, err := sample.Infer(cmd.Context(), e.Set, connectors.ReadPath(args[0]), o)
+			t, err := sample.Cache{}.InferStored(cmd.Context(), e.Set, connectors.ReadPath(args[0]), o)
 			if err != nil {
 				return err
 			}

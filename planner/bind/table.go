@@ -112,6 +112,9 @@ func (b *binder) named(t *ast.Table, c fromCtx) (rel relation, isScan bool, err 
 			return relation{}, false, diag.Place(err, t.Name.Span())
 		}
 	}
+	if tab.Opened != nil {
+		b.paths++
+	}
 	if b.env.Rights != nil && !tab.Temporary {
 		rel, isScan, err = b.readable(tab, alias, t.Span())
 	} else if tab.Kind == catalog.View {
@@ -229,6 +232,7 @@ func (b *binder) scanAsDeclared(t *catalog.Table, alias string, at diag.Span) re
 	for i, c := range t.Columns {
 		own[c.Name] = true
 		add(c.Name, typeOf(c), logical.Data, i)
+		n.Columns[i].Field.Hidden = slices.Contains(t.Unlisted, c.Name)
 	}
 	for i, c := range t.Partition {
 		own[c.Name] = true

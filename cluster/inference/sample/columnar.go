@@ -119,10 +119,22 @@ func (t *Table) readFooters(ctx context.Context, needed string) (changed bool, e
 	}
 	var wanted []connectors.Object
 	for i, o := range slices.Backward(files) {
-		if isNear := i < searchedFooters && !o.IsArchived(); (isNear || o.Path == needed) && !t.footers.read[o.Path] {
+		if isNear := i < searchedFooters && !o.IsArchived(); isNear || o.Path == needed {
 			wanted = append(wanted, o)
 		}
 	}
+	if err := t.addFooters(ctx, wanted); err != nil {
+		return false, err
+	}
+	t.footers.all = all && len(files) <= searchedFooters
+	before := t.definition()
+	err = t.setGuess(t.footers.guess())
+	return t.definition() != before, err
+}
+
+// addFooters reads the footers of those files that are new to t.
+func (t *Table) addFooters(ctx context.Context, files []connectors.Object) error {
+	wanted := slices.DeleteFunc(files, func(o connectors.Object) bool { return t.footers.read[o.Path] })
 	const atOnce = 64 // a footer can be large
 	for some := range slices.Chunk(wanted, atOnce) {
 		opened, errs := openFooters(ctx, t.footers.format, t.store, some)
@@ -130,12 +142,9 @@ func (t *Table) readFooters(ctx context.Context, needed string) (changed bool, e
 			if err == nil {
 				t.footers.add(some[i].Path, opened[i])
 			} else if kind := diag.KindOf(err); kind != diag.BadFile && kind != diag.Unsupported { // the scan reports these
-				return false, err
+				return err
 			}
 		}
 	}
-	t.footers.all = all && len(files) <= searchedFooters
-	before := t.definition()
-	err = t.setGuess(t.footers.guess())
-	return t.definition() != before, err
+	return nil
 }

@@ -115,7 +115,7 @@ func (o outline) changesTo(after outline) map[string]change {
 // identity is the same for tables that read the same files with the same options.
 func (t *guessed) identity() uint64 {
 	options, _ := exactJSON(t.options) // a digest needs no exact text
-	return xxh3.Hash(fmt.Appendln(options, t.Location, t.Exclude, t.enriched != nil))
+	return xxh3.Hash(fmt.Appendln(options, t.Location, t.Exclude, t.enriched != nil, t.opened != nil))
 }
 
 // learn stores that the file at path has changed t, which was before. m is nil unless it has stopped a scan.

@@ -30,7 +30,7 @@
 // A statement can restart only until it has returned a row, so package execution holds back its first rows for a while.
 // A later misfit is an error. Each correction is stored, so that the next statement expects it (see recall.go). That one
 // still begins with the sample, so two statements can give a column different types.
-// A stored definition is never corrected, which is why it gets the effort thorough and a query only quick.
+// A temporary table is corrected likewise (see opened.go). A stored one never is, so its sample is larger (see wide.go).
 //
 // A Cache keeps the first guess, keyed by the options, the effort and the versions of the surveyed files. It keeps no
 // samples, so a correction begins by sampling again (see resample.go).

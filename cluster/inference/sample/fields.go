@@ -4,8 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/connectors"
@@ -76,24 +74,7 @@ func (t *Table) withFieldsOfLines(stored *catalog.Table) (*catalog.Table, error)
 func (t *Table) samplePrograms(ctx context.Context, files []connectors.Object) error {
 	const most = 128
 	files = slices.DeleteFunc(slices.Clone(filesource.ToSample(files)), func(o connectors.Object) bool {
-		return slices.ContainsFunc(t.samples, func(s infer.Sample) bool { return s.Path == o.Path })
+		return t.sampleOf(o.Path) >= 0
 	})
-	starts := make([]infer.Sample, min(most, len(files)))
-	var all errgroup.Group
-	all.SetLimit(atOnce)
-	for i := range starts {
-		all.Go(func() error {
-			s, err := sampleFile(ctx, t.store, files[i*len(files)/len(starts)], t.options.Encoding, extent{start: lookedBytes})
-			if isPassing(err) {
-				return err
-			}
-			if err == nil { // a scan reports a file that cannot be read
-				starts[i] = s
-			}
-			return ctx.Err()
-		})
-	}
-	err := all.Wait()
-	t.samples = append(t.samples, slices.DeleteFunc(starts, func(s infer.Sample) bool { return s.Path == "" })...)
-	return err
+	return t.sampleStarts(ctx, evenly(files, most), func(connectors.Object) int64 { return lookedBytes })
 }

@@ -36,6 +36,7 @@ type Guesses struct {
 
 	isLate      bool // the statement has returned rows; see TooLate
 	expectsMore bool // an earlier statement has failed at a misfit, and left the rest of the files unchecked
+	openedFinal bool // see SettleOpened
 }
 
 // guessed is the table inferred for a path and its options.
@@ -52,6 +53,10 @@ type guessed struct {
 	revised  warning.List   // what Revise has added last
 	final    bool           // correcting it does not help, so values that do not fit are NULL and get a warning
 	learnt   []correction   // what this statement has corrected
+
+	opened     *Table   // the first definition of a temporary table that is a name for its path, or nil
+	passed     []string // the further columns that * selects; see passColumn
+	asDeclared bool     // its corrections are taken back; see retreat
 }
 
 // maxRounds is the maximum number of times that a statement is restarted.
@@ -244,7 +249,9 @@ func joinHints(a, b string) string {
 func (g *Guesses) widen(ctx context.Context, failed *diag.Error) error {
 	m, met, changed := failed.Misfit, []*guessed{}, false
 	for _, t := range g.list {
-		if !t.hasMet(m) {
+		if isMet, err := g.isMisfitOf(ctx, t, m); err != nil {
+			return err
+		} else if !isMet {
 			continue
 		}
 		before := *t.Table
@@ -268,7 +275,8 @@ func (g *Guesses) widen(ctx context.Context, failed *diag.Error) error {
 
 // hasMet reports whether m may come from a scan of t.
 func (t *guessed) hasMet(m *diag.Misfit) bool {
-	return t.bound != nil && t.bound.Guessed && redact.Text(t.bound.Location) == m.Location
+	isOfTable := t.opened != nil && m.Location == "" // only the scan of a path gives its location
+	return t.bound != nil && t.bound.Guessed && (isOfTable || redact.Text(t.bound.Location) == m.Location)
 }
 
 // search looks for n in the files of all inferred tables and adds the matches to their samples. A search in vain is not repeated. The second result

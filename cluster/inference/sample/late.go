@@ -24,7 +24,7 @@ func (g *Guesses) TooLate(ctx context.Context, failed *diag.Error) error {
 	if err := g.widen(ctx, failed); err != nil {
 		return err
 	}
-	t := g.list[slices.IndexFunc(g.list, func(t *guessed) bool { return t.hasMet(failed.Misfit) })]
+	t := g.list[slices.IndexFunc(g.list, func(t *guessed) bool { return t.hasMet(failed.Misfit) && t.learnt != nil })]
 	told := *failed
 	told.Misfit = &diag.Misfit{} // by this a client knows that it may run the query again
 	if keys := t.learnt[len(t.learnt)-1].newKeys(); len(keys) > 0 {

@@ -31,6 +31,9 @@ func (g *Guesses) Correct(ctx context.Context, failed error) error {
 		}
 	}
 	if name := missingName(failed); name != "" { // this saves a search of the files for the name
+		if g.passColumn(name) {
+			return nil
+		}
 		onlyPlain := func(t *guessed) bool {
 			return t.plain.hasColumn(name) && !t.hasColumn(name) && reflect.DeepEqual(t.plain.Selection, t.Selection)
 		}
@@ -45,6 +48,9 @@ func (g *Guesses) Correct(ctx context.Context, failed error) error {
 		return g.unbound
 	}
 	name := missingName(failed)
+	if g.retreat(name) {
+		return nil
+	}
 	if slices.ContainsFunc(g.list, func(t *guessed) bool { return t.enriched != nil && t.enriched.hasColumn(name) }) {
 		told, _ := errors.AsType[*diag.Error](failed) // it has the name
 		return told.WithHint("the statement also names a column of the stored records, which lack this one; " +
@@ -62,20 +68,23 @@ func (g *Guesses) Correct(ctx context.Context, failed error) error {
 	return failed
 }
 
-// PlainForm notes that the statement reads a table of the catalog. It returns the plain form of t if Correct has chosen
-// it, and else nil.
-func (g *Guesses) PlainForm(set *connectors.Set, t *catalog.Table) *Table {
-	if !hasPlainForm(t) {
+// temporary notes that the statement reads a table of the catalog. It returns nil unless t can get another definition.
+func (g *Guesses) temporary(set *connectors.Set, t *catalog.Table) *guessed {
+	if !isAsInferred(t) {
 		if e := envelope.Find(property.Envelope.Get(t.Format.Props)); e != nil && !e.HasParts() {
 			g.wrapped = t.Name
 		}
 		return nil
 	}
 	if at := slices.IndexFunc(g.list, func(known *guessed) bool { return known.name == t.FullName() }); at >= 0 {
-		if g.list[at].enriched == nil {
-			return nil
-		}
-		return g.list[at].plain
+		return g.list[at]
+	}
+	known := &guessed{set: set, name: t.FullName(), path: t.Location}
+	g.list = append(g.list, known)
+	if opened, ok := t.Opened.(*Table); ok && t.Location == t.Inferred.Location {
+		known.Table, known.opened, known.options = opened, opened, opened.options
+		known.options.Exclude = opened.Exclude
+		return known
 	}
 	guess := &infer.Guess{Enriched: true}
 	for _, c := range t.Columns {
@@ -84,28 +93,30 @@ func (g *Guesses) PlainForm(set *connectors.Set, t *catalog.Table) *Table {
 	for key, value := range t.Format.Props {
 		guess.Props = append(guess.Props, infer.Prop{Key: key, Value: value})
 	}
-	o := infer.Options{Exclude: connectors.SplitPatterns(t.Props[property.Exclude.Key])}
-	g.list = append(g.list, &guessed{
-		set: set, name: t.FullName(), path: t.Location, options: o, Table: &Table{Guess: guess},
-	})
-	return nil
+	known.Table = &Table{Guess: guess}
+	known.options.Exclude = connectors.SplitPatterns(t.Props[property.Exclude.Key])
+	return known
 }
 
-// hasPlainForm reports whether t has an enriched definition whose columns and format the user has not changed.
-func hasPlainForm(t *catalog.Table) bool {
-	e := t.Enriched
+// isAsInferred reports whether t has an inferred definition whose columns and format the user has not changed.
+func isAsInferred(t *catalog.Table) bool {
+	e := t.Inferred
 	return e != nil && reflect.DeepEqual(e.AllColumns(), t.AllColumns()) &&
 		e.Format.SerDe == t.Format.SerDe && maps.Equal(e.Format.Props, t.Format.Props)
 }
 
+func (t *guessed) effort() effort {
+	if t.name != "" {
+		return thorough
+	}
+	return quick
+}
+
 // inferPlain infers the plain form of t, with a note that says why it is read.
 func (t *guessed) inferPlain(ctx context.Context) (*Table, error) {
-	o, e := t.options, quick
+	o := t.options
 	o.Plain = true
-	if t.name != "" {
-		e = thorough
-	}
-	plain, err := Cache{}.inferAs(ctx, t.set, t.path, o, e)
+	plain, err := Cache{}.inferAs(ctx, t.set, t.path, o, t.effort())
 	if err != nil {
 		return nil, err
 	}

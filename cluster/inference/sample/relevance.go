@@ -31,6 +31,10 @@ func (g *Guesses) Revise(list warning.List, bound, optimised logical.Node) warni
 			continue
 		}
 		t.usage.named = append(t.usage.named, t.columnsIn(bound, referredBy(bound))...)
+		if t.opened != nil { // its first definition was reported when it was made
+			list.AddNew(t.corrections(g.starred)...)
+			continue
+		}
 		given := slices.Concat(t.warningsFor(usage{}), t.revised)
 		needed := t.warningsFor(t.usage)
 		list = list.Where(func(w warning.Warning) bool { return !slices.Contains(given, w) || slices.Contains(needed, w) })
@@ -67,7 +71,7 @@ func (t *Table) narrowedTo(columns []string) *Table {
 // columnsIn returns, for each scan of t in plan, the wanted columns of its files.
 func (t *guessed) columnsIn(plan logical.Node, isWanted func(id uint32) bool) (scans [][]string) {
 	logical.Walk(plan, func(n logical.Node) bool {
-		if scan, ok := n.(*logical.Scan); ok && scan.Table.ByPath && scan.Table.Location == t.bound.Location {
+		if scan, ok := n.(*logical.Scan); ok && scan.Table.ByPath == t.bound.ByPath && scan.Table.Location == t.bound.Location {
 			var names []string
 			for _, c := range scan.Columns {
 				switch {

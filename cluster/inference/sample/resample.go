@@ -10,12 +10,12 @@ func (g *Guesses) resample(ctx context.Context) (changed bool, err error) {
 		if !t.cached {
 			continue
 		}
-		whole, err := Cache{}.inferAs(ctx, t.set, t.path, t.options, quick)
+		whole, err := Cache{}.inferAs(ctx, t.set, t.path, t.options, t.effort())
 		if err != nil {
 			return false, err
 		}
 		changed = changed || whole.definition() != t.definition()
-		t.Table, t.final = whole, whole.samples == nil
+		t.Table, t.final = whole, whole.samples == nil && whole.footers == nil
 	}
 	return changed, nil
 }

@@ -31,15 +31,20 @@ const (
 
 // effort specifies how much of a file is sampled. It has separate values for a table's only file, for each of several files, and for the newest of
 // several files.
-type effort struct{ alone, each, newest extent }
+type effort struct {
+	alone, each, newest extent
+	wide                bool // the table is then extended by many more files
+}
 
 var (
 	// brief is for a search of text in much data. Its samples are abridged.
-	brief = effort{extent{192 << 10, 32 << 10, 0}, extent{32 << 10, 16 << 10, 0}, extent{32 << 10, 16 << 10, 0}}
+	brief = effort{extent{192 << 10, 32 << 10, 0}, extent{32 << 10, 16 << 10, 0}, extent{32 << 10, 16 << 10, 0}, false}
 	// quick is for a query by path, which corrects a wrong guess.
-	quick = effort{extent{512 << 10, 64 << 10, 16 << 20}, extent{128 << 10, 32 << 10, 1 << 20}, extent{128 << 10, 64 << 10, 16 << 20}}
-	// thorough is for a table whose definition is not corrected later.
-	thorough = effort{extent{4 << 20, 512 << 10, 256 << 20}, extent{512 << 10, 128 << 10, 16 << 20}, extent{1 << 20, 512 << 10, 256 << 20}}
+	quick = effort{extent{512 << 10, 64 << 10, 16 << 20}, extent{128 << 10, 32 << 10, 1 << 20}, extent{128 << 10, 64 << 10, 16 << 20}, false}
+	// thorough is for a temporary table, whose sample decides the columns of *.
+	thorough = effort{extent{4 << 20, 512 << 10, 256 << 20}, extent{512 << 10, 128 << 10, 16 << 20}, extent{1 << 20, 512 << 10, 256 << 20}, false}
+	// wide is for a stored table, whose definition is not corrected later.
+	wide = effort{thorough.alone, thorough.each, thorough.newest, true}
 )
 
 // Table is a table whose definition was inferred from its files.
@@ -77,6 +82,11 @@ func Infer(ctx context.Context, set *connectors.Set, location string, o infer.Op
 // Infer is like the function Infer, but uses the cache.
 func (c Cache) Infer(ctx context.Context, set *connectors.Set, location string, o infer.Options) (*Table, error) {
 	return c.inferAs(ctx, set, location, o, thorough)
+}
+
+// InferStored is like Infer with a sample of many more files, for a table that no statement corrects.
+func (c Cache) InferStored(ctx context.Context, set *connectors.Set, location string, o infer.Options) (*Table, error) {
+	return c.inferAs(ctx, set, location, o, wide)
 }
 
 // inferAs starts again if files are replaced between their listing and their sampling.
@@ -126,7 +136,7 @@ func (c Cache) inferOnce(
 		return t, nil
 	}
 	s := &sorter{store: store, options: o, most: 32, few: 6}
-	if e == thorough && o.DetectsFormats() { // its table gets no columns later
+	if (e == thorough || e == wide) && o.DetectsFormats() { // each format adds columns to *
 		s.few = 32
 	}
 	if err := s.sort(ctx, found); err != nil {
@@ -143,6 +153,8 @@ func (c Cache) inferOnce(
 func tableOf(
 	ctx context.Context, set *connectors.Set, store connectors.Store, found *tree, o infer.Options, e effort,
 ) (*Table, error) {
+	isWide := e.wide
+	e.wide = false
 	sel, files, leftOut := found.firstKind()
 	head, err := headOf(ctx, store, filesource.ToSample(files))
 	if err != nil {
@@ -174,6 +186,11 @@ func tableOf(
 	}
 	if err := t.setGuess(g); err != nil {
 		return nil, err
+	}
+	if isWide {
+		if err := t.extendByFiles(ctx, files); err != nil {
+			return nil, err
+		}
 	}
 	for _, o := range spread(files) {
 		f := File{Object: o}
@@ -368,7 +385,7 @@ func (t *Table) setGuess(g *infer.Guess) error {
 // add adds the records in found to the samples and infers the table again. It reports whether the definition has changed.
 func (t *Table) add(ctx context.Context, found []evidence) (changed bool, err error) {
 	for _, e := range found {
-		at := slices.IndexFunc(t.samples, func(s infer.Sample) bool { return s.Path == e.path })
+		at := t.sampleOf(e.path)
 		if at < 0 {
 			files, _, err := filesource.Survey(ctx, t.set, filesource.Selection{Location: e.path})
 			if err != nil || len(files) == 0 {

@@ -201,7 +201,7 @@ func (s *searcher) file(ctx context.Context, t *Table, o connectors.Object) erro
 // evidence if one of those names matches the search and has not been seen in another file.
 func (s *searcher) header(path string, unknown []string) {
 	if slices.ContainsFunc(unknown, func(name string) bool {
-		return !s.seen[name] && (s.text == "" || !s.table.MatchesByName() || csvform.Name(name) == strings.ToLower(s.text))
+		return !s.seen[name] && (s.text == "" || !s.table.MatchesByName() || csvform.Name(name) == csvform.Name(s.text))
 	}) {
 		s.found = append(s.found, evidence{path: path})
 		for _, name := range unknown {

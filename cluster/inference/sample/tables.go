@@ -29,20 +29,28 @@ func (n Named) Statement() string {
 	return "create temporary table " + ast.QuoteName(n.Name) + " like file " + ast.Quote(n.Location) + n.Properties()
 }
 
-// SearchStatement is like Statement, for a table of which only the records and their times are read. A brief sample
+// FixedComment marks a temporary table that no statement corrects. Unlike a new property, older servers accept it.
+const FixedComment = "for winnow grep and winnow tail"
+
+// FixedStatement is like Statement for a search, whose first lines must not wait for a possible correction.
+func (n Named) FixedStatement() string {
+	return strings.TrimSuffix(n.Statement(), n.Properties()) + " comment " + ast.Quote(FixedComment) + n.Properties()
+}
+
+// SearchStatement is like FixedStatement, for a table of which only the records and their times are read. A brief sample
 // shows those if the files are a large and regular log.
 func (n Named) SearchStatement(ctx context.Context, set *connectors.Set) string {
 	p := n.sorted
 	if p == nil || !p.uniform() || !p.isLarge() {
-		return n.Statement()
+		return n.FixedStatement()
 	}
 	t, err := tableOf(ctx, set, p.store, p.tree, infer.Options{}, brief)
 	if err != nil || t.samples == nil || !t.IsRegular() || t.Kind() == infer.DelimitedKind { // that statement reports errors
-		return n.Statement()
+		return n.FixedStatement()
 	}
 	definition := t.DDL(ast.QuoteName(n.Name), t.Location, false)
 	if strings.Contains(definition, "${") { // a key of the files would be taken for a variable
-		return n.Statement()
+		return n.FixedStatement()
 	}
 	return "create temporary" + strings.TrimPrefix(definition, "create")
 }

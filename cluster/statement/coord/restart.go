@@ -43,6 +43,9 @@ func (s *statement) withRetries(ctx context.Context, run func() (*Result, error)
 	}
 }
 
+// Repeatable is execution.Repeatable, for front ends.
+func Repeatable(ctx context.Context) context.Context { return execution.Repeatable(ctx) }
+
 // Unwatched is execution.Unwatched, for front ends.
 func Unwatched(ctx context.Context) context.Context { return execution.Unwatched(ctx) }
 

@@ -19,6 +19,14 @@ func Unwatched(ctx context.Context) context.Context {
 	return context.WithValue(ctx, unwatchedKey{}, true)
 }
 
+type repeatableKey struct{}
+
+// Repeatable returns a context for queries that the caller runs again after a late misfit. A temporary table then
+// fails as a path does, instead of losing the value with a warning.
+func Repeatable(ctx context.Context) context.Context {
+	return context.WithValue(ctx, repeatableKey{}, true)
+}
+
 // holdsAll is called before the first rows of the query bound are released. It reports whether they must wait for the
 // end of the plan. The error is for Correct.
 func (r *runningRows) holdsAll(ctx context.Context, bound logical.Node) (bool, error) {
@@ -42,7 +50,11 @@ func (r *runningRows) holdsAll(ctx context.Context, bound logical.Node) (bool, e
 		}
 		hold = hold || mayStop
 	}
-	return hold || s.Scheduled || ctx.Value(unwatchedKey{}) != nil, nil
+	hold = hold || s.Scheduled || ctx.Value(unwatchedKey{}) != nil
+	if mayRestart := hold || ctx.Value(repeatableKey{}) != nil; !mayRestart && streamsOpened(r.plan.Logical, true) {
+		return false, s.Guesses.SettleOpened()
+	}
+	return hold, nil
 }
 
 // readsEveryRecord reports whether n, which is not optimized, has nothing by which it could skip a record.

@@ -8,6 +8,21 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
+// streamsOpened reports whether a query can return rows while n still reads a temporary table that may be corrected.
+// isOnlySource says that the query has no row before n has one.
+func streamsOpened(n logical.Node, isOnlySource bool) bool {
+	switch n := n.(type) {
+	case *logical.Aggregate, *logical.Sort:
+		if isOnlySource {
+			return false
+		}
+	case *logical.Scan:
+		return n.Table.Guessed && !n.Table.ByPath
+	}
+	isOnlySource = isOnlySource && len(n.Inputs()) == 1
+	return slices.ContainsFunc(n.Inputs(), func(input logical.Node) bool { return streamsOpened(input, isOnlySource) })
+}
+
 // awaitsValues reports whether n can return rows while it still reads a column that was empty in the sample.
 func awaitsValues(n logical.Node) bool {
 	switch n := n.(type) {
@@ -19,7 +34,8 @@ func awaitsValues(n logical.Node) bool {
 				return c.Source == logical.Data &&
 					strings.HasPrefix(key+".", property.Mostly.For(n.Table.Columns[c.Index].Name).Key+".")
 			}
-			if n.Table.Guessed && property.IsAnyType(key, value) && slices.ContainsFunc(n.Columns, isAbout) {
+			isOfPath := n.Table.Guessed && n.Table.ByPath
+			if isOfPath && property.IsAnyType(key, value) && slices.ContainsFunc(n.Columns, isAbout) {
 				return true
 			}
 		}

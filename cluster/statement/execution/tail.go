@@ -64,6 +64,7 @@ type tailScan struct {
 
 // Tail starts a TAIL statement. Before it returns, it records the current end of each file, so data written afterwards counts as new.
 func (s *Statement) Tail(ctx context.Context, spec Tail) (*Output, error) {
+	_ = s.Guesses.SettleOpened() // nothing is bound yet, so no restart is needed
 	n, err := spec.Bind(ctx)
 	if err != nil {
 		return nil, err

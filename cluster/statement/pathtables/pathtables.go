@@ -58,7 +58,8 @@ func (r Resolver) Resolve(ctx context.Context, from *ast.Table, level compat.Lev
 		return nil, nil, err
 	}
 	t, err := r.Guesses.Table(ctx, r.Set, location, o, func(found *sample.Table) (*catalog.Table, error) {
-		t, err := r.define(ctx, found, location)
+		found.Report(location, false, r.Warn) // until there is a plan; see Guesses.Revise
+		t, err := r.define(ctx, found)
 		var refused *diag.Error
 		if errors.As(err, &refused) { // its place is in the inferred definition, which the user does not see
 			refused.Span = from.Name.Span()
@@ -74,8 +75,8 @@ func (r Resolver) Resolve(ctx context.Context, from *ast.Table, level compat.Lev
 	return t, nil, err
 }
 
-// define converts an inferred table to a catalog table, and tells the user how it reads the path or table called name.
-func (r Resolver) define(ctx context.Context, found *sample.Table, name string) (*catalog.Table, error) {
+// define converts an inferred table to a catalog table.
+func (r Resolver) define(ctx context.Context, found *sample.Table) (*catalog.Table, error) {
 	env, err := r.Env(ctx)
 	if err != nil {
 		return nil, err
@@ -85,27 +86,28 @@ func (r Resolver) define(ctx context.Context, found *sample.Table, name string) 
 		return nil, err
 	}
 	st.Temporary = tableformat.Named(found.Handler).Readable() // an attached catalog would refuse the definition
-
-	found.Report(name, false, r.Warn) // until there is a plan; see Guesses.Revise
 	return env.CreateTable(st, nil)
 }
 
-// Form returns t, or its plain form if t was inferred and the statement only fits that form.
+// Form returns t, or for a temporary table that was inferred, the definition that fits the statement and the files.
 func (r Resolver) Form(ctx context.Context, t *catalog.Table) (*catalog.Table, error) {
-	found := r.Guesses.PlainForm(r.Set, t)
-	if found == nil {
-		return t, nil
-	}
-	plain, err := r.define(ctx, found, t.Name)
-	if err != nil {
-		return nil, err
-	}
-	out := t.Clone()
-	out.Columns, out.Partition, out.Format, out.Props = plain.Columns, plain.Partition, plain.Format, plain.Props
-	for key, value := range t.Props {
-		if stated := value != t.Enriched.Props[key]; stated {
-			out.Props[key] = value
+	return r.Guesses.Form(r.Set, t, r.Warn, func(found *sample.Table) (*catalog.Table, error) {
+		form, err := r.define(ctx, found)
+		if err != nil {
+			return nil, err
 		}
-	}
-	return out, nil
+		out := t.Clone()
+		out.Columns, out.Partition, out.Format, out.Props = form.Columns, form.Partition, form.Format, form.Props
+		for key := range t.Inferred.Props {
+			if _, isSet := t.Props[key]; !isSet {
+				delete(out.Props, key)
+			}
+		}
+		for key, value := range t.Props {
+			if stated := value != t.Inferred.Props[key]; stated {
+				out.Props[key] = value
+			}
+		}
+		return out, nil
+	})
 }

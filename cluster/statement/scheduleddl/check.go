@@ -183,8 +183,12 @@ func (r Runner) refuseTemporary(ctx context.Context, st ast.Statement) error {
 	}
 	for _, name := range ast.TableNames(st) {
 		if t := snap.Table(cmp.Or(name.Database(), r.Values.Database), name.Name()); t != nil && t.Temporary {
+			hint := "use a permanent table"
+			if t.Opened != nil {
+				hint += ", or the path " + ast.Quote(redact.Text(t.Location))
+			}
 			return diag.At(name.Span(), diag.Unsupported, "%s is temporary: the runs of a scheduled query cannot see it", t.FullName()).
-				WithHint("use a permanent table")
+				WithHint("%s", hint)
 		}
 	}
 	return nil

@@ -96,8 +96,9 @@ type Statement struct {
 	tag   string          // of the catalog, once a write has begun; the snapshot of an empty warehouse has none
 	later []logical.Node  // the queries of a multi-table INSERT after the present one
 
-	inferred bool             // set by likeFile
-	enriched *ast.CreateTable // set by likeFile, for catalog.Table.Enriched
+	inferred   bool             // set by likeFile
+	asInferred *ast.CreateTable // set by likeFile, for catalog.Table.Inferred
+	opened     any              // likewise, for catalog.Table.Opened
 }
 
 // Outcome is the result of a command.

@@ -76,8 +76,9 @@ func (s *Statement) createTable(ctx context.Context, st *ast.CreateTable) error 
 		return err
 	}
 	t.LikeFile = s.inferred && t.Temporary
-	if s.enriched != nil {
-		if t.Enriched, err = s.env.CreateTable(s.enriched, nil); err != nil {
+	t.Opened = s.opened
+	if s.asInferred != nil {
+		if t.Inferred, err = s.env.CreateTable(s.asInferred, nil); err != nil {
 			return err
 		}
 	}

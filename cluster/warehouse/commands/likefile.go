@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/winnowdb/winnow/cluster/inference/sample"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -29,7 +30,11 @@ func (s *Statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.Cre
 		o.Exclude = connectors.SplitPatterns(stated[i].Value)
 		stated = slices.Delete(stated, i, i+1) // the inferred property includes it
 	}
-	found, err := s.Inferred.Infer(ctx, s.Set, location, o)
+	inferTable := s.Inferred.InferStored
+	if st.Temporary {
+		inferTable = s.Inferred.Infer
+	}
+	found, err := inferTable(ctx, s.Set, location, o)
 	if err != nil {
 		return nil, diag.Place(err, st.LikeFile.Span())
 	}
@@ -46,9 +51,15 @@ func (s *Statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.Cre
 		out.Location = st.Location
 		out.Props = slices.DeleteFunc(out.Props, excludes) // they describe the sampled folder
 	}
-	if st.Temporary && found.Enriched {
+	namesPath := st.Temporary && st.Location == "" && found.Handler == "" && st.Comment != sample.FixedComment
+	if namesPath {
+		if s.opened, err = found.Opened(o); err != nil {
+			return nil, err
+		}
+	}
+	if namesPath || (st.Temporary && found.Enriched) {
 		inferred := *out
-		s.enriched = &inferred
+		s.asInferred = &inferred
 	}
 	out.Props = append(out.Props, stated...)
 	if st.Format != nil {

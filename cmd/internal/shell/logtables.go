@@ -289,11 +289,11 @@ func (src *logTables) create(ctx context.Context, kind sample.Named) error {
 // infer creates a table for a group of files, using their inferred format. The result made is false if the format is unknown, as for empty files, or if
 // the table would hide some of the files' text. If the search needs columns (src.needsFormat), the lack of a usable format is an error.
 func (src *logTables) infer(ctx context.Context, kind sample.Named) (made bool, err error) {
-	create := kind.Statement()
+	create := kind.FixedStatement()
 	if src.hurries {
 		create = kind.SearchStatement(ctx, src.shell.opts.Stores)
 	}
-	if create != kind.Statement() {
+	if create != kind.FixedStatement() {
 		src.brief = append(src.brief, kind)
 	}
 	warnings, err := src.shell.do(ctx, create)

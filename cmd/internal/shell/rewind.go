@@ -30,7 +30,7 @@ func (s *Shell) withRewind(ctx context.Context, run func(context.Context) error)
 	} else if s.opts.Workbook == nil {
 		return run(ctx)
 	}
-	err := run(ctx)
+	err := run(coord.Repeatable(ctx))
 	// Only the error of a query has no file. A write that could not restart may have had an effect.
 	if d, ok := errors.AsType[*diag.Error](err); !ok || d.Misfit == nil || d.Misfit.File != "" {
 		return err

@@ -1,0 +1,174 @@
+package infer
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/eventtime"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// This file adds what a larger sample shows to a table, so that the statements that were written for it stay right.
+
+// Extended returns g with room for the values of wider, which was inferred from more of the same files. Columns and
+// fields keep their names and places, new ones follow them, and a type changes only if it loses a value. If typesEmpty
+// is set, the strings that had no value also get their types.
+func (g *Guess) Extended(wider *Guess, typesEmpty bool) (*Guess, error) {
+	out := *g
+	out.Columns, out.Table = slices.Clone(g.Columns), slices.Clone(g.Table)
+	if !out.takeFormat(wider) {
+		return g, nil
+	}
+	out.Records, out.Enriched = wider.Records, g.Enriched || wider.Enriched
+	rest := g.index(propOf(g.Props, property.JSONRest.Key))
+	holdsAllKeys := rest >= 0 && strings.HasPrefix(g.Columns[rest].Type, "map<")
+	for _, c := range wider.Columns {
+		isPartition := slices.ContainsFunc(g.Partition, func(key Column) bool { return key.Name == c.Name })
+		if at := g.index(c.Name); at >= 0 {
+			if err := out.Columns[at].extend(c, typesEmpty); err != nil {
+				return nil, err
+			}
+		} else if !isPartition && !holdsAllKeys {
+			out.Columns = append(out.Columns, c)
+		}
+	}
+	if time := g.declaredTime(); time != "" && time != out.declaredTime() { // a rare key must not become the time
+		out.replaceTable(property.EventTime.Key, time)
+	}
+	return &out, nil
+}
+
+// takeFormat gives g the properties that it needs to read the columns of wider. It reports whether that is possible.
+func (g *Guess) takeFormat(wider *Guess) bool {
+	detected := strings.Split(propOf(g.Table, property.Detect.Key), ",")
+	byName := g.Kind() == JSONKind || g.isColumnar() || slices.Contains(detected, property.DetectHeader)
+	keepsColumns := g.Kind() == wider.Kind()
+	for i, c := range g.Columns {
+		at := wider.index(c.Name)
+		keepsColumns = keepsColumns && (at == i || (at >= 0 && byName))
+	}
+	switch {
+	case keepsColumns:
+		g.Log, g.SerDe, g.Props = wider.Log, wider.SerDe, wider.Props
+	case g.delimited || wider.delimited || !(g.byKey() || g.CanDetectFormats()):
+		return false
+	default:
+		for _, p := range wider.Props {
+			namesKeys := p.Key == property.JSONRest.Key || strings.HasPrefix(p.Key, property.Mapping.For("").Key)
+			if namesKeys && g.SerDe == wider.SerDe && propOf(g.Props, p.Key) == "" {
+				g.Props = append(slices.Clip(g.Props), p)
+			}
+		}
+	}
+	others := propOf(wider.Table, property.OtherFormats.Key)
+	if others != "" && others != propOf(g.Table, property.OtherFormats.Key) {
+		g.replaceTable(property.OtherFormats.Key, others)
+	}
+	return true
+}
+
+// extend makes c hold the values of wider.
+func (c *Column) extend(wider Column, typesEmpty bool) error {
+	old, err := datatype.Parse(c.Type)
+	if err != nil {
+		return err
+	}
+	seen, err := datatype.Parse(wider.Type)
+	if err != nil {
+		return err
+	}
+	e := columnExtension{old: *c, wider: wider, typesEmpty: typesEmpty}
+	typ := e.typeAt(old, seen, "")
+	if e.isKept("") {
+		// Unlike JSON's null, an empty field is a value of a string. Times need their patterns to be ordered.
+		if needsMeaning := wider.values != nil && c.isEmptyAt(""); needsMeaning {
+			if wider.Type == "int" {
+				wider.Type = "bigint"
+			}
+			c.mostly, c.Mostly, c.unseen = &wider, []Prop{{Value: mostlyName(&wider)}}, nil
+			c.Sure, c.Note = wider.Sure, "is mostly empty, and is computed with and sorted as "+wider.Type
+		}
+		return nil
+	}
+	*c = wider
+	if !datatype.Equal(typ, seen) {
+		c.Type = ast.TypeSQL(typ)
+	}
+	c.Mostly, c.Shapes = e.props(e.old.Mostly, wider.Mostly), e.props(e.old.Shapes, wider.Shapes)
+	return nil
+}
+
+func (c *Column) isEmptyAt(path string) bool {
+	return slices.Contains(c.Mostly, Prop{path, property.AnyType})
+}
+
+// columnExtension combines the types that two samples give a column.
+type columnExtension struct {
+	old, wider Column
+	typesEmpty bool
+	kept       []string // the paths, as in Column.Mostly, at which the types differ and the old one stays
+}
+
+func (e *columnExtension) typeAt(old, seen arrow.DataType, path string) arrow.DataType {
+	if old.ID() != seen.ID() && e.suffices(old, seen, path) {
+		e.kept = append(e.kept, path)
+		return old
+	}
+	if old.ID() != seen.ID() || datatype.Equal(old, seen) {
+		return seen
+	}
+	switch old := old.(type) {
+	case *arrow.MapType:
+		return datatype.Map(old.KeyType(), e.typeAt(old.ItemType(), seen.(*arrow.MapType).ItemType(), path))
+	case *arrow.ListType:
+		return datatype.Array(e.typeAt(old.Elem(), seen.(*arrow.ListType).Elem(), path))
+	case *arrow.StructType:
+		fields := old.Fields()
+		for _, f := range seen.(*arrow.StructType).Fields() {
+			if i, found := old.FieldIdx(f.Name); found {
+				fields[i].Type = e.typeAt(fields[i].Type, f.Type, path+"."+property.PathName(f.Name))
+			} else {
+				fields = append(fields, f)
+			}
+		}
+		return datatype.Struct(fields...)
+	}
+	return seen
+}
+
+// suffices reports whether the type old can stay for values that were inferred as another kind of type.
+func (e *columnExtension) suffices(old, seen arrow.DataType, path string) bool {
+	isObject := func(t arrow.DataType) bool { return t.ID() == arrow.STRUCT || t.ID() == arrow.MAP }
+	switch {
+	case datatype.IsText(old):
+		return !e.typesEmpty || !e.old.isEmptyAt(path)
+	case e.wider.isEmptyAt(path): // the files have changed
+		return true
+	case old.ID() == arrow.INT32 && seen.ID() == arrow.INT64:
+		return e.wider.values != nil && firstUnread(old, nil, []part{{cells: e.wider.values}}) == nil
+	}
+	return isObject(old) && isObject(seen) // a statement can still name any key
+}
+
+func (e *columnExtension) isKept(path string) bool {
+	return slices.ContainsFunc(e.kept, func(kept string) bool { return strings.HasPrefix(path+".", kept+".") })
+}
+
+// props returns, for each path, the property from the sample that has given it its type.
+func (e *columnExtension) props(old, wider []Prop) []Prop {
+	old = slices.DeleteFunc(slices.Clone(old), func(p Prop) bool { return !e.isKept(p.Key) })
+	wider = slices.DeleteFunc(slices.Clone(wider), func(p Prop) bool { return e.isKept(p.Key) })
+	return append(old, wider...)
+}
+
+// declaredTime returns the event time of the finished table g, or "".
+func (g *Guess) declaredTime() string {
+	if time := eventtime.Of(g.asTable()); time != nil {
+		return time.String()
+	}
+	return ""
+}
