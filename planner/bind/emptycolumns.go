@@ -25,7 +25,7 @@ func emptyColumnKey(t *catalog.Table, column string) string { return fmt.Sprintl
 
 // withStringsKept returns t with the type that such columns had before any correction, and their names.
 func (b *binder) withStringsKept(t *catalog.Table) (_ *catalog.Table, kept []string) {
-	if !t.ByPath || len(b.env.Guesses.KeptStrings()) == 0 {
+	if isCorrected := t.ByPath || t.Opened != nil; !isCorrected || len(b.env.Guesses.KeptStrings()) == 0 {
 		return t, nil
 	}
 	t = t.Clone()
@@ -72,6 +72,7 @@ func (b *binder) scanWorkbook(t *catalog.Table, alias string, at diag.Span) rela
 
 // keepStrings notes the empty columns among the operands of e that it uses as text. bound is its result.
 func (b *binder) keepStrings(e ast.Expr, bound expr.Expr, operands []expr.Expr) {
+	b.watchEmptyFields(e, operands)
 	for _, x := range operands {
 		if x == nil || !datatype.IsUntyped(x.Type()) || !b.usesAsText(e, bound, x, operands) {
 			continue
@@ -82,6 +83,39 @@ func (b *binder) keepStrings(e ast.Expr, bound expr.Expr, operands []expr.Expr) 
 			if isRetyped && len(p.steps) == 1 && !b.env.Guesses.KeptStrings()[key] {
 				b.env.Guesses.KeptStrings()[key] = true
 				b.bindAgain = true
+			}
+		}
+	}
+}
+
+// nullTests are the functions whose result is wrong if an empty field among numbers counts as a value.
+var nullTests = []string{
+	"count", "approx_distinct", "approx_count_distinct", "isnull", "isnotnull", "coalesce", "nvl", "nvl2", "ifnull",
+}
+
+// watchEmptyFields makes the scan of a table that is not corrected report typed values in the empty columns that e
+// tests for NULL. A statement that also compares the column with the empty string knows about its empty fields.
+func (b *binder) watchEmptyFields(e ast.Expr, operands []expr.Expr) {
+	_, testsNull := e.(*ast.Is)
+	if call, ok := e.(*ast.Call); ok {
+		testsNull = slices.Contains(nullTests, call.Name.Name())
+	}
+	isEmpty := func(x expr.Expr) bool {
+		text, isText := expr.LiteralText(x)
+		return isText && text == ""
+	}
+	for _, x := range operands {
+		if x == nil || !datatype.IsUntyped(x.Type()) {
+			continue
+		}
+		for _, p := range b.placesOf(x) {
+			switch t, column := p.table, p.steps[0]; {
+			case t.Guessed || t.hasJSON || t.Props[property.Mostly.For(column).Key] != property.AnyType:
+			case slices.ContainsFunc(operands, isEmpty):
+				t.comparedWithEmpty = append(t.comparedWithEmpty, column)
+				delete(t.Props, property.ClosedShape(column))
+			case testsNull && !slices.Contains(t.comparedWithEmpty, column):
+				t.Props[property.ClosedShape(column)] = "true"
 			}
 		}
 	}

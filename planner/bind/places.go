@@ -40,6 +40,8 @@ type sampledTable struct {
 	key      string // the same in each binding
 	hasJSON  bool
 	declared map[string]arrow.DataType // the types of the columns that are read as text
+
+	comparedWithEmpty []string // see watchEmptyFields
 }
 
 // tracing is the state of this file.
@@ -90,6 +92,9 @@ func (b *binder) scan(t *catalog.Table, alias string, at diag.Span) relation {
 	}
 	key := fmt.Sprintln(t.FullName(), t.Location, b.views, b.foreignText) // no user may change what a rule reads
 	table := &sampledTable{key: key, hasJSON: serde.MayMeetJSON(t.Format.Reader(), props)}
+	if mayBeWatched := !t.Guessed && !t.ByPath && !table.hasJSON; mayBeWatched {
+		t = t.Clone() // watchEmptyFields adds properties
+	}
 	t, kept := b.withStringsKept(t)
 	t, table.declared = withText(t, b.asText[key])
 	n, stated := b.scanAsDeclared(t, alias, at).node.(*logical.Scan), property.Stated.Get(props)

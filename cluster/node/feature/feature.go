@@ -73,6 +73,7 @@ var all = []Feature{
 	{"tables with a compatibility level", 13, readsProperty(settings.Compatibility.Key)},
 	{"renamed columns of ORC", 13, readsProperty(property.ORCRenames.Key)},
 	{"checks of inferred strings and footers", 13, checksGuesses},
+	{"a warning of values in a column that was empty", Next, watchesEmptyFields},
 	{"scalars in the place of inferred structs", 13, readsInferredFields},
 	{"paths and NaN in inferred JSON text", Next, calls(funcs.JSONAs, funcs.JSONDeclared, funcs.JSONAt)},
 	{"CONCATENATE", 13, concatenates},
@@ -221,6 +222,12 @@ func checksGuesses(part proto.Message) bool {
 		}
 	}
 	return !serde.HasRecords(scan.Format)
+}
+
+func watchesEmptyFields(part proto.Message) bool {
+	scan, ok := part.(*winnowpb.Scan)
+	isWatched := func(c *winnowpb.Field) bool { return scan.Properties[property.ClosedShape(c.Name)] != "" }
+	return ok && !scan.Guessed && slices.ContainsFunc(scan.DataColumns, isWatched)
 }
 
 func readsInferredFields(part proto.Message) bool {

@@ -40,8 +40,11 @@ type openFile struct {
 	nuls        bool
 	partial     bool // it has names or keys without columns. Which warnings they cause depends on the query, so its columns are not stored.
 	unknownKeys bool
-	misread     bool // values of an exact table do not fit. Only its times are cached, since statistics would hide the file and its warning from later queries.
-	lostEscapes bool
+
+	unknownKey   string // an example for unknownKeys, or ""
+	hasLateValue bool   // see warnOfLateValues
+	misread      bool   // values of an exact table do not fit. Only its times are cached, since statistics would hide the file and its warning from later queries.
+	lostEscapes  bool
 
 	// These depend on the columns and the predicates of the scan.
 	stats    *winnowpb.Stats

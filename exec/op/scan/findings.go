@@ -74,7 +74,7 @@ func (s *scan) warnOfFields(f *openFile, warn warning.Func) {
 		warn(warning.ExtraFields.Newf(text, found.ExtraFields, examined, path).Counting(found.ExtraFields))
 	}
 	if f.unknownKeys {
-		warn(warning.UnknownColumns.Newf("records of %s have keys that the table has no columns for", path))
+		warn(s.unknownKeysWarning(f))
 	}
 	if len(found.Misplaced) > 0 {
 		warn(serde.MisplacedColumn(path, string(found.Misplaced)))

@@ -403,10 +403,15 @@ func (s *scan) addChunk(chunk textfile.Chunk) error {
 			}
 			return err
 		}
+	} else {
+		s.warnOfLateValues(before)
 	}
 	f.misread = f.misread || s.exact && s.hasBadValues()
 	if c.InValues > counts.InValues && s.takeBack(before, counts) {
 		return s.addChunk(chunk)
+	}
+	if c.UnknownKeys > counts.UnknownKeys {
+		s.noteUnknownKey(chunk.Data)
 	}
 	if c.Unread != "" && f.found.Unread == nil {
 		f.found.Unread, f.found.UnreadAt = []byte(c.Unread), f.found.Rows+c.UnreadAt-int64(before)-counts.LeftOut

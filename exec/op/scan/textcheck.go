@@ -24,22 +24,27 @@ type textCheck struct {
 	renamed []string       // the keys of property.Mapping, in lower case
 	walker  serde.JSONWalker
 	key     []byte
+	lacked  bool // a closed shape has no field for key
 }
 
 // addTextChecks sets s.textChecks.
 func (s *scan) addTextChecks() {
 	s.textChecks = make([]*textCheck, len(s.columns.names))
 	for i, column := range s.columns.need.Columns {
-		if s.spec.Guessed {
+		if s.spec.Guessed || s.awaitsValues(column) {
 			s.textChecks[i] = newTextCheck(s.spec.Properties, s.table.Types[column], s.columns.names[i])
 		}
 	}
 }
 
-// awaitsValues reports whether a needed column of the table gets its type from the first values that appear.
+// awaitsValues reports whether the scan must notice values in a needed column that was empty in the sample.
 func (s *scan) awaitsValues(column int) bool {
-	isGuessed := s.spec.Guessed && column < len(s.spec.DataColumns) // the own time follows them
-	return isGuessed && property.Mostly.For(s.spec.DataColumns[column].Name).Get(s.spec.Properties) == property.AnyType
+	if column >= len(s.spec.DataColumns) { // the own time follows them
+		return false
+	}
+	name, props := s.spec.DataColumns[column].Name, s.spec.Properties
+	isWatched := s.spec.Guessed || props[property.ClosedShape(name)] != ""
+	return isWatched && property.Mostly.For(name).Get(props) == property.AnyType
 }
 
 // newTextCheck returns the check for the column or field at path, or nil if it needs none.
@@ -135,6 +140,7 @@ func (k *textCheck) hasShape(shape arrow.DataType) bool {
 			k.key = append(k.key[:0], key...)
 			textsearch.Lower(k.key)
 			if k.closed && k.lacks(shape, colbuf.String(k.key)) {
+				k.lacked = true
 				return false
 			}
 			return k.hasShape(datatype.Below(shape, colbuf.String(k.key)))
