@@ -91,6 +91,8 @@ func (c *Column) extend(wider Column, typesEmpty bool) error {
 			}
 			c.mostly, c.Mostly, c.unseen = &wider, []Prop{{Value: mostlyName(&wider)}}, nil
 			c.Sure, c.Note = wider.Sure, "is mostly empty, and is computed with and sorted as "+wider.Type
+		} else if isTime(wider.Type) && wider.Formats != nil { // the dates are no longer ambiguous
+			c.Orders = []Prop{{Value: strings.Join(wider.Formats, ",")}}
 		}
 		return nil
 	}
