@@ -35,7 +35,7 @@ func (b *builder) arguments(args []expr.Expr, uses funcs.Uses, casts Signature) 
 	for i, x := range args {
 		args[i] = b.alone(x, use(i))
 	}
-	args = b.accepted(args, casts)
+	args = b.accepted(b.computedTimes(args, casts), casts)
 	types, err := casts(expr.Args(args))
 	if err != nil {
 		return asText // if the function refuses these too, binding the call reports it

@@ -127,6 +127,31 @@ func (b *builder) parsable(x expr.Expr, rule WordRule) expr.Expr {
 	return b.inISO(x, false)
 }
 
+// computedTimes returns args with timestamps in the place of times as text, if the function refuses strings, or would
+// read two times as numbers to subtract them.
+func (b *builder) computedTimes(args []expr.Expr, casts Signature) []expr.Expr {
+	isTime := func(x expr.Expr) bool { return isTimeText(x.Type()) && !isLogTime(x) } // a log's may be a number
+	if !slices.ContainsFunc(args, isTime) {
+		return args
+	}
+	types, err := casts(expr.Args(args))
+	takesNumbers := len(args) == 2 && isTime(args[0]) && isTime(args[1]) && slices.Contains(types, datatype.Double)
+	if err == nil && !takesNumbers {
+		return args
+	}
+	times := logical.MapList(args, func(x expr.Expr) expr.Expr {
+		if !isTime(x) {
+			return x
+		}
+		m := &datatype.Mixed{Value: datatype.Timestamp, Column: asOrdered(x.Type()).Column}
+		return b.parse(b.inISO(x, true), m, m.Value, WarnOfWords)
+	})
+	if _, err := casts(expr.Args(times)); err != nil {
+		return args
+	}
+	return times
+}
+
 // besideTimes returns the operands of a comparison with a date or a timestamp. A log's time such as "May  1 10:00:08"
 // would select all rows or none, so it is an error.
 func (b *builder) besideTimes(args []expr.Expr, use funcs.Use) []expr.Expr {

@@ -20,8 +20,11 @@ type witnesses struct {
 
 // Observe notes a string that is ordered as text.
 func (r *Reader) Observe(text []byte) {
-	m := measureOf(text)
-	if m.kind != unreadable || (!r.keepsText && hasDigit(text) && !beginsWithYear(text)) {
+	isYear := len(text) == len("2024") && leadingDigits(text) == len(text)
+	if sortsAsTime := isYear || beginsWithYear(text); sortsAsTime && !r.keepsText {
+		return
+	}
+	if m := measureOf(text); m.kind != unreadable || (!r.keepsText && hasDigit(text)) {
 		r.witness(m.group, text)
 	}
 }

@@ -76,7 +76,7 @@ func TestVerdicts(t *testing.T) {
 		{"time", "Dec 31 10:00:00|Jan  1 10:00:00", ""},
 		{"January", "Dec 31 10:00:00|Jan  1 10:00:00", "$time"},
 		{"time", "Dec 31 10:00:00|2025-01-01T10:00:00Z", "$time"},
-		{"time", "0000-00-00 00:00:00|never|2025-01-01T10:00:00Z", ""},
+		{"time", "0000-00-00 00:00:00|never|2000|2000-05|2025-01-01T10:00:00Z", ""},
 	} {
 		got := strings.Join(verdictOn(t, c[0], 1, strings.Split(c[1], "|")).Texts(), "\n")
 		if (got == "") != (c[2] == "") || !strings.Contains(got, c[2]) {
