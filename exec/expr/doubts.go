@@ -155,7 +155,7 @@ func (c *Call) advice(values arrow.Array, example int) string {
 	case c.watch.unit > 0:
 		return c.watch.unit.Advice(subject, values, example)
 	case c.IsNullTest():
-		return fmt.Sprintf("the empty fields of %s are empty strings, not NULL: test them with %[1]s = ''", subject)
+		return fmt.Sprintf("the empty fields of %s are empty strings, not NULL: test nullif(%[1]s, '') instead", subject)
 	default:
 		return fmt.Sprintf("%s is NULL for all its values, such as %.60q: "+
 			"parse them with a pattern that fits, or accept that with try(…)", subject, datatype.Text(values, example))

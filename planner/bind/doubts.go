@@ -2,6 +2,7 @@ package bind
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/expr"
@@ -70,10 +71,11 @@ func (b *binder) watchNullTests(x expr.Expr) {
 	var tests []*expr.Call
 	knowsEmpty := false
 	expr.Walk(x, func(part expr.Expr) bool {
-		if text, isText := expr.LiteralText(part); isText && text == "" {
-			knowsEmpty = true
-		}
-		if call, ok := part.(*expr.Call); ok && call.IsNullTest() && b.isDelimitedText(call.Args[0]) {
+		text, isText := expr.LiteralText(part)
+		call, isCall := part.(*expr.Call)
+		testsLength := isCall && strings.HasSuffix(call.Name, "length")
+		knowsEmpty = knowsEmpty || (isText && text == "") || testsLength
+		if isCall && call.IsNullTest() && b.isDelimitedText(call.Args[0]) {
 			tests = append(tests, call)
 		}
 		return true

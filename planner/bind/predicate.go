@@ -54,7 +54,11 @@ func (b *binder) comparedBy(m *exprBuilder, rule meaning.WordRule, op ast.Op, ar
 
 // isNestedJSON reports whether x is from below the top level of inferred JSON, where a time does not get a type.
 func (b *binder) isNestedJSON(x expr.Expr) bool {
-	return slices.ContainsFunc(b.placesOf(x), func(p place) bool { return len(p.steps) > 1 })
+	if call, ok := x.(*expr.Call); ok && funcs.ParsesJSON(call.Name) {
+		return b.isJSON(call.Args[0])
+	}
+	isNested := func(p place) bool { return len(p.steps) > 1 }
+	return slices.ContainsFunc(b.placesOf(x), isNested)
 }
 
 // between binds x BETWEEN lo AND hi where its result is used as a value. It is two comparisons, except that in Hive's

@@ -93,8 +93,9 @@ func dropColumn(t *catalog.Table, a *ast.DropColumn) error {
 
 // forgetLostTime removes the event time that CREATE TABLE AS may have declared unasked, once its column is gone.
 func forgetLostTime(t *catalog.Table) {
-	if t.Kind == catalog.Managed && eventtime.Check(t) != nil {
+	if property.CopiedZone.Get(t.Props) != "" && eventtime.Check(t) != nil {
 		delete(t.Props, property.EventTime.Key)
+		delete(t.Props, property.CopiedZone.Key)
 	}
 }
 

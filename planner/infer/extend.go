@@ -24,8 +24,7 @@ func (g *Guess) Extended(wider *Guess, typesEmpty bool) (*Guess, error) {
 		return g, nil
 	}
 	out.Records, out.Enriched = wider.Records, g.Enriched || wider.Enriched
-	rest := g.index(propOf(g.Props, property.JSONRest.Key))
-	holdsAllKeys := rest >= 0 && strings.HasPrefix(g.Columns[rest].Type, "map<")
+	holdsAllKeys := g.MapOfKeys() != ""
 	for _, c := range wider.Columns {
 		isPartition := slices.ContainsFunc(g.Partition, func(key Column) bool { return key.Name == c.Name })
 		if at := g.index(c.Name); at >= 0 {
@@ -40,6 +39,15 @@ func (g *Guess) Extended(wider *Guess, typesEmpty bool) (*Guess, error) {
 		out.replaceTable(property.EventTime.Key, time)
 	}
 	return &out, nil
+}
+
+// MapOfKeys returns the name of the column with the keys of records that are too many for columns of their own, or "".
+func (g *Guess) MapOfKeys() string {
+	name := propOf(g.Props, property.JSONRest.Key)
+	if at := g.index(name); at < 0 || !strings.HasPrefix(g.Columns[at].Type, "map<") {
+		return ""
+	}
+	return name
 }
 
 // takeFormat gives g the properties that it needs to read the columns of wider. It reports whether that is possible.
@@ -101,6 +109,9 @@ func (c *Column) extend(wider Column, typesEmpty bool) error {
 		c.Type = ast.TypeSQL(typ)
 	}
 	c.Mostly, c.Shapes = e.props(e.old.Mostly, wider.Mostly), e.props(e.old.Shapes, wider.Shapes)
+	if wereIntegers := datatype.IsInteger(old) && c.Type == "string" && c.Mostly == nil && c.place == nil; wereIntegers {
+		c.Mostly, c.Orders = []Prop{{Value: "bigint"}}, nil // a rare 007 must not change the order of the others
+	}
 	return nil
 }
 
@@ -150,10 +161,40 @@ func (e *columnExtension) suffices(old, seen arrow.DataType, path string) bool {
 		return !e.typesEmpty || !e.old.isEmptyAt(path)
 	case e.wider.isEmptyAt(path): // the files have changed
 		return true
+	case datatype.IsText(seen):
+		return e.wider.place.below(path).fitsUnquoted(old)
 	case old.ID() == arrow.INT32 && seen.ID() == arrow.INT64:
 		return e.wider.values != nil && firstUnread(old, nil, []part{{cells: e.wider.values}}) == nil
 	}
 	return isObject(old) && isObject(seen) // a statement can still name any key
+}
+
+// below returns the values at a path through structs and arrays, or nil.
+func (p *jsonPlace) below(path string) *jsonPlace {
+	switch {
+	case p != nil && p.kinds == jsonArray:
+		return p.item.below(path)
+	case p == nil || path == "":
+		return p
+	}
+	for _, f := range distinct(p.fields) {
+		if rest, ok := strings.CutPrefix(path, "."+property.PathName(f.name)); ok && (rest == "" || rest[0] == '.') {
+			return f.below(rest)
+		}
+	}
+	return nil
+}
+
+// fitsUnquoted reports whether the type t holds the values at p, since a scan also reads numbers and booleans in quotes.
+func (p *jsonPlace) fitsUnquoted(t arrow.DataType) bool {
+	if p == nil {
+		return false
+	}
+	kinds, numbers := p.kinds&^jsonText|p.quoted, p.numbers
+	numbers.merge(p.quotedNumbers)
+	needed, _ := numbers.typeOf()
+	holdsNumbers := datatype.Equal(needed, t) || (t.ID() == arrow.FLOAT64 && !numbers.noDouble)
+	return (kinds == jsonNumber && holdsNumbers) || (kinds == jsonBoolean && t.ID() == arrow.BOOL)
 }
 
 func (e *columnExtension) isKept(path string) bool {

@@ -32,7 +32,14 @@ func (t *jsonTyper) keyShapes(p *jsonPlace) string {
 // of another kind than the shape that they share with other keys. A map in the result leaves its keys to that shape.
 func (t *jsonTyper) ownShape(p *jsonPlace, shared arrow.DataType, levels int) (_ arrow.DataType, differs bool) {
 	if len(p.fields) == 0 && p.item == nil {
-		return t.shapeOf(p), p.kinds&^jsonObject != 0 && datatype.IsNested(shared)
+		differs = p.kinds&^jsonObject != 0 && datatype.IsNested(shared)
+		if p.kinds != jsonText || datatype.IsText(shared) {
+			return t.shapeOf(p), differs
+		}
+		if areWords := p.texts.words > p.texts.numbers && len(p.texts.someWords) == manyWords; areWords {
+			return datatype.String, true
+		}
+		return datatype.Void, differs // numbers among them are ordered by value, like those of the other keys
 	}
 	var items arrow.DataType
 	if p.item != nil {

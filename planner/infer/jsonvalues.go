@@ -52,6 +52,9 @@ type jsonPlace struct {
 	scalars  int      // the strings and numbers
 	examples []string // the first of them
 	texts    textTally
+
+	quoted        jsonKinds // what the strings would be without their quotes
+	quotedNumbers jsonNumbers
 }
 
 // jsonField is a key of a JSON object in one exact spelling, with a summary of its values.
@@ -106,6 +109,7 @@ func (s *jsonSurvey) value(p *jsonPlace, depth int) bool {
 		p.note(text)
 		if ok {
 			p.texts.add(text)
+			p.addQuoted(text)
 		}
 		if ok && !p.words {
 			if !mayBeTime(text) {
@@ -159,6 +163,21 @@ func (s *jsonSurvey) object(p *jsonPlace, depth int) bool {
 		f.count++
 		return s.value(&f.jsonPlace, depth+1)
 	})
+}
+
+func (p *jsonPlace) addQuoted(text []byte) {
+	if p.quoted&jsonText != 0 || textvalue.IsMissing(text) {
+		return
+	}
+	switch _, isNumber := textvalue.ScanNumber(text); {
+	case isNumber:
+		p.quoted |= jsonNumber
+		p.quotedNumbers.add(text, true)
+	case isTrueOrFalse(string(text), 0):
+		p.quoted |= jsonBoolean
+	default:
+		p.quoted |= jsonText
+	}
 }
 
 // mayBeTime reports whether text can be a time or a placeholder for a missing value. It is a quick test that can give false positives, but no false
@@ -232,6 +251,8 @@ func (p *jsonPlace) merge(o *jsonPlace) {
 	p.objects, p.members, p.sampled = p.objects+o.objects, p.members+o.members, p.sampled || o.sampled
 	p.numbers.merge(o.numbers)
 	p.texts.merge(o.texts)
+	p.quoted |= o.quoted
+	p.quotedNumbers.merge(o.quotedNumbers)
 	p.arrays += o.arrays
 	p.scalars += o.scalars
 	p.numerals += o.numerals

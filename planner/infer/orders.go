@@ -95,8 +95,10 @@ func hasPartsOfTime(text []byte) bool {
 	return words <= maxWords && !isAddress && isOtherTime(string(text), 0)
 }
 
-// idName matches the names of IDs and codes that codeName does not, also if they were written like userId.
-var idName = lazyregexp.New(`[^a]ids?$|code$|(^|_)(key|sku|no|nr|hash|sha|tag|ref|serial|name)$|.number$`)
+// idName matches the names of IDs, codes and versions by their last word, also if they were written like userId.
+var idName = lazyregexp.New(`([^a]id|code|version|.number|(^|[_. -])(id|zip|plz|phone|tel|fax|fips|ean|isbn|key|sku|no|` +
+	`nr|hash|sha|tag|ref|serial|name|ver|release|chapter|section|os|build|rev|revision))(_str)?$|[^a]ids$|^id_|` +
+	`^(ids|account|ticket|invoice|order|customer|user)$`)
 
 // order returns the value of property.Order for the strings, or "". name is that of their column or key.
 func (t textTally) order(name string) string {
@@ -106,12 +108,10 @@ func (t textTally) order(name string) string {
 	if !mayBeTimes && !mayBeNumbers {
 		return ""
 	}
-	name = strings.NewReplacer("-", "_", ".", "_").Replace(name)
 	if mayBeTimes {
 		return orderOfTimes(name, t.dated)
 	}
-	isNamedCode := codeName().MatchString(name) || versionName().MatchString(name) || idName().MatchString(name)
-	if (isNamedCode && name != "bid") || areVersions(name, t.someNumbers) {
+	if isNamedCode := idName().MatchString(name) && name != "bid"; isNamedCode || areVersions(name, t.someNumbers) {
 		return ""
 	}
 	return datatype.TextOrder
@@ -159,19 +159,27 @@ func orderOfTimes(name string, values []cell) string {
 	return strings.Join(c.Formats, ",")
 }
 
-// firstMonth returns the beginning of twelve months that hold the times of a log, given those of its sample. It is
-// January unless the log may cross the new year, and else in the middle of the longest gap.
+// firstMonth returns the beginning of twelve months that hold the times of a log, given those of its sample in the
+// order of its lines. Unless that is January, it lies in the middle of a gap, so that the log has room on both sides.
 func firstMonth(seen []time.Month) time.Month {
+	const quarter, halfYear = 3, 6
+	crossesNewYear := false
+	for i, month := range seen[1:] {
+		crossesNewYear = crossesNewYear || seen[i]-month > halfYear
+	}
 	slices.Sort(seen)
 	first, last := seen[0], seen[len(seen)-1]
-	if first > time.February && last < time.October {
-		return time.January
-	}
-	end, gap := first, first+12-last
+	winter := first + 12 - last
+	end, gap := first, winter
 	for i, month := range seen[1:] {
-		if month-seen[i] > gap {
-			end, gap = month, month-seen[i]
+		length := month - seen[i]
+		isRotated := winter <= quarter && length >= halfYear // its newest file comes first
+		if (crossesNewYear || isRotated) && length > gap {
+			end, gap = month, length
 		}
+	}
+	if fitsCalendar := winter <= halfYear || (first > time.February && last < time.October); end == first && fitsCalendar {
+		return time.January
 	}
 	return (end+11-(gap-1)/2)%12 + 1
 }

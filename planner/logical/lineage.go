@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 )
 
-// StoredField is a data column of a table, or a field of a struct in it.
+// StoredField is a data column of a table, a field of a struct in it, or its $time_utc.
 type StoredField struct {
 	Table  *catalog.Table
 	Column string
@@ -40,6 +40,8 @@ func LineageOf(plan Node) Lineage {
 			for _, c := range n.Columns {
 				if c.Source == Data && c.Index < len(n.Table.Columns) {
 					l.stored[c.Field.ID] = StoredField{Table: n.Table, Column: n.Table.Columns[c.Index].Name}
+				} else if c.Source == EventTimeUTC {
+					l.stored[c.Field.ID] = StoredField{Table: n.Table, Column: c.Field.Name}
 				}
 			}
 		case *Project:

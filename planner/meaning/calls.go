@@ -73,7 +73,7 @@ func NewCall(name string, args []expr.Expr, at diag.Span) (expr.Expr, error) {
 		return expr.NewCall(name, args, at)
 	}
 	var b builder
-	args = b.withAnyDate(f.Name, args)
+	args = b.forTimeFunction(f.Name, args)
 	uses := funcs.UsesOf(f.Name)
 	given := expr.Args(args)
 	if len(args) == 2 && uses(given, 0) == funcs.Compared && AreOrderedTexts(args) {

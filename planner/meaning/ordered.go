@@ -39,9 +39,12 @@ func (b *builder) orderKey(x expr.Expr, o *datatype.Ordered, wordPrefix string) 
 		expr.String(strconv.FormatBool(!b.onlyArranges)), expr.String(wordPrefix))
 }
 
-// afterTimes returns the prefix with which words follow all times.
-func afterTimes(descending bool) string {
-	if descending {
+// afterTimes returns the prefix with which the words among the strings of o follow all times.
+func afterTimes(o *datatype.Ordered, descending bool) string {
+	switch {
+	case o.HasDefaults:
+		return ""
+	case descending:
 		return "!"
 	}
 	return "~"
@@ -93,6 +96,10 @@ func (b *builder) against(operator string, args []expr.Expr) []expr.Expr {
 	args = []expr.Expr{expr.Int(0), expr.Int(0)}
 	args[at] = b.call(funcs.OrderAgainst, b.plain(x), b.plain(other),
 		expr.String(o.Order), expr.String(o.Column), expr.String(operator))
+	if o.HasDefaults {
+		asText := b.call("compare_parts", b.call("array", b.plain(x)), b.call("array", b.plain(other)))
+		args[at] = b.call("coalesce", args[at], asText)
+	}
 	return args
 }
 
@@ -103,9 +110,6 @@ func (b *builder) comparedKeys(args []expr.Expr) []expr.Expr {
 		o := *first // with one name and one first month, all are checked against each other
 		if own := asOrdered(x.Type()); own != nil && !(own.OfLog && first.OfLog) {
 			o.Order = own.Order
-		}
-		if isTimeText(&o) {
-			x = b.call(funcs.UnlessBlank, x)
 		}
 		return b.orderKey(x, &o, "")
 	})
@@ -171,10 +175,16 @@ func (b *builder) besideTimes(args []expr.Expr, use funcs.Use) []expr.Expr {
 	})
 }
 
-// withAnyDate returns the arguments of a function. One that reads only the clock can do without the year that syslog lacks.
-func (b *builder) withAnyDate(function string, args []expr.Expr) []expr.Expr {
-	isOfLog := len(args) == 1 && isLogTime(args[0])
-	if !isOfLog || !slices.Contains([]string{"hour", "minute", "second"}, dialect.PlainName(function)) {
+// forTimeFunction returns the arguments of a function. One that reads only the clock can do without the year that
+// syslog lacks, and unix_timestamp takes an instant, since it reads only one notation.
+func (b *builder) forTimeFunction(function string, args []expr.Expr) []expr.Expr {
+	if len(args) != 1 || !isTimeText(args[0].Type()) {
+		return args
+	}
+	if strings.HasSuffix(function, "unix_timestamp") && !isLogTime(args[0]) {
+		return []expr.Expr{b.cast(b.inISO(args[0], false), datatype.TimestampLTZ)}
+	}
+	if !isLogTime(args[0]) || !slices.Contains([]string{"hour", "minute", "second"}, dialect.PlainName(function)) {
 		return args
 	}
 	const monthAndDay = `^[A-Z][a-z]{2} +\d\d? (\d\d:)`

@@ -68,7 +68,7 @@ func combined(own, shared arrow.DataType, isChecked bool) arrow.DataType {
 	}
 	isKnown := own.ID() != arrow.NULL || (isChecked && !datatype.IsText(shared)) // any value passes for a string
 	switch {
-	case datatype.IsNested(own):
+	case datatype.IsNested(own), datatype.IsText(own):
 		return own
 	case isKnown && !datatype.IsNested(shared):
 		return shared

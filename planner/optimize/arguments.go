@@ -5,17 +5,21 @@ import (
 	"slices"
 
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
 // projectArguments computes the keys and arguments of an aggregate in a projection below it, if the aggregate has a DISTINCT call and its expressions
 // parse strings. The input rows of such an aggregate pass through an exchange. Without the projection, the whole strings would be sent, and parsed both
-// before and after the exchange.
+// before and after the exchange. It also applies orderKeysFirst.
 func projectArguments(_ context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
-		if a, ok := n.(*logical.Aggregate); ok {
-			return argumentsFirst(env, a), nil
+		switch n := n.(type) {
+		case *logical.Aggregate:
+			return argumentsFirst(env, n), nil
+		case *logical.Join:
+			return orderKeysFirst(env, n), nil
 		}
 		return n, nil
 	})
@@ -69,4 +73,28 @@ func readsText(e expr.Expr) (found bool) {
 		})
 	}
 	return found
+}
+
+// orderKeysFirst computes the keys of strings in the conditions of j once for each row, and not for each pair.
+func orderKeysFirst(env *Env, j *logical.Join) logical.Node {
+	inputs, changed := slices.Clone(j.Inputs()), false
+	project := func(e expr.Expr) expr.Expr {
+		if call, ok := e.(*expr.Call); !ok || call.Name != funcs.OrderKey || expr.CanFail(e) {
+			return e
+		}
+		side := slices.IndexFunc(inputs, func(in logical.Node) bool { return logical.Output(in).Covers(e) })
+		if side < 0 {
+			return e
+		}
+		fields, key := inputs[side].Fields(), logical.Field{ID: env.NewID(), Name: "key", T: e.Type()}
+		exprs := append(logical.Columns(fields), e)
+		inputs[side] = &logical.Project{Input: inputs[side], Exprs: exprs, Out: append(slices.Clip(fields), key)}
+		changed = true
+		return key.Column(e.Span())
+	}
+	out := logical.MapExprs(j, func(e expr.Expr) expr.Expr { return expr.Rewrite(e, project) })
+	if !changed {
+		return j
+	}
+	return inOrder(out.With(inputs...), j.Fields())
 }

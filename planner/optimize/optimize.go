@@ -151,7 +151,7 @@ func laterRules() []Rule {
 		{Name: "groupkeys", Doc: "compute constant keys, and those that follow from others, after grouping", Apply: deriveGroupKeys},
 		{Name: "rollup", Doc: "compute each grouping set from the groups of a set with more keys", Apply: mergeGroupingSets},
 		{Name: "patterns", Doc: "search a value once for several patterns, or for several groups of one", Apply: mergePatterns},
-		{Name: "arguments", Doc: "evaluate string functions before the rows of a DISTINCT aggregate are sent to other tasks", Apply: projectArguments},
+		{Name: "arguments", Doc: "evaluate string functions before the rows of a DISTINCT aggregate are sent to other tasks, and the order of strings before a join", Apply: projectArguments},
 		{Name: "limit", Doc: "read no more than a limit needs", Apply: pushLimit},
 		{Name: "topn", Doc: "keep only the first rows when sorting for ORDER BY with LIMIT", Apply: topN},
 	}

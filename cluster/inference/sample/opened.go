@@ -2,6 +2,7 @@ package sample
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -105,12 +106,20 @@ func (g *Guesses) isMisfitOf(ctx context.Context, t *guessed, m *diag.Misfit) (b
 	return !all || slices.ContainsFunc(files, func(o connectors.Object) bool { return o.Path == m.File }), err
 }
 
+// tooManyKeys says how to read a key of a table that has a MapOfKeys.
+func tooManyKeys(key string) string {
+	return fmt.Sprintf("the files have too many keys to give each a column: write get_json_object(`$raw`, %s)",
+		ast.Quote("$."+key))
+}
+
 // corrections returns the warnings about what a statement has learnt since the table was opened.
 func (t *guessed) corrections(starred bool) (all warning.List) {
 	read := slices.Concat(t.usage.read...)
 	isRead := func(name string) bool { return slices.Contains(read, name) }
 	names := slices.DeleteFunc(slices.Clone(t.bound.Unlisted), isRead)
-	if starred && len(names) > 0 {
+	if starred && slices.Contains(names, t.MapOfKeys()) {
+		all.Add(warning.UnknownColumns.New(tooManyKeys("KEY")))
+	} else if starred && len(names) > 0 {
 		if len(names) > maxNamed {
 			names = append(names[:maxNamed], "…")
 		}

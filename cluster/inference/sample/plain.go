@@ -64,6 +64,8 @@ func (g *Guesses) Correct(ctx context.Context, failed error) error {
 	if d, ok := errors.AsType[*diag.Error](failed); ok && name != "" && g.wrapped != "" {
 		return d.WithHint("%s", joinHints(d.Hint, g.wrapped+" has the columns of events; for those of the stored "+
 			"records, query its files by path or through CREATE TEMPORARY TABLE … LIKE FILE"))
+	} else if name != "" && slices.ContainsFunc(g.list, func(t *guessed) bool { return t.MapOfKeys() != "" }) {
+		return d.WithHint("%s", joinHints(d.Hint, tooManyKeys(name)))
 	}
 	return failed
 }

@@ -28,6 +28,7 @@ func (s *Statement) copyTo(ctx context.Context, st *ast.Unload) error {
 	}
 	tx := s.begin()
 	defer tx.end()
+	s.checkZone(ctx, tx, to.Table, n)
 	t := target{table: to.Table, dynamic: len(to.Table.Partition), location: to.Table.Location}
 	if t.dynamic > 0 {
 		err = s.writeFolder(ctx, tx, n, t)

@@ -174,6 +174,9 @@ func (s *Statement) insert(ctx context.Context, tx *transaction, b *bind.Target,
 	if existing == overwriteExisting && s.Rows == rows { // as in Trino, only what gets rows is replaced
 		tx.changes = tx.changes[:changes]
 	}
+	if s.Rows > rows {
+		s.checkZone(ctx, tx, b.Table, b.Plan)
+	}
 	return nil
 }
 

@@ -239,7 +239,7 @@ func (e *jsonLines) give(c byte) {
 	case e.key != "" || e.depth > 0:
 	case e.fresh:
 		e.endLine()
-	case c != ' ' && c != '\t' && c != ',' && c != ']':
+	case c != ' ' && c != '\t' && c != ',' && c != ']' && (e.open || strings.IndexByte(byteOrderMark, c) < 0):
 		e.out, e.open = append(e.out, c), true
 	}
 }

@@ -80,6 +80,9 @@ func (t *tester) through(e *expr.Call) summary {
 	if !bounded || (o.NeedsISO && !in.iso) {
 		return summary{}
 	}
+	if t.showsWrongUnit(e, o, &in) {
+		return summary{}
+	}
 	clocks := t.clocksOf(o, &in)
 	args, ok := t.arguments(o, &in, clocks)
 	if !ok {
@@ -104,6 +107,27 @@ func (t *tester) through(e *expr.Call) summary {
 	out.promised = in.promised && datatype.IsText(e.T)
 	out.anyZone = in.anyZone && isTZ(e.T) && o.Zone == nil
 	return out
+}
+
+// showsWrongUnit reports whether the statistics of all zones have Unix times in another unit than e takes. Their rows
+// are then read, so that the call can give its advice.
+func (t *tester) showsWrongUnit(e *expr.Call, o funcs.Order, in *summary) (found bool) {
+	if !e.IsWatched() || o.PerSecond == 0 {
+		return false
+	}
+	if areAssumed := t.column(orderedColumn(e)).Nulls == nil; areAssumed { // from the dates in paths, for each unit
+		return false
+	}
+	for i := range t.zones {
+		if has(in.largest, i) {
+			factor := funcs.UnixUnit(o.PerSecond).Correction(in.largest.Array, i)
+			if factor == 1 {
+				return false
+			}
+			found = found || factor != 0
+		}
+	}
+	return found
 }
 
 // despiteErrors is for a call that may refuse the layout of its ISO times with an error. If all zones were ruled out,

@@ -15,7 +15,7 @@ type Verdict uint8
 const (
 	Right        Verdict = iota
 	Doubtful             // the values may have another order
-	NoTime               // a word is neither before nor after a time
+	NoTime               // a word is neither before nor after a full timestamp
 	Incomparable         // a time without a year meets a date or a clock
 )
 
@@ -26,7 +26,7 @@ type bound struct {
 	isTime bool
 	isDate bool // it is a time, and not also a number such as 2024
 	value  measure
-	buffer []byte
+	key    []byte // the sort key of a date
 }
 
 // completions turn the beginning of a time into a whole one.
@@ -37,9 +37,10 @@ func (r *Reader) setBound(text []byte) {
 	b.text, b.value = text, measureOf(text)
 	b.time, b.isTime = r.byPattern(text)
 	for i := 0; i < len(completions) && !b.isTime; i++ {
-		b.buffer = append(append(b.buffer[:0], text...), completions[i]...)
-		b.time, b.isTime = logtime.Parse(b.buffer)
+		r.buffer = append(append(r.buffer[:0], text...), completions[i]...)
+		b.time, b.isTime = logtime.Parse(r.buffer)
 	}
+	b.key = appendTime(b.key[:0], b.time, 0)
 	b.isDate = b.isTime && b.value.kind != number && !b.time.NoYear
 	if b.isDate && b.value.kind == unreadable {
 		at := float64(seconds(b.time, 0))
@@ -58,16 +59,23 @@ func (r *Reader) Compare(x, y []byte, equalIsGreater bool) (int, Verdict) {
 	if !bytes.Equal(y, b.text) {
 		r.setBound(y)
 	}
+	if key, isPlain := appendPlainKey(r.buffer[:0], x); isPlain && b.isDate {
+		r.buffer = key
+		return bytes.Compare(key, b.key), Right
+	}
 	s, isTime := r.Time(x)
 	if !isTime && b.isDate && isDecimal(x) { // a Unix time
 		s, isTime = logtime.Parse(x)
 	}
 	switch {
 	case isTime && b.isTime && s.NoYear == b.time.NoYear:
+		if namesOwnClock := !b.time.Zoned && hasT(x) && hasT(y); namesOwnClock { // y is a prefix of the spelling of x
+			s.Offset = 0
+		}
 		return r.compareTimes(s, b.time)
 	case isTime && s.NoYear && (b.isTime || logtime.IsClock(y)), b.isDate && logtime.IsClock(x):
 		return 0, Incomparable
-	case b.isDate && !r.keepsText && !hasDigit(x):
+	case b.isDate && len(y) >= len(time.DateTime) && !r.keepsText && !hasDigit(x):
 		return 0, NoTime
 	}
 	isGreater := func(sign int) bool { return sign > 0 || (sign == 0 && equalIsGreater) }
@@ -81,6 +89,8 @@ func (r *Reader) Compare(x, y []byte, equalIsGreater bool) (int, Verdict) {
 	}
 	return asText, Right
 }
+
+func hasT(text []byte) bool { return len(text) > len(time.DateOnly) && text[len(time.DateOnly)] == 'T' }
 
 // isOwnPrefix reports whether x begins with a year, and y is spelled like x but ends before the seconds.
 func isOwnPrefix(x, y []byte) bool {

@@ -78,6 +78,12 @@ func measureNumber(text []byte) measure {
 		value, rest = all/math.Pow10(places), rest[1+places:]
 	}
 	scale, hasUnit := scaleOf(rest)
+	if hasParts := scale == 0 && len(rest) <= len("h59m59.999999999s") && (rest[0] == 'h' || rest[0] == 'm'); hasParts {
+		if less := measureNumber(rest[1:]); less.hasUnit {
+			scale = units[string(rest[:1])]
+			value += less.readings[0] / scale
+		}
+	}
 	if scale == 0 {
 		return measure{}
 	}

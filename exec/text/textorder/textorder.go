@@ -44,6 +44,7 @@ type Reader struct {
 	Order
 	series    logtime.Series
 	bound     bound // the last second operand of Compare
+	buffer    []byte
 	witnesses []witnesses
 }
 
@@ -100,6 +101,10 @@ func seconds(s logtime.Stamp, first time.Month) int64 {
 	return s.Sec - int64(s.Offset)
 }
 
+func appendTime(dst []byte, s logtime.Stamp, first time.Month) []byte {
+	return datatype.AppendTimestamp(dst, datatype.TimestampOf(seconds(s, first), s.Nano))
+}
+
 // firstMonthFor returns the month in which times without a year begin. If that is not known, it is one at which their
 // order as text fails too: Jul sorts before Jun, and 0101 before 1231.
 func (o Order) firstMonthFor(text []byte) time.Month {
@@ -115,6 +120,10 @@ func (o Order) firstMonthFor(text []byte) time.Month {
 // AppendKey appends the sort key of text, and observes it. The key of a time begins with a digit, so wordPrefix
 // decides on which side of the times the words are.
 func (r *Reader) AppendKey(dst, text []byte, wordPrefix string) []byte {
+	if key, ok := appendPlainKey(dst, text); ok && !r.keepsText {
+		r.witness(group{kind: dated}, text)
+		return key
+	}
 	s, isTime := r.Time(text)
 	if !isTime {
 		r.Observe(text)
@@ -124,7 +133,21 @@ func (r *Reader) AppendKey(dst, text []byte, wordPrefix string) []byte {
 		return append(dst, text...)
 	}
 	r.witness(r.groupOf(s, text), text)
-	return datatype.AppendTimestamp(dst, datatype.TimestampOf(seconds(s, r.firstMonthFor(text)), s.Nano))
+	return appendTime(dst, s, r.firstMonthFor(text))
+}
+
+// appendPlainKey is a fast path for the usual times, such as 2024-05-01T10:30:00.250Z, which are nearly their own keys.
+func appendPlainKey(dst, text []byte) ([]byte, bool) {
+	const date, clock = len(time.DateOnly), len(time.DateTime)
+	if len(text) <= clock || text[4] != '-' || !hasT(text) || text[clock-3] != ':' || text[len(text)-1] != 'Z' {
+		return dst, false
+	}
+	end := len(text) - 1
+	for end > clock && (text[end-1] == '0' || text[end-1] == '.') {
+		end--
+	}
+	dst = append(append(dst, text[:date]...), ' ')
+	return append(dst, text[date+1:end]...), text[clock] != ','
 }
 
 // groupOf returns the group of text, which shows the time s.
@@ -146,7 +169,7 @@ func (r *Reader) AppendISO(dst, text []byte, exactly bool) []byte {
 	if !isTime || s.NoYear {
 		return append(dst, text...)
 	}
-	dst = datatype.AppendTimestamp(dst, datatype.TimestampOf(seconds(s, 0), s.Nano))
+	dst = appendTime(dst, s, 0)
 	if s.Zoned {
 		dst = append(dst, 'Z')
 	}

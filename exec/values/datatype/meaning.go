@@ -58,6 +58,8 @@ type Ordered struct {
 	// OfLog is set for the time of a log record, which may be written like "May  1 10:00:08". It is an error to seek a
 	// date among such times.
 	OfLog bool
+	// HasDefaults is set if the statement has added strings, such as the default of coalesce. They keep their order as text.
+	HasDefaults bool
 }
 
 // The values of Ordered.Order that say nothing about the notation.
@@ -134,9 +136,10 @@ func (o *Ordered) joined(t arrow.DataType) arrow.DataType {
 	}
 	other, isOrdered := t.(*Ordered)
 	if !isOrdered {
-		return o
+		other = &Ordered{Order: o.Order, HasDefaults: true}
 	}
-	both := Ordered{Column: o.Column, Order: o.Order, OfLog: o.OfLog || other.OfLog}
+	both := *o
+	both.OfLog, both.HasDefaults = o.OfLog || other.OfLog, o.HasDefaults || other.HasDefaults
 	if saysMore := other.Order != TextOrder && (o.Order == TextOrder || o.Order == TimeOrder); saysMore {
 		both.Order = other.Order
 	}

@@ -25,7 +25,7 @@ var (
 	OfLayout = settings.ListOf(Recursive, Partitions, PartitionFilter,
 		Projection, Template, ProjectionType, ProjectionValues, ProjectionRange, ProjectionFormat, ProjectionInterval, ProjectionUnit, ProjectionDigits,
 		Exclude, Layout, Mostly, Notation, Order, Shape, OtherFormats,
-		EventTime, TimeColumn, TimePattern, TimeZone, TimeSlack, TimeExample, DefaultedFormat, DroppedColumns, RenamedColumns)
+		EventTime, TimeColumn, TimePattern, TimeZone, TimeSlack, TimeExample, DefaultedFormat, CopiedZone, DroppedColumns, RenamedColumns)
 	// OfFiles lists the properties that apply to files of all formats. They and the following groups may be SerDe properties too.
 	OfFiles = settings.ListOf(Cache, Index, OnBadFile, ReadRestored, Compression, WriteCompression, Export)
 	// OfText lists the properties that apply to all text formats.
@@ -147,6 +147,8 @@ var (
 		"the columns from which $time is read, with the options zone, year and regex; none: the table has no event time"),
 		"a column", "nowhere")
 
+	CopiedZone = settings.Text("winnow.copied.zone", "", "UTC",
+		"set by winnow: the zone that CREATE TABLE AS has put into winnow.time.event; an INSERT of other times removes both")
 	DefaultedFormat = settings.Bool("winnow.default.format", "false", "set by winnow: the table is Parquet because that was the default format, not because its definition said so")
 	DroppedColumns  = settings.Text("winnow.dropped.columns", "", "note", "set by winnow: a comma-separated list of dropped columns whose values are still in the files")
 	RenamedColumns  = settings.Text("winnow.renamed.columns", "", "note", "set by winnow: a comma-separated list of the columns for which RENAME COLUMN has set mapping.NAME")
