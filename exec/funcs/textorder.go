@@ -17,23 +17,31 @@ const (
 var textOrders = []Scalar{
 	{Name: OrderKey, Bind: bindOrderKey, Doc: OrderKey + "(s, order, column, selects, prefix): the sort key of s, " +
 		"with the prefix if it is a word. Unless column is empty, the statement warns if keys are not in the order of values",
-		Traits: Traits{NeverFails: always, Nulls: NullIfFirst, Order: orderedAs(Order{NeedsISO: true})}},
+		Traits: Traits{NeverFails: always, Nulls: NullIfFirst, Order: isoOrderBy(1)}},
 	{Name: OrderAgainst, Bind: bindOrderAgainst, Doc: OrderAgainst + "(s, other, order, column, operator): -1, 0 or 1 " +
 		"as s is before, at or after the other string, with a warning if the operator would judge their values otherwise",
-		Traits: Traits{Nulls: NullIfFirst, Order: orderedAs(Order{NeedsISO: true})}},
+		Traits: Traits{Nulls: NullIfFirst, Order: isoOrderBy(2)}},
 	{Name: ISOTime, Bind: bindISOTime, Doc: ISOTime + "(s, order, exactly): s, in ISO 8601 if it is a time that " +
 		"CAST cannot read, or cannot read exactly",
 		Traits: Traits{NeverFails: always, Nulls: NullIfFirst, Order: orderedAs(Order{NeedsISO: true, KeepsISO: true})}},
 }
 
-// orderOptions is optionsOf for options that begin with an order.
+// isoOrderBy returns the rule of a function that keeps the order of ISO times, unless the given argument has patterns.
+func isoOrderBy(arg int) OrderRule {
+	return func(c Call, at int) (Order, bool) {
+		order, _ := constantText(c, arg)
+		return Order{NeedsISO: true}, at == 0 && (order == "" || order == datatype.TimeOrder)
+	}
+}
+
+// orderOptions is optionsOf for options that begin with an order. The others may be left out.
 func orderOptions(function string, args []Arg, n int) (textorder.Order, []string, error) {
-	options, err := optionsOf(function, args, n)
+	options, err := optionsOf(function, args, min(n, max(1, len(args)-1)))
 	if err != nil {
 		return textorder.Order{}, nil, err
 	}
 	order, err := textorder.Parse(options[0])
-	return order, options, err
+	return order, append(options, make([]string, n-len(options))...), err
 }
 
 func bindOrderKey(args []Arg) (Bound, error) {
@@ -63,7 +71,7 @@ func bindOrderKey(args []Arg) (Bound, error) {
 }
 
 func bindOrderAgainst(args []Arg) (Bound, error) {
-	if err := wantArgs(OrderAgainst, args, 5, 5); err != nil {
+	if err := wantArgs(OrderAgainst, args, 3, 5); err != nil {
 		return Bound{}, err
 	}
 	order, options, err := orderOptions(OrderAgainst, args[1:], 3)

@@ -61,6 +61,9 @@ func summaryOf(column, name string, t arrow.DataType) string {
 	if t.ID() == arrow.BOOL {
 		text = "lower(" + text + ")"
 	}
+	if o, ok := t.(*datatype.Ordered); ok && o.Order == datatype.TextOrder { // the user could not add a cast
+		text = "coalesce(%s_by(#, try_cast(# as double)), %[1]s(cast(# as string)))"
+	}
 	figures := []struct {
 		name, typ string
 		defined   bool

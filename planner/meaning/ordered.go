@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/text/textorder"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
@@ -108,7 +109,7 @@ func (b *builder) comparedKeys(args []expr.Expr) []expr.Expr {
 	first := asOrdered(args[slices.IndexFunc(args, isOrdered)].Type())
 	return logical.MapList(args, func(x expr.Expr) expr.Expr {
 		o := *first // with one name and one first month, all are checked against each other
-		if own := asOrdered(x.Type()); own != nil && !(own.OfLog && first.OfLog) {
+		if own := asOrdered(x.Type()); own != nil && !textorder.IsYearless(own.Order) {
 			o.Order = own.Order
 		}
 		return b.orderKey(x, &o, "")
@@ -159,7 +160,10 @@ func (b *builder) computedTimes(args []expr.Expr, casts Signature) []expr.Expr {
 // besideTimes returns the operands of a comparison with a date or a timestamp. A log's time such as "May  1 10:00:08"
 // would select all rows or none, so it is an error.
 func (b *builder) besideTimes(args []expr.Expr, use funcs.Use) []expr.Expr {
-	if !slices.ContainsFunc(args, isDate) {
+	isNumber := func(x expr.Expr) bool { return datatype.IsNumeric(x.Type()) }
+	lacksYear := func(x expr.Expr) bool { return isLogTime(x) && textorder.IsYearless(asOrdered(x.Type()).Order) }
+	meetsUnixTime := slices.ContainsFunc(args, isNumber) && slices.ContainsFunc(args, lacksYear)
+	if !slices.ContainsFunc(args, isDate) && !meetsUnixTime {
 		return args
 	}
 	hasClock := func(x expr.Expr) bool { return !isOrdered(x) && x.Type().ID() != arrow.DATE32 }

@@ -25,15 +25,19 @@ type changing struct {
 
 func newChanging(t *testing.T, ending, usual, odd string, at int) changing {
 	dir := t.TempDir()
-	for i := range changingFiles {
-		text := usual
-		if i == at {
-			text = odd
+	write := func(withOdd bool) {
+		for i := range changingFiles {
+			text := usual
+			if i == at && withOdd {
+				text = odd
+			}
+			enginetest.Write(t, dir, txtar.File{Name: fmt.Sprintf("logs/part-%d.%s", i, ending), Data: []byte(text)})
 		}
-		enginetest.Write(t, dir, txtar.File{Name: fmt.Sprintf("logs/part-%d.%s", i, ending), Data: []byte(text)})
 	}
+	write(at != unsampledFile) // a stored table samples all of so few files
 	c := changing{t, enginetest.Connect(t, dir), "'" + dir + "/logs'"}
 	c.expect("create table t like file "+c.path, "")
+	write(true)
 	return c
 }
 

@@ -36,6 +36,12 @@ func Parse(text string) (Order, error) {
 	return Order{patterns: patterns, haveZones: strings.ContainsAny(text, "ZX")}, err
 }
 
+// IsYearless reports whether a value of that property is for times without a year.
+func IsYearless(text string) bool {
+	o, _ := Parse(text) // the functions that apply it report the error
+	return o.firstMonth != 0
+}
+
 // KeepsText reports whether the strings are their own sort keys.
 func (o Order) KeepsText() bool { return o.keepsText }
 
