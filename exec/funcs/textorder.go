@@ -18,8 +18,9 @@ var textOrders = []Scalar{
 	{Name: OrderKey, Bind: bindOrderKey, Doc: OrderKey + "(s, order, column, selects, prefix): the sort key of s, " +
 		"with the prefix if it is a word. Unless column is empty, the statement warns if keys are not in the order of values",
 		Traits: Traits{NeverFails: always, Nulls: NullIfFirst, Order: isoOrderBy(1)}},
-	{Name: OrderAgainst, Bind: bindOrderAgainst, Doc: OrderAgainst + "(s, other, order, column, operator): -1, 0 or 1 " +
-		"as s is before, at or after the other string, with a warning if the operator would judge their values otherwise",
+	{Name: OrderAgainst, Bind: bindOrderAgainst, Doc: OrderAgainst + "(s, other, order, column, operator, local): " +
+		"-1, 0 or 1 as s is before, at or after the other string, with a warning if the operator would judge their " +
+		"values otherwise. If local is true, times without an offset are in the session's zone",
 		Traits: Traits{Nulls: NullIfFirst, Order: isoOrderBy(2)}},
 	{Name: ISOTime, Bind: bindISOTime, Doc: ISOTime + "(s, order, exactly): s, in ISO 8601 if it is a time that " +
 		"CAST cannot read, or cannot read exactly",
@@ -71,10 +72,10 @@ func bindOrderKey(args []Arg) (Bound, error) {
 }
 
 func bindOrderAgainst(args []Arg) (Bound, error) {
-	if err := wantArgs(OrderAgainst, args, 3, 5); err != nil {
+	if err := wantArgs(OrderAgainst, args, 3, 6); err != nil {
 		return Bound{}, err
 	}
-	order, options, err := orderOptions(OrderAgainst, args[1:], 3)
+	order, options, err := orderOptions(OrderAgainst, args[1:], 4)
 	if err != nil {
 		return Bound{}, err
 	}
@@ -82,6 +83,9 @@ func bindOrderAgainst(args []Arg) (Bound, error) {
 	equalIsGreater := options[2] == ">=" || options[2] == "<"
 	kernel := func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		reader, texts, others := &textorder.Reader{Order: order}, bytesOf(args[0]), bytesOf(args[1])
+		if options[3] == "true" {
+			reader.Zone = c.Session.Zone
+		}
 		out, hasWarned := newFixed[int32](c, datatype.Int, n, args[:2]...), false
 		for i := range out.vals {
 			if out.null(i) {

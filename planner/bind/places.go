@@ -223,6 +223,15 @@ func (p place) equals(o place) bool {
 
 // placesWithin returns the places of the items of an array, or of the values of a map.
 func (b *binder) placesWithin(x expr.Expr) []place {
+	if call, ok := x.(*expr.Call); ok && datatype.Equal(call.T, datatype.Array(datatype.String)) {
+		switch {
+		case call.Name == "getfield" && call.Args[0].Type().ID() == arrow.LIST:
+			key, _ := expr.LiteralText(call.Args[1])
+			return members(b.placesWithin(call.Args[0]), key, true)
+		case call.Name == "transform" && b.placesOf(x) == nil:
+			return b.placesOf(call.Lambdas[0].Body)
+		}
+	}
 	switch x.Type().ID() {
 	case arrow.LIST:
 		return below(b.placesOf(x), datatype.ItemStep)

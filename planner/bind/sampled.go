@@ -51,9 +51,23 @@ func (b *binder) shapeAt(places []place) arrow.DataType {
 
 // textType returns the type for the text of the values at places.
 func (b *binder) textType(places []place) arrow.DataType {
-	p := places[0]
+	return places[0].withOrder(meaning.TextOf(b.shapeAt(places), places[0].name()))
+}
+
+// withOrder returns t, the type of the text at p, with the order that its table gives it.
+func (p place) withOrder(t arrow.DataType) arrow.DataType {
 	path := strings.NewReplacer("."+datatype.ItemStep, "", "."+meaning.AnyKey, "").Replace(p.name())
-	return meaning.WithOrder(meaning.TextOf(b.shapeAt(places), p.name()), p.table.Props, path)
+	return meaning.WithOrder(t, p.table.Props, path)
+}
+
+// extractedText returns the result of a JSON function with the order that a chain of the same keys has.
+func (b *binder) extractedText(call *expr.Call, document expr.Expr) (expr.Expr, error) {
+	places := b.placesOf(document)
+	for _, key := range call.JSONKeys() {
+		places = below(places, key)
+	}
+	b.meanings = true
+	return meaning.Labelled(call, places[0].withOrder(call.T))
 }
 
 // textStruct returns the type for the named members of the objects at places.
@@ -107,6 +121,9 @@ func (b *binder) member(x expr.Expr, name ast.Ident) (expr.Expr, error) {
 	if isRefused && refusal.Missing != "" {
 		err = refusal.WithCandidates(name.Name, appendFields(nil, "", x.Type()))
 	}
+	if areMembers := !b.isJSON(x) && x.Type().ID() == arrow.LIST && b.placesWithin(x) != nil; isRefused && areMembers {
+		return b.memberOfEach(x, name)
+	}
 	if !isRefused || !b.isJSON(x) {
 		return field, err
 	}
@@ -146,6 +163,16 @@ func (b *binder) member(x expr.Expr, name ast.Ident) (expr.Expr, error) {
 		return nil, err
 	}
 	return b.withSampledType(field)
+}
+
+// memberOfEach returns x.name for an array of JSON text that a chain has made, as in commits.author.name.
+func (b *binder) memberOfEach(x expr.Expr, name ast.Ident) (expr.Expr, error) {
+	each := expr.LambdaSource{Params: []string{"item"}, Body: func(params []*expr.Column) (expr.Expr, error) {
+		params[0].ID = b.id()
+		return b.member(params[0], name)
+	}}
+	args := []expr.Expr{x}
+	return expr.NewLambdaCall("transform", args, b.traceParams(args, []expr.LambdaSource{each}), x.Span())
 }
 
 // noteKey deals with a key that the objects of a shape may lack: the files may show its type, or it may be misspelt.
@@ -279,6 +306,9 @@ func (b *binder) callOnSampled(name string, args []expr.Expr, bind func([]expr.E
 	x, err := withContainers(b, args, nil, meaning.WordRule(!isLookup), bind)
 	if err != nil || !b.isJSON(args[0]) {
 		return x, err
+	}
+	if call, ok := x.(*expr.Call); ok && call.JSONKeys() != nil && call.T == datatype.String {
+		return b.extractedText(call, args[0])
 	}
 	isParsed := !datatype.IsNested(args[0].Type())
 	switch dialect.PlainName(name) {

@@ -1,6 +1,8 @@
 package eventtime
 
 import (
+	"strings"
+
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/expr"
 )
@@ -27,4 +29,20 @@ func UsesNow(e expr.Expr) (found bool) {
 		return !found
 	})
 	return found
+}
+
+// NamesZone reports whether e converts between zones, so that its author knows on which clock the result is.
+func NamesZone(e expr.Expr) bool {
+	call, ok := e.(*expr.Call)
+	return ok && (strings.Contains(call.Name, "timezone") || strings.Contains(call.Name, "utc"))
+}
+
+// IsOnSessionClock reports whether e counts from the current time, and converts no zone.
+func IsOnSessionClock(e expr.Expr) bool {
+	converts := false
+	expr.Walk(e, func(e expr.Expr) bool {
+		converts = converts || NamesZone(e)
+		return !converts
+	})
+	return !converts && UsesNow(e)
 }

@@ -109,10 +109,19 @@ func (c *Column) extend(wider Column, typesEmpty bool) error {
 		c.Type = ast.TypeSQL(typ)
 	}
 	c.Mostly, c.Shapes = e.props(e.old.Mostly, wider.Mostly), e.props(e.old.Shapes, wider.Shapes)
-	if wereIntegers := datatype.IsInteger(old) && c.Type == "string" && c.Mostly == nil && c.place == nil; wereIntegers {
-		c.Mostly, c.Orders = []Prop{{Value: "bigint"}}, nil // a rare 007 must not change the order of the others
+	if datatype.IsInteger(old) && c.Type == "string" && c.hasNoFractions() { // a rare 007 or TBD must not change the others
+		c.Mostly, c.Orders = []Prop{{Value: "bigint"}}, nil
 	}
 	return nil
+}
+
+// hasNoFractions reports whether the numbers in the sample of a string column are integers.
+func (c *Column) hasNoFractions() bool {
+	if c.place != nil {
+		return c.place.mostlyName() == "bigint"
+	}
+	isShortAndWhole := func(text string) bool { return !strings.ContainsAny(text, ".,") && len(text) <= safeDigits }
+	return all(c.values, func(text string) bool { return isShortAndWhole(text) || !isWrittenNumber(text, '.') })
 }
 
 func (c *Column) isEmptyAt(path string) bool {

@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/text/textorder"
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
@@ -95,8 +96,8 @@ func (b *builder) against(operator string, args []expr.Expr) []expr.Expr {
 		operator = strings.NewReplacer("<", ">", ">", "<").Replace(operator)
 	}
 	args = []expr.Expr{expr.Int(0), expr.Int(0)}
-	args[at] = b.call(funcs.OrderAgainst, b.plain(x), b.plain(other),
-		expr.String(o.Order), expr.String(o.Column), expr.String(operator))
+	args[at] = b.call(funcs.OrderAgainst, b.plain(x), b.plain(other), expr.String(o.Order), expr.String(o.Column),
+		expr.String(operator), expr.String(strconv.FormatBool(eventtime.IsOnSessionClock(other))))
 	if o.HasDefaults {
 		asText := b.call("compare_parts", b.call("array", b.plain(x)), b.call("array", b.plain(other)))
 		args[at] = b.call("coalesce", args[at], asText)
@@ -135,7 +136,9 @@ func (b *builder) parsable(x expr.Expr, rule WordRule) expr.Expr {
 // computedTimes returns args with timestamps in the place of times as text, if the function refuses strings, or would
 // read two times as numbers to subtract them.
 func (b *builder) computedTimes(args []expr.Expr, casts Signature) []expr.Expr {
-	isTime := func(x expr.Expr) bool { return isTimeText(x.Type()) && !isLogTime(x) } // a log's may be a number
+	isTime := func(x expr.Expr) bool { // a log's may be a number
+		return isTimeText(x.Type()) && !isLogTime(x) && !textorder.IsYearless(asOrdered(x.Type()).Order)
+	}
 	if !slices.ContainsFunc(args, isTime) {
 		return args
 	}

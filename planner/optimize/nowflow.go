@@ -2,7 +2,6 @@ package optimize
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -260,13 +259,12 @@ func clocksOfCall(call *expr.Call, args clocks) clocks {
 		return 0
 	}
 	name, from := dialect.PlainName(call.Name), call.Args[0].Type()
-	namesZone := strings.Contains(name, "timezone") || strings.Contains(name, "utc")
 	countsInUTC := name == "to_epoch_milli" || name == expr.CastName && datatype.IsTimestamp(from) && datatype.IsNumeric(call.T)
 	isInstant := datatype.IsTimestampTZ(call.T) || datatype.Equal(call.T, datatype.TimestampLTZ)
 	switch {
 	case name == "at_timezone" && isInstant:
 		return args | zoneShown
-	case namesZone, args&zoneShown != 0 && !isInstant:
+	case eventtime.NamesZone(call), args&zoneShown != 0 && !isInstant:
 		return args | zoneNamed
 	case countsInUTC && args&ofRow != 0:
 		return args | rowAsUTC

@@ -30,7 +30,7 @@ const layoutsWithOffset = 7
 // TestRandomFilesByPathAtAnyDepth: a time has the same order and ranges wherever it stands in a record, by path and as
 // an opened folder.
 func TestRandomFilesByPathAtAnyDepth(t *testing.T) {
-	e := enginetest.Open(t, enginetest.Config(t.TempDir()), instance.Cluster{})
+	e := enginetest.Open(t, enginetest.Config(t.TempDir()), instance.Cluster{HeldBytes: 1})
 	for seed := range scaletest.Count(t, uint64(5)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			r, dir, conn := rand.New(rand.NewPCG(seed, 4)), filepath.Join(t.TempDir(), "logs"), enginetest.ConnectTo(t, e)

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/winnowdb/winnow/exec/text/javatime"
 	"github.com/winnowdb/winnow/exec/text/logtime"
 )
 
@@ -40,12 +41,25 @@ func (r *Reader) setBound(text []byte) {
 		r.buffer = append(append(r.buffer[:0], text...), completions[i]...)
 		b.time, b.isTime = logtime.Parse(r.buffer)
 	}
+	if r.Zone != nil && !b.time.NoYear {
+		b.time = onClock(b.time, r.Zone)
+	}
 	b.key = appendTime(b.key[:0], b.time, 0)
 	b.isDate = b.isTime && b.value.kind != number && !b.time.NoYear
 	if b.isDate && b.value.kind == unreadable {
 		at := float64(seconds(b.time, 0))
 		b.value = measure{group: group{kind: ambiguousDate}, readings: [2]float64{at, at}}
 	}
+}
+
+// onClock returns s as it is written in zone, with the offset.
+func onClock(s logtime.Stamp, zone *time.Location) logtime.Stamp {
+	instant := seconds(s, 0)
+	if !s.Zoned {
+		instant = javatime.ToUTC(s.Sec, zone)
+	}
+	_, offset := time.Unix(instant, 0).In(zone).Zone()
+	return logtime.Stamp{Sec: instant + int64(offset), Nano: s.Nano, Offset: int32(offset), Zoned: true}
 }
 
 // Compare returns the sign of x - y, where x has the order of r and y is any string. equalIsGreater says with which
@@ -69,8 +83,9 @@ func (r *Reader) Compare(x, y []byte, equalIsGreater bool) (int, Verdict) {
 	}
 	switch {
 	case isTime && b.isTime && s.NoYear == b.time.NoYear:
-		if namesOwnClock := !b.time.Zoned && hasT(x) && hasT(y); namesOwnClock { // y is a prefix of the spelling of x
-			s.Offset = 0
+		isPrefix := r.Zone == nil && !b.time.Zoned && hasT(x) && hasT(y) // so y means the clock of x
+		if isLocal := r.Zone != nil && !s.Zoned; isPrefix || isLocal {
+			s.Offset = b.time.Offset
 		}
 		return r.compareTimes(s, b.time)
 	case isTime && s.NoYear && (b.isTime || logtime.IsClock(y)), b.isDate && logtime.IsClock(x):

@@ -48,6 +48,9 @@ func (o Order) KeepsText() bool { return o.keepsText }
 // Reader applies an Order to the strings of one batch, which must not change while it is in use.
 type Reader struct {
 	Order
+	// Zone is that of the times without an offset in Compare. If it is nil, they are compared with the others in UTC.
+	Zone *time.Location
+
 	series    logtime.Series
 	bound     bound // the last second operand of Compare
 	buffer    []byte
