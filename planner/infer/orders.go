@@ -29,13 +29,22 @@ type textTally struct {
 // manyWords is the number of distinct words from which they are data, and not the states in which a number is missing.
 const manyWords = 16
 
+// isOtherText reports whether so many strings are neither times nor numbers that further ones do not matter.
+func (t *textTally) isOtherText() bool {
+	others := t.codes
+	if len(t.someWords) == manyWords {
+		others += t.words
+	}
+	return others > notedValues+t.numbers+len(t.dated)
+}
+
 func (t *textTally) add(text []byte) {
-	if isOtherText := t.codes > notedValues+t.numbers+len(t.dated); isOtherText {
+	if t.isOtherText() {
 		return
 	}
 	text = text[:min(len(text), longestTime+1)]
 	switch {
-	case !bytes.ContainsAny(text, "0123456789"):
+	case !slices.ContainsFunc(text, func(c byte) bool { return c-'0' <= 9 }):
 		t.words++
 		if len(t.someWords) < manyWords && !slices.Contains(t.someWords, string(text)) {
 			t.someWords = append(t.someWords, string(text))
@@ -92,7 +101,7 @@ func hasPartsOfTime(text []byte) bool {
 		inWord = isLetter
 	}
 	isAddress := bytes.Count(text, []byte(".")) == 3 && bytes.IndexByte(text, ' ') < 0
-	return words <= maxWords && !isAddress && isOtherTime(string(text), 0)
+	return words <= maxWords && !isAddress && text[0] != '/' && isOtherTime(string(text), 0)
 }
 
 // idName matches the names of IDs, codes and versions by their last word, also if they were written like userId.
@@ -199,8 +208,10 @@ func (g *Guess) declareOrders() {
 			c.addOrders(c.place, t, c.Name, "")
 		case datatype.IsText(t):
 			var p jsonPlace
-			for _, v := range c.values {
-				p.texts.add([]byte(v.text))
+			var text []byte
+			for k := 0; k < len(c.values) && !p.texts.isOtherText(); k++ {
+				text = append(text[:0], c.values[k].text...)
+				p.texts.add(text)
 			}
 			c.addOrders(&p, t, c.Name, "")
 		}

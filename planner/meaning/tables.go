@@ -27,18 +27,22 @@ const keyPath = ".$key"
 
 // ColumnTypes returns a function that gives the type of a column of t in queries.
 func ColumnTypes(t *catalog.Table) func(catalog.Column) arrow.DataType {
-	declaresAny := false
+	hasProps := map[string]bool{} // by path: looking up the properties of each field of a wide table is slow
 	for key := range t.Props {
-		is := func(pattern string) bool {
-			return strings.HasPrefix(strings.ToLower(key), strings.TrimSuffix(pattern, "*"))
+		for _, pattern := range []string{property.Mostly.Key, property.Notation.Key, property.Order.Key} {
+			if path, ok := strings.CutPrefix(strings.ToLower(key), strings.TrimSuffix(pattern, "*")); ok {
+				hasProps[path] = true
+			}
 		}
-		declaresAny = declaresAny || is(property.Mostly.Key) || is(property.Notation.Key) || is(property.Order.Key)
 	}
 	props := sync.OnceValue(t.Properties)
 	return func(c catalog.Column) arrow.DataType {
 		typ := c.Type
-		if declaresAny {
+		if len(hasProps) > 0 {
 			typ = mapPaths(typ, c.Name, func(leaf arrow.DataType, path string) arrow.DataType {
+				if !hasProps[strings.ToLower(path)] {
+					return leaf
+				}
 				return declared(props(), leaf, path)
 			})
 		}
