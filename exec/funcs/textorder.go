@@ -31,7 +31,7 @@ var textOrders = []Scalar{
 func isoOrderBy(arg int) OrderRule {
 	return func(c Call, at int) (Order, bool) {
 		order, _ := constantText(c, arg)
-		return Order{NeedsISO: true}, at == 0 && (order == "" || order == datatype.TimeOrder)
+		return Order{NeedsISO: true}, at == 0 && (order == "" || order == datatype.TimeOrder || order == datatype.AnyOrder)
 	}
 }
 

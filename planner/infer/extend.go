@@ -1,6 +1,7 @@
 package infer
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -99,8 +100,8 @@ func (c *Column) extend(wider Column, typesEmpty bool) error {
 			}
 			c.mostly, c.Mostly, c.unseen = &wider, []Prop{{Value: mostlyName(&wider)}}, nil
 			c.Sure, c.Note = wider.Sure, "is mostly empty, and is computed with and sorted as "+wider.Type
-		} else if isTime(wider.Type) && wider.Formats != nil { // the dates are no longer ambiguous
-			c.Orders = []Prop{{Value: strings.Join(wider.Formats, ",")}}
+		} else if isTime(wider.Type) { // the first sample had only ambiguous dates or placeholders
+			c.Orders = []Prop{{Value: cmp.Or(strings.Join(wider.Formats, ","), datatype.TimeOrder)}}
 		}
 		return nil
 	}

@@ -231,6 +231,8 @@ func (c *Column) addOrders(p *jsonPlace, t arrow.DataType, name, path string) {
 	if !slices.ContainsFunc(c.Mostly, hasPath) && !slices.ContainsFunc(c.Orders, hasPath) && !datatype.IsMoment(t) {
 		if order := texts.order(name); order != "" {
 			c.Orders = append(c.Orders, Prop{path, order})
+		} else if hasOnlyPlaceholders := p.kinds == jsonText && p.quoted == 0; hasOnlyPlaceholders && !idName().MatchString(name) {
+			c.Orders = append(c.Orders, Prop{path, datatype.AnyOrder})
 		}
 	}
 	if p.item != nil {

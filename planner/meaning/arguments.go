@@ -30,6 +30,7 @@ func (b *builder) arguments(args []expr.Expr, uses funcs.Uses, casts Signature) 
 	use := func(i int) funcs.Use { return uses(given, i) }
 	args = slices.Clone(args)
 	if haveOneUse := len(args) > 1 && use(0) == use(1); haveOneUse {
+		b.sharesName = true
 		args = b.amongThemselves(args, use(0))
 	}
 	for i, x := range args {

@@ -16,6 +16,8 @@ import (
 type builder struct {
 	err          error
 	onlyArranges bool // the sort keys do not decide which values the result has
+	sharesName   bool // several strings are ordered against each other, so one check must see them all
+	inLambda     bool
 }
 
 func (b *builder) orElse(x expr.Expr) func(expr.Expr, error) expr.Expr {
@@ -104,7 +106,10 @@ func (b *builder) lambda(name string, x expr.Expr, i int, f func(part expr.Expr,
 	source := expr.LambdaSource{Params: []string{"x", "y"}[:len(partTypes(x.Type()))]}
 	source.Body = func(params []*expr.Column) (expr.Expr, error) {
 		params[i].ID = 1 // the body reads no other column
+		outer := b.inLambda
+		b.inLambda = true
 		body := f(params[i], i)
+		b.inLambda = outer
 		changed = body != params[i]
 		return body, nil
 	}

@@ -59,7 +59,7 @@ func (b *builder) valueAndWord(x expr.Expr) (value, word expr.Expr) {
 func (b *builder) sortKey(x expr.Expr, descending bool) expr.Expr {
 	return b.mapMeanings(x, func(x expr.Expr) expr.Expr {
 		if o := asOrdered(x.Type()); o != nil {
-			return b.orderKey(x, o, afterTimes(o, descending))
+			return b.orderKey(x, b.named(x), afterTimes(o, descending))
 		}
 		value, word := b.valueAndWord(x)
 		rank, filler := b.call("isnull", value), "0"

@@ -19,7 +19,10 @@ import (
 
 // This file has the forms of datatype.Ordered. The values decide while the statement runs; see package textorder.
 
-var beginsWithYear = lazyregexp.New(`^(19|20)\d\d-`)
+var (
+	beginsWithYear = lazyregexp.New(`^(19|20)\d\d-`)
+	reference      = lazyregexp.New(`^\pL[^(]*$`) // unlike a call or _c0
+)
 
 func asOrdered(t arrow.DataType) *datatype.Ordered {
 	o, _ := t.(*datatype.Ordered)
@@ -33,7 +36,22 @@ func isTimeText(t arrow.DataType) bool {
 	return o != nil && o.Order != datatype.TextOrder
 }
 
+// isTime reports whether x is known to hold whole times. The time of a log may also be a number.
+func isTime(x expr.Expr) bool {
+	o := asOrdered(x.Type())
+	return isTimeText(x.Type()) && !o.OfLog && o.Order != datatype.AnyOrder && !textorder.IsYearless(o.Order)
+}
+
 func isLogTime(x expr.Expr) bool { return isOrdered(x) && asOrdered(x.Type()).OfLog }
+
+// named returns the type of x with the name by which the statement calls x, so that the cast in a warning can be pasted.
+func (b *builder) named(x expr.Expr) *datatype.Ordered {
+	o := *asOrdered(x.Type())
+	if name := expr.Written(x); !b.sharesName && !b.inLambda && reference().MatchString(name) {
+		o.Column = name
+	}
+	return &o
+}
 
 // orderKey returns the key that sorts x as the strings of o. Words get a prefix; see afterTimes.
 func (b *builder) orderKey(x expr.Expr, o *datatype.Ordered, wordPrefix string) expr.Expr {
@@ -58,7 +76,7 @@ func (b *builder) checked(x expr.Expr) expr.Expr {
 		if !isOrdered(x) || isTimeText(x.Type()) {
 			return x
 		}
-		return b.labelled(b.orderKey(x, asOrdered(x.Type()), ""), x.Type())
+		return b.labelled(b.orderKey(x, b.named(x), ""), x.Type())
 	})
 }
 
@@ -87,7 +105,7 @@ func BesideDates(args []expr.Expr, mayBeTimes func(expr.Expr) bool) ([]expr.Expr
 // has no key of its own.
 func (b *builder) against(operator string, args []expr.Expr) []expr.Expr {
 	at := slices.IndexFunc(args, isOrdered)
-	x, other, o := args[at], args[1-at], asOrdered(args[at].Type())
+	x, other, o := args[at], args[1-at], b.named(args[at])
 	joinsNumbers := !isTimeText(o) && len(expr.Columns(other)) > 0
 	if isOrdered(other) || joinsNumbers { // a join can look up keys
 		return args
@@ -136,9 +154,6 @@ func (b *builder) parsable(x expr.Expr, rule WordRule) expr.Expr {
 // computedTimes returns args with timestamps in the place of times as text, if the function refuses strings, or would
 // read two times as numbers to subtract them.
 func (b *builder) computedTimes(args []expr.Expr, casts Signature) []expr.Expr {
-	isTime := func(x expr.Expr) bool { // a log's may be a number
-		return isTimeText(x.Type()) && !isLogTime(x) && !textorder.IsYearless(asOrdered(x.Type()).Order)
-	}
 	if !slices.ContainsFunc(args, isTime) {
 		return args
 	}
@@ -188,7 +203,7 @@ func (b *builder) forTimeFunction(function string, args []expr.Expr) []expr.Expr
 	if len(args) != 1 || !isTimeText(args[0].Type()) {
 		return args
 	}
-	if strings.HasSuffix(function, "unix_timestamp") && !isLogTime(args[0]) {
+	if strings.HasSuffix(function, "unix_timestamp") && isTime(args[0]) {
 		return []expr.Expr{b.cast(b.inISO(args[0], false), datatype.TimestampLTZ)}
 	}
 	if !isLogTime(args[0]) || !slices.Contains([]string{"hour", "minute", "second"}, dialect.PlainName(function)) {

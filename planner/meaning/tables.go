@@ -96,11 +96,11 @@ func declared(props map[string]string, t arrow.DataType, path string) arrow.Data
 // WithOrder returns t, the type of the strings at path, with the order that the table's properties give them.
 func WithOrder(t arrow.DataType, props map[string]string, path string) arrow.DataType {
 	order := property.Order.For(path).Get(props)
-	hasOwnOrder := asMixed(t) != nil && (!datatype.IsUntyped(t) || order == datatype.TextOrder)
+	hasOwnOrder := asMixed(t) != nil && (!datatype.IsUntyped(t) || order == datatype.TextOrder || order == datatype.AnyOrder)
 	if order == "" || hasOwnOrder {
 		return t
 	}
-	return &datatype.Ordered{Column: path, Order: order}
+	return &datatype.Ordered{Column: path, Order: order, HasDefaults: order == datatype.AnyOrder}
 }
 
 func logTime(props map[string]string, path string) arrow.DataType {

@@ -21,12 +21,13 @@ func TestTablesBeyondTheirSamples(t *testing.T) {
 		outdated = "outdated" // likewise, but made before the odd file was written
 	)
 	files := map[string][2]string{
-		"json":  {`{"id":1,"ms":5,"o":{"a":1},"m":{}}`, `{"stack":"s","id":2,"ms":1.5,"o":{"z":{"k":7},"a":2},"m":{"q":"x"}}`},
-		"jsonl": {`{"n":5,"o":[{"ok":true}]}`, `{"n":"90","o":[{"ok":"false"}]}`},
-		"tsv":   {"id\tms\n1\t90\n1\t120", "id\tms\n2\t05"},
-		"psv":   {"id|status\n1|200", "id|status\n2|TBD"},
-		"csv":   {"id,code,e\n1,4321,", "New Col,id,code,e\nx,2,04321,503"},
-		"log":   {"level=info id=1 ms=5", "err=x level=error id=2 ms=1.5"},
+		"json":   {`{"id":1,"ms":5,"o":{"a":1},"m":{}}`, `{"stack":"s","id":2,"ms":1.5,"o":{"z":{"k":7},"a":2},"m":{"q":"x"}}`},
+		"jsonl":  {`{"n":5,"o":[{"ok":true}]}`, `{"n":"90","o":[{"ok":"false"}]}`},
+		"tsv":    {"id\tms\n1\t90\n1\t120", "id\tms\n2\t05"},
+		"psv":    {"id|status\n1|200", "id|status\n2|TBD"},
+		"ndjson": {`{"seen":"","o":[{"took":"-"}]}`, `{"seen":"2024-05-01T10:30:00Z","o":[{"took":"9.1"},{"took":"60.5"}]}`},
+		"csv":    {"id,code,e\n1,4321,", "New Col,id,code,e\nx,2,04321,503"},
+		"log":    {"level=info id=1 ms=5", "err=x level=error id=2 ms=1.5"},
 	}
 	for _, c := range []struct{ tables, format, sql, rows, warning string }{
 		{opened + stored, "json", "select count(stack), sum(ms), max(o.z.k) from t", "1 56.5 7", ""},
@@ -44,6 +45,8 @@ func TestTablesBeyondTheirSamples(t *testing.T) {
 		{opened + stored, "jsonl", "select sum(n), max(typeof(o)) from t", "145 array<struct<ok:boolean>>", ""},
 		{opened + stored, "tsv", "select min(ms), max(ms) from t", "5 120", ""},
 		{opened + stored, "psv", "select sum(status) from t", "2200", "count as NULL"},
+		{opened + stored + outdated, "ndjson", "select count_if(seen between '2024-05-01 10' and '2024-05-01 11') from t", "1", ""},
+		{opened + stored + outdated, "ndjson", "select max(v.took) from t lateral view explode(o) e as v", "9.1", "v.took as double"},
 		{opened + stored, "log", "select max(err), sum(ms) from t", "x 56.5", ""},
 		{opened + stored, "csv", "select count_if(code = 4321), count(e), max(`New Col`) from t", "12 1 x", ""},
 		{opened + stored + outdated, "csv", "select count(*) from t where e = ''", "11", ""},

@@ -20,11 +20,7 @@ type witnesses struct {
 
 // Observe notes a string that is ordered as text.
 func (r *Reader) Observe(text []byte) {
-	isYear := len(text) == len("2024") && leadingDigits(text) == len(text)
-	if sortsAsTime := isYear || beginsWithYear(text); sortsAsTime && !r.keepsText {
-		return
-	}
-	if m := measureOf(text); m.kind != unreadable || (!r.keepsText && hasDigit(text)) {
+	if m := measureOf(text); m.kind != unreadable || (!r.keepsText && hasDigit(text) && !beginsWithYear(text)) {
 		r.witness(m.group, text)
 	}
 }
@@ -109,7 +105,8 @@ func (o Order) mayReverse(a, b measure) bool {
 	case a.kind < yearless && b.kind < yearless:
 		return a.mayBe(func(a, b float64) bool { return a > b }, b)
 	case a.kind != b.kind:
-		return true
+		year := group{number, len("2024"), 1} // it sorts rightly among dates
+		return a.group != year && b.group != year
 	}
 	monthsApart := max(a.rank-b.rank, b.rank-a.rank) // if that is nearly a year, the later one may be of the year before
 	return monthsApart > 9 || (monthsApart > 6 && o.firstMonth == 0)

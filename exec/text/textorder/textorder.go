@@ -26,7 +26,7 @@ type Order struct {
 
 // Parse reads a value of the table property winnow.order.*.
 func Parse(text string) (Order, error) {
-	if text == datatype.TextOrder || text == datatype.TimeOrder {
+	if datatype.IsPlainOrder(text) {
 		return Order{keepsText: text == datatype.TextOrder}, nil
 	}
 	if first, err := time.Parse("January", text); err == nil {

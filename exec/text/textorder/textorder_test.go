@@ -75,6 +75,7 @@ func TestVerdicts(t *testing.T) {
 		{"text", "1|20|300|-1|-|n/a", ""},
 		{"text", "1e-05|0.5", "try_cast(x as double)"},
 		{"text", "900ms|1m3s", "by value"},
+		{"any", "99|1200|-", "by value"},
 		{"text", "900 KiB|1.5 MiB", "regexp_replace"},
 		{"text", "1/2/24 9:00 AM|1/2/24 1:00 PM", "'d/M/yy h:mm a'"},
 		{"time", "Dec 31 10:00:00|Jan  1 10:00:00", ""},

@@ -66,7 +66,13 @@ type Ordered struct {
 const (
 	TimeOrder = "time"
 	TextOrder = "text" // the order stays, but is checked against that of the values
+	AnyOrder  = "any"  // the sample had only placeholders, so times, numbers or words may follow
 )
+
+// IsPlainOrder reports whether order is one of those.
+func IsPlainOrder(order string) bool {
+	return order == TimeOrder || order == TextOrder || order == AnyOrder
+}
 
 func (m *Mixed) String() string { return Name(cmp.Or(m.Text, String)) }
 func (*Ordered) String() string { return "string" }
@@ -140,7 +146,7 @@ func (o *Ordered) joined(t arrow.DataType) arrow.DataType {
 	}
 	both := *o
 	both.OfLog, both.HasDefaults = o.OfLog || other.OfLog, o.HasDefaults || other.HasDefaults
-	if saysMore := other.Order != TextOrder && (o.Order == TextOrder || o.Order == TimeOrder); saysMore {
+	if saysMore := other.Order != TextOrder && IsPlainOrder(o.Order); saysMore {
 		both.Order = other.Order
 	}
 	return &both

@@ -194,7 +194,7 @@ var (
 			"log, if it holds the times of a log; or bool, if it holds T and F")
 	Order = settings.Text("winnow.order.*", "", "time",
 		"how the string column or field * is ordered: time, its time patterns, the first month of its times "+
-			"without a year, or text, which warns if the order of its values differs")
+			"without a year, text, which warns if the order of its values differs, or any, which decides for each value")
 	Currency = settings.Text("winnow.currency.*", "", "$", "with winnow.exact: the currency symbol that numbers in the column * may have")
 	Exact    = settings.Bool("winnow.exact", "false", "parse a field as a number or time only if no information is lost, read n/a as NULL, and follow RFC 4180 for quotes")
 	Stated   = settings.Names("winnow.stated.columns", "", "n", nil, "the columns, separated by commas, that accept every valid value of their type even though winnow.exact is set")
