@@ -136,8 +136,8 @@ func (g *Guesses) Revert() error {
 	return &diag.Error{Msg: errCorrected.Error(), Err: errCorrected, Misfit: &diag.Misfit{}}
 }
 
-// Incomparable records that the statement compares the given string with a value of a type that cannot represent it. If the files contain the string, the
-// inferred type is wrong.
+// Incomparable records that the statement compares the given string with a value of a type that cannot represent it.
+// If the files contain the string, the inferred type is wrong.
 func (g *Guesses) Incomparable(text string) { g.doubts = append(g.doubts, valueNeedle(text)) }
 
 // Unseen records that a name would be bound otherwise if the files turned out to have it.

@@ -38,13 +38,25 @@ type effort struct {
 
 var (
 	// brief is for a search of text in much data. Its samples are abridged.
-	brief = effort{extent{192 << 10, 32 << 10, 0}, extent{32 << 10, 16 << 10, 0}, extent{32 << 10, 16 << 10, 0}, false}
+	brief = effort{
+		alone:  extent{192 << 10, 32 << 10, 0},
+		each:   extent{32 << 10, 16 << 10, 0},
+		newest: extent{32 << 10, 16 << 10, 0},
+	}
 	// quick is for a query by path, which corrects a wrong guess.
-	quick = effort{extent{512 << 10, 64 << 10, 16 << 20}, extent{128 << 10, 32 << 10, 1 << 20}, extent{128 << 10, 64 << 10, 16 << 20}, false}
+	quick = effort{
+		alone:  extent{512 << 10, 64 << 10, 16 << 20},
+		each:   extent{128 << 10, 32 << 10, 1 << 20},
+		newest: extent{128 << 10, 64 << 10, 16 << 20},
+	}
 	// thorough is for a temporary table, whose sample decides the columns of *.
-	thorough = effort{extent{4 << 20, 512 << 10, 256 << 20}, extent{512 << 10, 128 << 10, 16 << 20}, extent{1 << 20, 512 << 10, 256 << 20}, false}
+	thorough = effort{
+		alone:  extent{4 << 20, 512 << 10, 256 << 20},
+		each:   extent{512 << 10, 128 << 10, 16 << 20},
+		newest: extent{1 << 20, 512 << 10, 256 << 20},
+	}
 	// wide is for a stored table, whose definition is not corrected later.
-	wide = effort{thorough.alone, thorough.each, thorough.newest, true}
+	wide = effort{alone: thorough.alone, each: thorough.each, newest: thorough.newest, wide: true}
 )
 
 // Table is a table whose definition was inferred from its files.

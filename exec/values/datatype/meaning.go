@@ -58,7 +58,8 @@ type Ordered struct {
 	// OfLog is set for the time of a log record, which may be written like "May  1 10:00:08". It is an error to seek a
 	// date among such times.
 	OfLog bool
-	// HasDefaults is set if the statement has added strings, such as the default of coalesce. They keep their order as text.
+	// HasDefaults is set if some strings stand for a missing value: the default of coalesce, or the placeholders of a
+	// column with AnyOrder. Those strings keep their order as text.
 	HasDefaults bool
 }
 

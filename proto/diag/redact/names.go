@@ -179,7 +179,10 @@ func secretProperty(name, value string) bool {
 // ofColumn reports whether name is a per-column property that describes the format of the column's values. Such a name ends with the column's name, and
 // that suffix does not indicate whether the property's value is a secret.
 func ofColumn(name string) bool {
-	return slices.ContainsFunc([]string{"timestamp.formats.", "winnow.currency.", "winnow.mostly.", "winnow.notation.", "winnow.order.", "mapping."}, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+	prefixes := []string{
+		"timestamp.formats.", "winnow.currency.", "winnow.mostly.", "winnow.notation.", "winnow.order.", "mapping.",
+	}
+	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }
 
 // trivial reports whether a value is empty or already redacted.

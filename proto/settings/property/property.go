@@ -25,7 +25,8 @@ var (
 	OfLayout = settings.ListOf(Recursive, Partitions, PartitionFilter,
 		Projection, Template, ProjectionType, ProjectionValues, ProjectionRange, ProjectionFormat, ProjectionInterval, ProjectionUnit, ProjectionDigits,
 		Exclude, Layout, Mostly, Notation, Order, Shape, OtherFormats,
-		EventTime, TimeColumn, TimePattern, TimeZone, TimeSlack, TimeExample, DefaultedFormat, CopiedZone, DroppedColumns, RenamedColumns)
+		EventTime, TimeColumn, TimePattern, TimeZone, TimeSlack, TimeExample, DefaultedFormat, CopiedZone,
+		DroppedColumns, RenamedColumns)
 	// OfFiles lists the properties that apply to files of all formats. They and the following groups may be SerDe properties too.
 	OfFiles = settings.ListOf(Cache, Index, OnBadFile, ReadRestored, Compression, WriteCompression, Export)
 	// OfText lists the properties that apply to all text formats.
