@@ -163,7 +163,7 @@ func isLevelOf(x, value ast.Expr) bool {
 // labelsItem reports whether e is a string beside the column that it names, as in select "status", status.
 func (s *block) labelsItem(e ast.Expr) bool {
 	lit, ok := e.(*ast.Literal)
-	return ok && slices.ContainsFunc(s.items, func(other *item) bool {
+	return ok && isQuoted(lit) && slices.ContainsFunc(s.items, func(other *item) bool {
 		name, ok := other.e.(*ast.Name)
 		return ok && len(name.Parts) == 1 && strings.EqualFold(name.Parts[0].Name, lit.Text)
 	})
