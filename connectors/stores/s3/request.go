@@ -36,7 +36,7 @@ func (b *bucket) pathStyle(ctx context.Context) bool {
 }
 
 // as returns an SDK client option that configures a request for this bucket and the session of ctx.
-func (b *bucket) as(ctx context.Context) func(*s3.Options) {
+func (b *bucket) as(ctx context.Context, isRetry bool) func(*s3.Options) {
 	style, payer, unsigned := b.pathStyle(ctx), b.pays(ctx), b.unsigned(ctx)
 	return func(o *s3.Options) {
 		o.UsePathStyle = style
@@ -47,7 +47,7 @@ func (b *bucket) as(ctx context.Context) func(*s3.Options) {
 			o.Region = region
 		}
 		o.APIOptions = append(o.APIOptions, func(stack *middleware.Stack) error {
-			return stack.Finalize.Insert(headers{payer}, "Signing", middleware.Before)
+			return stack.Finalize.Insert(headers{payer, isRetry}, "Signing", middleware.Before)
 		})
 	}
 }
@@ -59,7 +59,7 @@ func (b *bucket) knownRoute() route {
 }
 
 // headers is a middleware that adds the request headers that the SDK does not send by itself.
-type headers struct{ payer bool }
+type headers struct{ payer, isRetry bool }
 
 // ID implements middleware.FinalizeMiddleware.
 func (h headers) ID() string { return "winnow.headers" }
@@ -70,6 +70,12 @@ func (h headers) HandleFinalize(ctx context.Context, in middleware.FinalizeInput
 		req.Header.Del("Accept-Encoding") // Google's servers see a different value than was sent, so it must not be signed
 		if h.payer {
 			req.Header.Set(payerHeader, "requester")
+		}
+		// A server that refuses a large body may reset the connection, which hides its response. The SDK sends
+		// "Expect: 100-continue", but net/http waits for the response only if the request has a version.
+		// A first attempt saves that round trip.
+		if h.isRetry {
+			req.ProtoMajor, req.ProtoMinor = 1, 1
 		}
 	}
 	return next.HandleFinalize(ctx, in)

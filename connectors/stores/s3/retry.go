@@ -68,7 +68,7 @@ func (b *bucket) do(ctx context.Context, point string, limit time.Duration, call
 			if limit > 0 {
 				one, cancel = context.WithTimeout(ctx, limit)
 			}
-			err = call(one, b.as(one))
+			err = call(one, b.as(one, exec.Attempts() > 1))
 			cancel()
 		}
 		if ctx.Err() != nil {

@@ -403,8 +403,10 @@ func TestAbortCleans(t *testing.T) {
 			t.Errorf("%s: %d uploads begun, %d left, %d bytes", name, begun, left, len(f.Object("x")))
 		}
 	}
+	var refusals atomic.Int32
 	f.Before(func(w http.ResponseWriter, r *http.Request) bool {
 		if r.Method == "PUT" {
+			refusals.Add(1)
 			s3test.Fail(w, 403, "AccessDenied")
 			return true
 		}
@@ -422,6 +424,10 @@ func TestAbortCleans(t *testing.T) {
 	}
 	if diag.KindOf(err) != diag.Denied {
 		t.Errorf("a write that is denied: %v", err)
+	}
+	// The first attempt of a part may see only a reset connection, and so may one that has given up waiting.
+	if n := refusals.Load(); n > 3*uploadsAtOnce {
+		t.Errorf("the denied parts were sent %d times", n)
 	}
 	if _, left := f.Uploads(); left > 0 {
 		t.Errorf("%d uploads left", left)
