@@ -71,10 +71,9 @@ func (b *binder) watchNullTests(x expr.Expr) {
 	var tests []*expr.Call
 	knowsEmpty := false
 	expr.Walk(x, func(part expr.Expr) bool {
-		text, isText := expr.LiteralText(part)
 		call, isCall := part.(*expr.Call)
 		testsLength := isCall && strings.HasSuffix(call.Name, "length")
-		knowsEmpty = knowsEmpty || (isText && text == "") || testsLength
+		knowsEmpty = knowsEmpty || isEmptyString(part) || testsLength
 		if isCall && call.IsNullTest() && b.isDelimitedText(call.Args[0]) {
 			tests = append(tests, call)
 		}

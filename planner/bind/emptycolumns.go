@@ -93,16 +93,17 @@ var nullTests = []string{
 	"count", "approx_distinct", "approx_count_distinct", "isnull", "isnotnull", "coalesce", "nvl", "nvl2", "ifnull",
 }
 
+func isEmptyString(x expr.Expr) bool {
+	text, isText := expr.LiteralText(x)
+	return isText && text == ""
+}
+
 // watchEmptyFields makes the scan of a table that is not corrected report typed values in the empty columns that e
 // tests for NULL. A statement that also compares the column with the empty string knows about its empty fields.
 func (b *binder) watchEmptyFields(e ast.Expr, operands []expr.Expr) {
 	_, testsNull := e.(*ast.Is)
 	if call, ok := e.(*ast.Call); ok {
 		testsNull = slices.Contains(nullTests, call.Name.Name())
-	}
-	isEmpty := func(x expr.Expr) bool {
-		text, isText := expr.LiteralText(x)
-		return isText && text == ""
 	}
 	for _, x := range operands {
 		if x == nil || !datatype.IsUntyped(x.Type()) {
@@ -111,7 +112,7 @@ func (b *binder) watchEmptyFields(e ast.Expr, operands []expr.Expr) {
 		for _, p := range b.placesOf(x) {
 			switch t, column := p.table, p.steps[0]; {
 			case t.Guessed || t.hasJSON || t.Props[property.Mostly.For(column).Key] != property.AnyType:
-			case slices.ContainsFunc(operands, isEmpty):
+			case slices.ContainsFunc(operands, isEmptyString):
 				t.comparedWithEmpty = append(t.comparedWithEmpty, column)
 				delete(t.Props, property.ClosedShape(column))
 			case testsNull && !slices.Contains(t.comparedWithEmpty, column):

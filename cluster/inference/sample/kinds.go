@@ -78,12 +78,16 @@ type kind struct {
 	hasEmpty bool   // an empty kind has joined it
 }
 
-// size estimates the bytes of text in the files.
-func (k *kind) size() (n int64) {
+func (k *kind) size() int64 {
 	if k.empty {
 		return 0
 	}
-	for _, f := range k.files {
+	return textSize(k.files...)
+}
+
+// textSize estimates the bytes of text in files.
+func textSize(files ...connectors.Object) (n int64) {
+	for _, f := range files {
 		if textfile.HasCompressedName(f.Path) {
 			n += compression * f.Size
 		} else {
@@ -108,7 +112,7 @@ type tree struct {
 	unread bool              // the sorter could not read some file
 }
 
-func (t *tree) isLarge() bool { return (&kind{files: t.files}).size() >= largeBytes }
+func (t *tree) isLarge() bool { return textSize(t.files...) >= largeBytes }
 
 func survey(ctx context.Context, set *connectors.Set, sel filesource.Selection) (t *tree, err error) {
 	folder, matches := connectors.Glob(sel.Location)
@@ -572,6 +576,14 @@ const inseparable = "several kinds of files, and no file name pattern separates 
 
 // maxNamed is the maximum number of files or kinds that a message names.
 const maxNamed = 5
+
+// shortList joins the first maxNamed items for a message, with an ellipsis for the others.
+func shortList(items []string) string {
+	if len(items) > maxNamed {
+		return strings.Join(items[:maxNamed], ", ") + ", …"
+	}
+	return strings.Join(items, ", ")
+}
 
 func someNames(files []connectors.Object) string {
 	var names []string

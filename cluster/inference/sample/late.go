@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
-	"strings"
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -28,10 +27,7 @@ func (g *Guesses) TooLate(ctx context.Context, failed *diag.Error) error {
 	told := *failed
 	told.Misfit = &diag.Misfit{} // by this a client knows that it may run the query again
 	if keys := t.learnt[len(t.learnt)-1].newKeys(); len(keys) > 0 {
-		if len(keys) > maxNamed {
-			keys = append(keys[:maxNamed], "…")
-		}
-		told.Msg += " (new: " + strings.Join(keys, ", ") + ")"
+		told.Msg += " (new: " + shortList(keys) + ")"
 	}
 	told.Hint = t.remedy()
 	if g.Cache.Disk != nil && t.Location != connectors.Stdin {

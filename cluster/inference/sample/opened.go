@@ -120,11 +120,8 @@ func (t *guessed) corrections(starred bool) (all warning.List) {
 	if starred && slices.Contains(names, t.MapOfKeys()) {
 		all.Add(warning.UnknownColumns.New(tooManyKeys("KEY")))
 	} else if starred && len(names) > 0 {
-		if len(names) > maxNamed {
-			names = append(names[:maxNamed], "…")
-		}
 		const text = "the files of %s have keys that * leaves out: %s; name them, as in select *, %s"
-		all.Add(warning.UnknownColumns.Newf(text, t.bound.Name, strings.Join(names, ", "), ast.QuoteName(names[0])))
+		all.Add(warning.UnknownColumns.Newf(text, t.bound.Name, shortList(names), ast.QuoteName(names[0])))
 	}
 	for _, c := range t.narrowedTo(read).Columns {
 		isKnown := func(old infer.Column) bool { return old.Name == c.Name && old.Type == c.Type }

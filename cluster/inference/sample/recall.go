@@ -31,6 +31,9 @@ func (g *Guesses) Recall(
 		if err != nil {
 			return false, err
 		}
+		if len(known) == 0 {
+			continue
+		}
 		now := t.outline()
 		for _, c := range known {
 			if !t.mayStop(scan, c, now, known) {

@@ -72,10 +72,7 @@ func (n Named) Files() string {
 	if len(patterns) == 0 {
 		return n.Location
 	}
-	if len(patterns) > maxNamed {
-		patterns = append(patterns[:maxNamed], "…")
-	}
-	return n.Location + " without " + strings.Join(patterns, ", ")
+	return n.Location + " without " + shortList(patterns)
 }
 
 // Tables returns one table for each group of same-format files at each path. Paths of individual files in the same folder count as one path. The notes

@@ -29,7 +29,7 @@ func (t *Table) extendByFiles(ctx context.Context, files []connectors.Object) (e
 		}
 		return t.setGuess(t.footers.guess())
 	}
-	size := (&kind{files: files}).size()
+	size := textSize(files...)
 	isSmall := size <= wideBytes && len(files) <= smallFiles
 	files = slices.DeleteFunc(slices.Clone(files), func(o connectors.Object) bool {
 		at := t.sampleOf(o.Path)
@@ -39,7 +39,7 @@ func (t *Table) extendByFiles(ctx context.Context, files []connectors.Object) (e
 		return nil
 	}
 	share := func(o connectors.Object) int64 { // doubled, as the size of compressed text is an estimate
-		return 2 * wideBytes * (&kind{files: []connectors.Object{o}}).size() / max(size, 1)
+		return 2 * wideBytes * textSize(o) / max(size, 1)
 	}
 	if !isSmall {
 		files = evenly(files, wideFiles)
