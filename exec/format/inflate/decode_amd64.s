@@ -121,6 +121,9 @@ distance:
 	ADDQ  R15, AX
 	MOVQ  DI, R15
 	SUBQ  AX, R15
+
+	// Skylake decodes a jump anew each time if it crosses a border of 32 bytes, and Go does not pad assembly against that.
+	PCALIGN $16
 	CMPQ  R15, BX
 	JB    corrupt
 	CMPQ  AX, $32
