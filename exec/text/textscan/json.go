@@ -66,8 +66,8 @@ type jsonState struct {
 	cr        uint64 // all ones: there was a carriage return
 }
 
-// planesSize is the size of the scratch space in which a kernel stores the classes of 64 input bytes. The space begins with eight words, in which bit k
-// of word n is bit n of the class of byte k. The rest holds, for each byte, the kind of token that would begin there.
+// planesSize is the size of the scratch space in which a kernel stores the classes of 64 input bytes. For AVX-512 and NEON, the space begins with eight words,
+// in which bit k of word n is bit n of the class of byte k. The rest holds, for each byte, the kind of token that would begin there.
 const planesSize = 2 * BlockSize
 
 const maxKeyDistances = 6

@@ -3,7 +3,6 @@
 #include "go_asm.h"
 #include "textflag.h"
 #include "json_amd64.h"
-#include "place_amd64.h"
 
 // Bytes by their lower half, of which no two are alike: those of a number but for e, and marks with bit 5 set. A byte
 // is in the set if it is what its lower half picks.
@@ -22,38 +21,31 @@ DATA jsonSpread<>+24(SB)/8, $0x0303030303030303
 DATA jsonSpread<>+32(SB)/8, $0x8040201008040201
 GLOBL jsonSpread<>(SB), RODATA|NOPTR, $40
 
-// SPREAD turns 32 bits into bytes of 0 or -1. Y5 and Y6 hold the two parts of jsonSpread.
-#define SPREAD(bits, to) \
-	VMOVD        bits, X7   \
-	VPBROADCASTD X7, to     \
-	VPSHUFB      Y5, to, to \
-	VPAND        Y6, to, to \
-	VPCMPEQB     Y6, to, to
-
 #define MASK(first, second, lo, tmp) \
 	VPMOVMSKB first, lo  \
 	VPMOVMSKB second, tmp \
 	SHLQ      $32, tmp   \
 	ORQ       tmp, lo
 
-// func jsonAVX2(s *jsonState, b *byte, blocks *jsonBlock, n int, events *uint32, kinds *Kind, words *uint32) (k, w int)
+#define STORE_MASK(first, second, field) \
+	VPMOVMSKB first, CX      \
+	VPMOVMSKB second, DX     \
+	MOVL      CX, field(R12) \
+	MOVL      DX, (field+4)(R12)
+
+// func classifyBlocks(m *jsonMasks, s *jsonState, b *byte, n int)
 //
-// Of 64 bytes: AX are the quotes that count, BX what is within strings, CX the tokens, R15 the events. What is rare is looked at only where it
-// is: backslashes, and bytes below the blank.
-TEXT ·jsonAVX2(SB), NOSPLIT, $56-72
-	MOVQ s+0(FP), DI
-	MOVQ b+8(FP), SI
-	MOVQ blocks+16(FP), R12
-	MOVQ n+24(FP), AX
-	MOVQ events+32(FP), R9
-	MOVQ kinds+40(FP), R10
-	MOVQ words+48(FP), BX
-	MOVQ BX, words-8(SP)
-	MOVQ jsonState_pos(DI), R8
-	SHLQ $6, AX
-	ADDQ R8, AX
-	MOVQ AX, end-16(SP)
-	MOVQ jsonState_tokens(DI), R11
+// Of 64 bytes: AX are the quotes that count, BX what is within strings, DX the control characters, R15 the events. What
+// is rare is looked at only where it is: backslashes, and control characters. R8 is jsonState.inString, and R9 is not
+// zero if the block has a backslash or continues a string with one.
+TEXT ·classifyBlocks(SB), NOSPLIT, $0-32
+	MOVQ m+0(FP), R12
+	MOVQ s+8(FP), DI
+	MOVQ b+16(FP), SI
+	MOVQ n+24(FP), R11
+	MOVQ jsonState_inString(DI), R8
+	MOVQ jsonState_escaped(DI), R9
+	ORQ  jsonState_escapes(DI), R9
 	MOVL $0x22, AX
 	VMOVQ AX, X8
 	VPBROADCASTB X8, Y8 // quote
@@ -72,58 +64,57 @@ TEXT ·jsonAVX2(SB), NOSPLIT, $56-72
 	VMOVQ AX, X14
 	VPBROADCASTB X14, Y14 // e
 	VPCMPEQB X15, X15, X15
+	PCALIGN $32
 
 block:
 	PREFETCHT0 1024(SI)
-	VMOVDQU (SI), Y0
-	VMOVDQU 32(SI), Y1
-	VPCMPEQB Y0, Y8, Y2
-	VPCMPEQB Y1, Y8, Y3
+	VMOVDQU   (SI), Y0
+	VMOVDQU   32(SI), Y1
+	VPCMPEQB  Y0, Y8, Y2
+	VPCMPEQB  Y1, Y8, Y3
 	MASK(Y2, Y3, AX, DX)
-	VPCMPEQB Y0, Y9, Y2
-	VPCMPEQB Y1, Y9, Y3
-	VPOR Y2, Y3, Y4
+	VPCMPEQB  Y0, Y9, Y2
+	VPCMPEQB  Y1, Y9, Y3
+	VPOR      Y2, Y3, Y4
 	VPMOVMSKB Y4, R14
-	XORL R15, R15
-	ORQ  jsonState_escaped(DI), R14
-	ORQ  jsonState_escapes(DI), R14
-	MOVQ R14, escaping-24(SP)
-	JNE  escapes
+	XORL      R15, R15
+	PCALIGN   $16
+	ORL       R14, R9
+	JNE       escapes
 
 escaped:
 	// Within a string is what has an odd number of quotes up to it.
-	VMOVQ       AX, X2
+	VMOVQ      AX, X2
 	VPCLMULQDQ $0, X15, X2, X2
-	VMOVQ       X2, BX
-	XORQ       jsonState_inString(DI), BX
-	VPMINUB  Y0, Y1, Y2
-	VPMINUB  Y2, Y10, Y3
-	VPCMPEQB Y2, Y3, Y2
-	XORL  DX, DX
-	VPMOVMSKB Y2, CX
-	TESTL CX, CX
-	JNE   controls
+	VMOVQ      X2, BX
+	XORQ       R8, BX
+	VPMINUB    Y0, Y1, Y2
+	VPMINUB    Y2, Y10, Y3
+	VPCMPEQB   Y2, Y3, Y2
+	VPMOVMSKB  Y2, DX
+	TESTL      DX, DX
+	JNE        controls
 
 controlled:
-	MOVQ  BX, CX
-	SARQ  $63, CX
-	MOVQ  CX, jsonState_inString(DI)
-	CMPQ  escaping-24(SP), $0
+	MOVQ  BX, R8
+	SARQ  $63, R8
+	XORL  CX, CX
+	TESTL R9, R9
 	JNE   escapedStrings
 
 closed:
-	MOVQ BX, CX
-	ORQ  AX, CX
-	ORQ  DX, CX
-	NOTQ CX // outside
+	ORQ      BX, DX
+	MOVQ     AX, jsonMasks_quotes(R12)
+	MOVQ     CX, jsonMasks_afterEscapes(R12)
+	MOVQ     DX, jsonMasks_hidden(R12)
+	MOVQ     R15, jsonMasks_events(R12)
 	VPOR     Y0, Y11, Y2
 	VPOR     Y1, Y11, Y3
 	VPSHUFB  Y2, Y12, Y4
 	VPSHUFB  Y3, Y12, Y5
 	VPCMPEQB Y2, Y4, Y4
 	VPCMPEQB Y3, Y5, Y5
-	MASK(Y4, Y5, DX, R14)
-	ANDQ CX, DX // marks
+	STORE_MASK(Y4, Y5, jsonMasks_marks)
 	VPCMPEQB Y2, Y14, Y2
 	VPCMPEQB Y3, Y14, Y3
 	VPSHUFB  Y0, Y13, Y4
@@ -132,128 +123,30 @@ closed:
 	VPCMPEQB Y1, Y5, Y5
 	VPOR     Y2, Y4, Y4
 	VPOR     Y3, Y5, Y5
-	MASK(Y4, Y5, R14, R13) // bytes of numbers
+	STORE_MASK(Y4, Y5, jsonMasks_numbers)
 	VPCMPEQB Y0, Y11, Y2
 	VPCMPEQB Y1, Y11, Y3
-	VPMOVMSKB Y2, R13
-	VPMOVMSKB Y3, BP
-	SHLQ  $32, BP
-	ORQ   BP, R13
-	ORQ   DX, R13
-	ANDNQ CX, R13, R13 // plain
-	ANDNQ R13, R14, R14 // letters
-	MOVQ  jsonState_plain(DI), CX
-	LEAQ  (CX)(R13*2), CX
-	ANDNQ R13, CX, CX // where scalars begin
-	SHRQ  $63, R13
-	MOVQ  R13, jsonState_plain(DI)
-	MOVQ  jsonState_letter(DI), R13
-	LEAQ  (R13)(R14*2), R13
-	ANDNQ R14, R13, R13 // where words begin
-	MOVQ  R13, begins-32(SP)
-	SHRQ  $63, R14
-	MOVQ  R14, jsonState_letter(DI)
-	ANDQ  AX, BX // opening quotes
-	ORQ   BX, CX
-	ORQ   DX, CX
-	MOVQ  CX, jsonBlock_tokens(R12)
-	MOVQ  R11, jsonBlock_before(R12)
-
-	// The three bits of kinds: 1, 5 and 6 of the byte.
-	VPSLLW $6, Y0, Y2
-	VPSLLW $6, Y1, Y3
-	MASK(Y2, Y3, R13, BP)
-	ANDQ   DX, R13
-	VPSLLW $1, Y0, Y2
-	VPSLLW $1, Y1, Y3
-	MASK(Y2, Y3, R14, BP)
-	ANDQ   DX, R14
-	ORQ    R13, BX
-	ANDNQ  R13, R14, R13 // colons
-	MOVQ   AX, quotes-40(SP)
-	VPSLLW $2, Y0, Y2
-	VPSLLW $2, Y1, Y3
-	MASK(Y2, Y3, BP, AX)
-	ANDQ   DX, BP
-	PEXTQ  CX, BX, BX
-	PEXTQ  CX, BP, BP
-	PEXTQ  CX, R14, R14
-	POPCNTQ CX, CX
-	ADDQ   CX, R11
-	ADDQ   R10, CX
-
-	VMOVDQU      jsonSpread<>(SB), Y5
-	VPBROADCASTQ jsonSpread<>+32(SB), Y6
-
-	// The kinds of 32 tokens at a time, because a shorter loop ends unpredictably.
-kinds:
-	SPREAD(BX, Y2)
-	SPREAD(BP, Y3)
-	SPREAD(R14, Y4)
-	VPADDB  Y4, Y4, Y4
-	VPADDB  Y3, Y4, Y4
-	VPADDB  Y4, Y4, Y4
-	VPADDB  Y2, Y4, Y4
-	VPABSB  Y4, Y4
-	VMOVDQU Y4, (R10)
-	ADDQ    $32, R10
-	CMPQ    R10, CX
-	JCS     moreKinds
-	MOVQ    CX, R10
-
-	KEYS
-
-marked:
-	POPCNTQ R15, DX
-	LEAQ    (R9)(DX*4), CX
-
-places:
-	PLACE(0(R9), BX)
-	PLACE(4(R9), BX)
-	PLACE(8(R9), BX)
-	PLACE(12(R9), BX)
-	ADDQ  $16, R9
-	TESTQ R15, R15
-	JNE   places
-	MOVQ  CX, R9
-	MOVQ  begins-32(SP), R15
-	MOVQ  words-8(SP), DX
-	POPCNTQ R15, CX
-	LEAQ  (DX)(CX*4), CX
-	MOVQ  CX, words-8(SP)
-
-words:
-	PLACE(0(DX), BX)
-	PLACE(4(DX), BX)
-	ADDQ  $8, DX
-	TESTQ R15, R15
-	JNE   words
-	ADDQ $64, SI
-	ADDQ $16, R12
-	ADDQ $64, R8
-	CMPQ R8, end-16(SP)
-	JNE  block
-	MOVQ R8, jsonState_pos(DI)
-	MOVQ R11, jsonState_tokens(DI)
-	SUBQ events+32(FP), R9
-	SHRQ $2, R9
-	MOVQ R9, k+56(FP)
-	MOVQ words-8(SP), AX
-	SUBQ words+48(FP), AX
-	SHRQ $2, AX
-	MOVQ AX, w+64(FP)
+	STORE_MASK(Y2, Y3, jsonMasks_spaces)
+	VPADDB   Y0, Y0, Y0
+	VPADDB   Y1, Y1, Y1
+	STORE_MASK(Y0, Y1, jsonMasks_bit6)
+	VPADDB   Y0, Y0, Y0
+	VPADDB   Y1, Y1, Y1
+	STORE_MASK(Y0, Y1, jsonMasks_bit5)
+	VPSLLW   $4, Y0, Y0
+	VPSLLW   $4, Y1, Y1
+	STORE_MASK(Y0, Y1, jsonMasks_bit1)
+	ADDQ     $64, SI
+	ADDQ     $8, R12
+	DECQ     R11
+	JNE      block
+	MOVQ     R8, jsonState_inString(DI)
 	VZEROUPPER
 	RET
 
-moreKinds:
-	SHRQ $32, BX
-	SHRQ $32, BP
-	SHRQ $32, R14
-	JMP  kinds
-
 escapes:
 	MASK(Y2, Y3, BX, DX)
-	MOVQ BX, backslashes-48(SP)
+	MOVQ BX, R10
 	// The bytes after an odd number of backslashes.
 	MOVQ  jsonState_escaped(DI), DX
 	ANDNQ BX, DX, BX
@@ -291,10 +184,17 @@ escapes:
 	JMP   escaped
 
 escapedStrings:
-	ESCAPED_STRINGS
-
-escapedKeys:
-	ESCAPED_KEYS
+	// Adding the backslashes in R10 to their string carries to its closing quote.
+	ANDQ  BX, R10
+	XORL  R9, R9
+	CMPQ  R9, jsonState_escapes(DI)
+	ADCQ  BX, R10
+	SETCS R9
+	MOVQ  R9, jsonState_escapes(DI)
+	ORQ   jsonState_escaped(DI), R9
+	ANDNQ AX, BX, CX
+	ANDQ  R10, CX
+	JMP   closed
 
 controls:
 	VPMINUB  Y0, Y10, Y2
@@ -333,3 +233,214 @@ ended:
 	ANDNQ DX, R13, R13
 	ORQ   R13, R15
 	JMP   controlled
+
+// PREVIOUS gives each of four blocks the word of the block before it. The first word of carried comes from the group
+// before, and goes to the next one.
+#define PREVIOUS(words, carried, to) \
+	VPERMQ   $0x93, words, Y0    \
+	VPBLENDD $3, carried, Y0, to \
+	VMOVDQA  Y0, carried
+
+// FOLLOWING marks the byte after each marked one.
+#define FOLLOWING(words, previous, to) \
+	VPSRLQ $63, previous, to \
+	VPADDQ words, words, Y0  \
+	VPOR   Y0, to, to
+
+// RUN_STARTS keeps the first bit of each run.
+#define RUN_STARTS(runs, carried) \
+	PREVIOUS(runs, carried, Y1) \
+	FOLLOWING(runs, Y1, Y1)     \
+	VPANDN runs, Y1, runs
+
+#define QUOTES Y2
+#define MARKS  Y3
+#define PLAIN  Y4
+#define COLONS Y5
+#define ONES   Y14
+
+// func combineMasks(m *jsonMasks, s *jsonState, n int)
+TEXT ·combineMasks(SB), NOSPLIT, $0-24
+	MOVQ         m+0(FP), SI
+	MOVQ         s+8(FP), DI
+	MOVQ         n+16(FP), CX
+	VPCMPEQB     ONES, ONES, ONES
+	VPSLLQ       $63, ONES, Y13 // the last byte of a block
+	VPSRLQ       $57, Y13, Y12  // 64
+	VPBROADCASTQ jsonState_all(DI), Y11
+	VMOVQ        jsonState_quotes(DI), X10
+	VMOVQ        jsonState_plain(DI), X9
+	VMOVQ        jsonState_letter(DI), X8
+	VPSLLQ       $63, Y9, Y9
+	VPSLLQ       $63, Y8, Y8
+	PCALIGN      $32
+
+group:
+	VMOVDQU jsonMasks_quotes(SI), QUOTES
+	VPOR    jsonMasks_hidden(SI), QUOTES, PLAIN
+	VPANDN  jsonMasks_marks(SI), PLAIN, MARKS
+	VPOR    jsonMasks_spaces(SI), PLAIN, PLAIN
+	VPOR    MARKS, PLAIN, PLAIN
+	VPOR    jsonMasks_numbers(SI), PLAIN, Y6
+	VPXOR   ONES, PLAIN, PLAIN
+	VPXOR   ONES, Y6, Y6
+	RUN_STARTS(Y6, Y8)
+	VMOVDQU Y6, jsonMasks_words(SI)
+	RUN_STARTS(PLAIN, Y9)
+	VPAND   jsonMasks_hidden(SI), QUOTES, Y0
+	VPOR    MARKS, Y0, Y0
+	VPOR    PLAIN, Y0, Y0
+	VMOVDQU Y0, jsonMasks_tokens(SI)
+
+	// The bits of kinds.
+	VPAND   jsonMasks_bit1(SI), MARKS, Y0
+	VPAND   jsonMasks_bit5(SI), MARKS, Y1
+	VPAND   jsonMasks_bit6(SI), MARKS, Y6
+	VPANDN  Y0, Y6, COLONS
+	VPOR    QUOTES, Y0, Y0
+	VMOVDQU Y0, jsonMasks_bit1(SI)
+	VMOVDQU Y1, jsonMasks_bit5(SI)
+	VMOVDQU Y6, jsonMasks_bit6(SI)
+
+	// Y7 has the positions at which a colon is an event.
+	PREVIOUS(QUOTES, Y10, Y6)
+	FOLLOWING(QUOTES, Y6, Y7)
+	VPXOR ONES, Y7, Y7
+	VPOR  Y11, Y7, Y7
+	MOVQ  jsonState_distances(DI), DX
+	TESTQ DX, DX
+	JEQ   keyed
+
+distance:
+	VPBROADCASTQ (jsonState_distance-8)(DI)(DX*8), Y0
+	VPSUBQ       Y0, Y12, Y1
+	VPSLLVQ      Y0, QUOTES, Y0
+	VPSRLVQ      Y1, Y6, Y1
+	VPOR         Y0, Y7, Y7
+	VPOR         Y1, Y7, Y7
+	PCALIGN      $8
+	DECQ         DX
+	JNE          distance
+
+keyed:
+	VPAND   COLONS, Y7, Y7
+	VPSRLQ  $1, COLONS, Y0
+	VPOR    Y13, Y0, Y0
+	VPAND   jsonMasks_afterEscapes(SI), Y0, Y0
+	VPOR    jsonMasks_events(SI), Y0, Y0
+	VPOR    Y7, Y0, Y0
+	VMOVDQU Y0, jsonMasks_events(SI)
+	ADDQ    $32, SI
+	SUBQ    $4, CX
+	JGT     group
+	VZEROUPPER
+	RET
+
+// AT_TOKENS packs the bits of a mask at which AX has a token.
+#define AT_TOKENS(field) \
+	MOVQ  field(SI), BX \
+	PEXTQ AX, BX, BX    \
+	MOVQ  BX, field(SI)
+
+// SPREAD turns 32 bits into bytes of 0 or -1. Y5 and Y6 hold the two parts of jsonSpread.
+#define SPREAD(field, to) \
+	VPBROADCASTD field(SI), to \
+	VPSHUFB      Y5, to, to    \
+	VPAND        Y6, to, to    \
+	VPCMPEQB     Y6, to, to
+
+// KINDS writes the kinds of the first or the second 32 tokens of a block.
+#define KINDS(half) \
+	SPREAD((jsonMasks_bit1+4*half), Y2) \
+	SPREAD((jsonMasks_bit5+4*half), Y3) \
+	SPREAD((jsonMasks_bit6+4*half), Y4) \
+	VPADDB  Y4, Y4, Y4                  \
+	VPADDB  Y3, Y4, Y4                  \
+	VPADDB  Y4, Y4, Y4                  \
+	VPADDB  Y2, Y4, Y4                  \
+	VPABSB  Y4, Y4                      \
+	VMOVDQU Y4, (32*half)(DI)(DX*1)
+
+// func writeKinds(m *jsonMasks, blocks *jsonBlock, n int, kinds *Kind, before uint64) (after uint64)
+TEXT ·writeKinds(SB), NOSPLIT, $0-48
+	MOVQ         m+0(FP), SI
+	MOVQ         blocks+8(FP), R8
+	MOVQ         n+16(FP), CX
+	MOVQ         kinds+24(FP), DI
+	MOVQ         before+32(FP), DX
+	SUBQ         DX, DI
+	VMOVDQU      jsonSpread<>(SB), Y5
+	VPBROADCASTQ jsonSpread<>+32(SB), Y6
+	PCALIGN      $32
+
+block:
+	MOVQ    jsonMasks_tokens(SI), AX
+	MOVQ    AX, jsonBlock_tokens(R8)
+	MOVQ    DX, jsonBlock_before(R8)
+	AT_TOKENS(jsonMasks_bit1)
+	AT_TOKENS(jsonMasks_bit5)
+	AT_TOKENS(jsonMasks_bit6)
+	KINDS(0)
+	POPCNTQ AX, AX
+	CMPL    AX, $32
+	JHI     many
+
+written:
+	ADDQ AX, DX
+	ADDQ $8, SI
+	ADDQ $jsonBlock__size, R8
+	PCALIGN $16
+	DECL CX
+	JNE  block
+	MOVQ DX, after+40(FP)
+	VZEROUPPER
+	RET
+
+many:
+	KINDS(1)
+	JMP written
+
+// func writePositions(masks *blockMasks, n int, start uint64, dst *uint32) int
+//
+// The masks that have a bit move to the front, and their positions go to the stack. One loop then serves them all,
+// because the end of a loop for each could not be predicted.
+TEXT ·writePositions(SB), NOSPLIT, $512-40
+	MOVQ    masks+0(FP), SI
+	MOVQ    n+8(FP), CX
+	MOVQ    start+16(FP), DX
+	MOVQ    dst+24(FP), DI
+	LEAQ    (SI)(CX*8), BX
+	NEGQ    CX
+	XORL    R8, R8
+	PCALIGN $32
+
+mask:
+	MOVQ (BX)(CX*8), AX
+	MOVQ AX, (SI)(R8*8)
+	MOVL DX, (SP)(R8*4)
+	ADDL $64, DX
+	NEGQ AX
+	ADCL $0, R8
+	INCQ CX
+	JNE  mask
+
+	MOVQ    (SI), AX
+	XORL    R9, R9
+	JMP     next
+	PCALIGN $32
+
+bit:
+	TZCNTQ  AX, DX
+	ADDL    (SP)(CX*4), DX
+	MOVL    DX, (DI)(R9*4)
+	INCL    R9
+	LEAL    1(CX), BX
+	BLSRQ   AX, AX
+	CMOVQEQ 8(SI)(CX*8), AX
+	CMOVLEQ BX, CX
+
+next:
+	CMPL CX, R8
+	JNE  bit
+	MOVQ R9, ret+32(FP)
+	RET

@@ -38,6 +38,57 @@ GLOBL jsonTurn<>(SB), RODATA|NOPTR, $64
 	ADDQ b+8(FP), R13        \
 	VMOVDQU64 (R13), Z
 
+// KEYS makes events of those colons in R13 whose keys may be wanted, and of those that no quote is before.
+#define KEYS \
+	MOVQ  quotes-40(SP), AX \
+	MOVQ  jsonState_quotes(DI), R14 \
+	MOVQ  R14, BX \
+	SHRQ  $63, BX \
+	LEAQ  (BX)(AX*2), BX \
+	NOTQ  BX \
+	ORQ   jsonState_all(DI), BX \
+	MOVQ  jsonState_distances(DI), DX \
+	TESTQ DX, DX \
+	JEQ   keyed \
+keys: \
+	MOVQ  (jsonState_distance-8)(DI)(DX*8), CX \
+	SHLXQ CX, AX, BP \
+	ORQ   BP, BX \
+	NEGQ  CX \
+	SHRXQ CX, R14, BP \
+	ORQ   BP, BX \
+	DECQ  DX \
+	JNE   keys \
+keyed: \
+	MOVQ AX, jsonState_quotes(DI) \
+	ANDQ R13, BX \
+	ORQ  BX, R15 \
+	CMPQ escaping-24(SP), $0 \
+	JNE  escapedKeys
+
+// ESCAPED_STRINGS finds, of the closing quotes in R14, those of strings with a backslash: adding one to the string that it is in carries to the quote.
+#define ESCAPED_STRINGS \
+	ANDNQ AX, BX, R14 \
+	MOVQ  backslashes-48(SP), CX \
+	ANDQ  BX, CX \
+	MOVQ  jsonState_escapes(DI), R13 \
+	XORL  BP, BP \
+	ADDQ  $-1, R13 \
+	ADCQ  BX, CX \
+	SETCS BP \
+	MOVQ  BP, jsonState_escapes(DI) \
+	ANDQ  R14, CX \
+	MOVQ  CX, closing-56(SP) \
+	JMP   closed
+
+// ESCAPED_KEYS makes events of those of them that are before a colon. What follows the last byte is not known.
+#define ESCAPED_KEYS \
+	SHRQ $1, R13 \
+	BTSQ $63, R13 \
+	ANDQ closing-56(SP), R13 \
+	ORQ  R13, R15 \
+	JMP  marked
+
 // func jsonAVX512(s *jsonState, b *byte, blocks *jsonBlock, n int, events *uint32, kinds *Kind, words *uint32) (k, w int)
 //
 // Of 64 bytes: AX are the quotes that count, BX what is within strings, CX the tokens, R15 the events. What is rare is looked at only where it

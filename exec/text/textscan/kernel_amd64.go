@@ -11,12 +11,19 @@ import (
 // kernels returns the kernels that this processor supports, the fastest first.
 func kernels() (all []kernel) {
 	if x := &cpu.X86; x.HasAVX2 && x.HasBMI1 && x.HasBMI2 && x.HasPOPCNT && x.HasPCLMULQDQ {
-		if x.HasAVX512BW && x.HasAVX512VL && x.HasAVX512VBMI && x.HasAVX512VBMI2 && x.HasAVX512GFNI {
-			all = append(all, kernel{"avx512", fieldsWide(fieldsAVX512).run, linesWide, pairWide, jsonWide(jsonAVX512).run})
+		if hasFastAVX512() {
+			all = append(all, kernel{"avx512", fieldsWide(fieldsAVX512).run, linesWide, pairWide, jsonWide})
 		}
-		all = append(all, kernel{"avx2", fieldsWide(fieldsAVX2).run, linesWide, pairWide, jsonWide(jsonAVX2).run})
+		all = append(all, kernel{"avx2", fieldsWide(fieldsAVX2).run, linesWide, pairWide, jsonAVX2})
 	}
 	return append(all, portable)
+}
+
+// hasFastAVX512 reports whether the processor has the AVX-512 of Ice Lake and Zen 4. Older ones run all code with a
+// slower clock for a while after any such instruction: 1.8 GHz instead of 2.4 on one Skylake.
+func hasFastAVX512() bool {
+	x := &cpu.X86
+	return x.HasAVX512BW && x.HasAVX512VL && x.HasAVX512VBMI && x.HasAVX512VBMI2 && x.HasAVX512GFNI
 }
 
 // fieldsWide is an assembly implementation of kernel.fields for whole blocks. k is the number of positions written, and left is the number of blocks not
@@ -35,12 +42,10 @@ func (f fieldsWide) run(dst []uint32, b []byte, n needles, w bitmaps, at int) pr
 	return p.then(dst, b, n, w)
 }
 
-// jsonWide is an assembly implementation of kernel.json.
-type jsonWide func(s *jsonState, b *byte, blocks *jsonBlock, n int, events *uint32, kinds *Kind, words *uint32) (k, w int)
-
-func (f jsonWide) run(s *jsonState, b []byte, blocks []jsonBlock, events, words []uint32, kinds []Kind) (n, w int) {
+// jsonWide is kernel.json for AVX-512.
+func jsonWide(s *jsonState, b []byte, blocks []jsonBlock, events, words []uint32, kinds []Kind) (n, w int) {
 	_ = b[len(blocks)*BlockSize-1]
-	return f(s, &b[0], &blocks[0], len(blocks), &events[0], &kinds[0], &words[0])
+	return jsonAVX512(s, &b[0], &blocks[0], len(blocks), &events[0], &kinds[0], &words[0])
 }
 
 func linesWide(b []byte, end byte) (int, bool) {
@@ -72,9 +77,6 @@ func linesAVX2(b *byte, blocks int, end uint64) (ends, cr int)
 
 //go:noescape
 func pairAVX2(b *byte, blocks, dist int, pair uint64) int
-
-//go:noescape
-func jsonAVX2(s *jsonState, b *byte, blocks *jsonBlock, n int, events *uint32, kinds *Kind, words *uint32) (k, w int)
 
 //go:noescape
 func jsonAVX512(s *jsonState, b *byte, blocks *jsonBlock, n int, events *uint32, kinds *Kind, words *uint32) (k, w int)

@@ -33,7 +33,7 @@ func lineBeginsWide(b []byte, one, other byte) (found bool, done int) {
 	if !cpu.X86.HasAVX2 {
 		return lineBeginsPortable(b, one, other)
 	}
-	if blocks := (len(b) - 1) / widePairBlock; blocks > 0 && cpu.X86.HasAVX512BW {
+	if blocks := (len(b) - 1) / widePairBlock; blocks > 0 && hasFastAVX512() {
 		found, done = lineBeginsAVX512(&b[0], blocks, uint64(one), uint64(other)), blocks*widePairBlock
 	}
 	if blocks := (len(b) - 1 - done) / pairBlock; blocks > 0 && !found {
