@@ -80,15 +80,34 @@ func unended(b []byte, final bool) ([]byte, int) {
 
 // Last implements Framing.
 func (AnyLine) Last(b []byte) int {
-	end := bytes.LastIndexByte(b, '\n') + 1
+	end := lastIndexByte(b, '\n') + 1
 	rest := b[end:]
 	if len(rest) > 0 {
 		// The last byte is left out: it may be the CR of a CRLF.
-		if cr := bytes.LastIndexByte(rest[:len(rest)-1], '\r'); cr >= 0 {
+		if cr := lastIndexByte(rest[:len(rest)-1], '\r'); cr >= 0 {
 			end += cr + 1
 		}
 	}
 	return end
+}
+
+// lastIndexByte is bytes.LastIndexByte for long records. Only the forward search of the standard library uses vectors.
+func lastIndexByte(b []byte, c byte) int {
+	for step := 256; len(b) > 0; step *= 2 {
+		from, last := max(0, len(b)-step), -1
+		for at := from; ; at = last + 1 {
+			n := bytes.IndexByte(b[at:], c)
+			if n < 0 {
+				break
+			}
+			last = at + n
+		}
+		if last >= 0 {
+			return last
+		}
+		b = b[:from]
+	}
+	return -1
 }
 
 // Count implements Framing.
@@ -122,7 +141,7 @@ func (Newline) Next(b []byte, final bool) ([]byte, int) {
 }
 
 // Last implements Framing.
-func (Newline) Last(b []byte) int { return bytes.LastIndexByte(b, '\n') + 1 }
+func (Newline) Last(b []byte) int { return lastIndexByte(b, '\n') + 1 }
 
 // Count implements Framing.
 func (Newline) Count(b []byte) int {

@@ -51,7 +51,7 @@ type jsonLines struct {
 }
 
 // linesStep is how many bytes jsonLines rewrites at a time. They stay in the processor's cache.
-const linesStep = 64 << 10
+const linesStep = 160 << 10
 
 // Read implements io.Reader. It reads into the end of b and writes to its beginning, so that only an output of more
 // than twice the input needs other memory.
@@ -75,13 +75,13 @@ func (e *jsonLines) Read(b []byte) (int, error) {
 
 // cut copies the bytes of in that belong to records to e.out.
 func (e *jsonLines) cut(in []byte) error {
-	refused := 0 // the end of the block at which copyRecord stopped
+	refused := 0 // the end of the block at which copyRecords stopped
 	for i := 0; i < len(in); i++ {
 		switch {
 		case e.depth <= e.outside:
 			refused = 0
 		case i >= refused && !e.fresh && (e.key == "" || len(e.last) == 0):
-			i += e.copyRecord(in[i : len(in)-1])
+			i += e.copyRecords(in[i : len(in)-1])
 			refused = i + textscan.BlockSize
 		}
 		if err := e.step(in[i]); err != nil {
@@ -91,12 +91,23 @@ func (e *jsonLines) cut(in []byte) error {
 	return nil
 }
 
-// copyRecord does what step does for many bytes within a record, and returns their number.
-func (e *jsonLines) copyRecord(in []byte) int {
+// copyRecords does what step does for many bytes within a record and the items after it, and returns their number.
+func (e *jsonLines) copyRecords(in []byte) (n int) {
 	at := textscan.Nesting{Depth: e.depth - e.outside, InString: e.inString, Escaped: e.escaped}
-	e.out = slices.Grow(e.out, len(in))
-	n := at.Copy(e.out[len(e.out):cap(e.out)], in)
-	e.out = e.out[:len(e.out)+n]
+	out, inArray := slices.Grow(e.out, len(in)), e.outside > 0
+	for {
+		copied := at.Copy(out[len(out):cap(out)], in[n:])
+		out, n = out[:len(out)+copied], n+copied
+		if !inArray || at != (textscan.Nesting{Depth: 1}) {
+			break
+		}
+		gap := itemGap(in[n:])
+		if gap == 0 {
+			break
+		}
+		out, n = append(out, "}\n{"...), n+gap
+	}
+	e.out = out
 	e.depth, e.inString, e.escaped = e.outside+at.Depth, at.InString, at.Escaped
 	e.fresh = n > 0 && (in[n-1] == '\n' || in[n-1] == '\r')
 	for _, c := range slices.Backward(in[:n]) {
@@ -106,6 +117,23 @@ func (e *jsonLines) copyRecord(in []byte) int {
 		}
 	}
 	return n
+}
+
+// itemGap returns the length of "}, {" at the start of b, with any whitespace after the comma. It is 0 for other text.
+func itemGap(b []byte) int {
+	if len(b) < 2 || string(b[:2]) != "}," {
+		return 0
+	}
+	for i := 2; i < len(b); i++ {
+		switch b[i] {
+		case ' ', '\t', '\r', '\n':
+		case '{':
+			return i + 1
+		default:
+			return 0
+		}
+	}
+	return 0
 }
 
 // step processes one byte.

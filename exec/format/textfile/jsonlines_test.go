@@ -70,7 +70,8 @@ func TestObjectLines(t *testing.T) {
 // A source that yields one byte at a time is never copied in blocks.
 func TestJSONLinesByBlocksAndByBytes(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	members := []string{`"a":"x}]\"{\\",`, "\"b\": [\r\n  {\"c\": 1},\n{}],\n", `"é":{"d":[[1],2]},`, "\t", `"e":1},{`}
+	members := []string{`"a":"x}]\"{\\",`, "\"b\": [\r\n  {\"c\": 1},\n{}],\n", `"é":{"d":[[1],2]},`, "\t", `"e":1},{`,
+		"\"f\":2\n},\r\n\t {", `"g":3} ,{`}
 	damage := []string{`"`, `\`, "\n", "\n{", "\r", "}", "]", "[", "#", `]}{"Records":[{`}
 	records := func(src io.Reader) io.Reader { return ArrayLines("f", "Records", src) }
 	for range 1000 {

@@ -52,7 +52,7 @@ type Reader struct {
 	maxLine   int
 	src       io.Reader
 	rng       Range
-	buf       []byte // own, or rng.First until that is used up
+	buf       []byte // the start of own, or rng.First until that is used up
 	own       []byte
 	start     int // of the unread bytes in buf
 	end       int
@@ -85,12 +85,22 @@ func (r *Reader) Reset(src io.Reader, rng Range) {
 	}
 	r.names, r.rest, r.footer = r.names[:0], Chunk{}, footer{}
 	r.withheld, r.emptyRows, r.blankAt = withheld{}, 0, 0
-	if len(r.own) > 4*bodySize {
+	if !r.keepsBuffer() {
 		r.own = nil
 	}
-	if r.buf = r.own; rng.First != nil {
+	if r.buf = r.own[:min(len(r.own), bodySize)]; rng.First != nil {
 		r.buf = rng.First
 	}
+}
+
+// keepsBuffer reports whether the next file gets the same buffer. If one file of a table is a long document, others are
+// too, and growing the buffer anew costs about as much as decoding the document.
+func (r *Reader) keepsBuffer() bool {
+	const alwaysKept, mostKept = 2 << 20, 8 << 20
+	if len(r.own) <= alwaysKept {
+		return true
+	}
+	return len(r.own) <= mostKept && r.Memory.Want("record", recordCopies*int64(len(r.own)))
 }
 
 // Offset returns the position in the file of the first byte that Next has not returned yet.
@@ -247,14 +257,15 @@ func (r *Reader) fill(n int) {
 		return
 	}
 	if len(r.buf)-r.end < minRead {
-		if size := max(bodySize, n+minRead+1); len(r.own) < size {
+		size := max(bodySize, n+minRead+1)
+		if len(r.own) < size {
 			if r.srcErr = r.Memory.Need("record", recordCopies*int64(size)); r.srcErr != nil {
 				return
 			}
 			r.own = make([]byte, size)
 		}
 		r.end = copy(r.own, r.buf[r.start:r.end])
-		r.buf, r.start, r.rng.First = r.own, 0, nil
+		r.buf, r.start, r.rng.First = r.own[:size], 0, nil
 	}
 	for range 100 {
 		// One byte of the buffer stays free, for the terminator of an unterminated last record.

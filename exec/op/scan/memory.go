@@ -2,6 +2,7 @@ package scan
 
 import (
 	"context"
+	"slices"
 
 	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/exec/text/textscan"
@@ -66,8 +67,10 @@ func (s *scan) chargeValues(c textfile.Chunk) error {
 		return nil
 	}
 	values := 0
-	for i := range len(separators) {
-		values += textscan.Count(c.Data, separators[i])
+	for piece := range slices.Chunk(c.Data, 16<<10) { // a piece stays in the processor's cache for all separators
+		for i := range len(separators) {
+			values += textscan.Count(piece, separators[i])
+		}
 	}
 	return s.need("values", valueBytes*int64(values))
 }

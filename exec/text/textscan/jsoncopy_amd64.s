@@ -37,7 +37,8 @@ GLOBL meanings<>(SB), RODATA|NOPTR, $16
 // func nestingAVX2(n *Nesting, dst, src *byte, size int) int
 //
 // Before the block at R8, R9 is the depth, R10 is all ones in a string, and R11 has bit 0 after a backslash and bit 1
-// after a line break. R12 is the next R11. R13 and R14 mark the bytes that are damage within and outside of strings.
+// after a line break. R12 is the next R11. R13 and R14 mark the bytes that are damage within and outside of strings,
+// and R15 those that begin a line.
 TEXT ·nestingAVX2(SB), NOSPLIT, $0-40
 	MOVQ    n+0(FP), AX
 	MOVQ    dst+8(FP), DI
@@ -54,6 +55,7 @@ TEXT ·nestingAVX2(SB), NOSPLIT, $0-40
 	VPBROADCASTD   needles<>+20(SB), Y12
 	VBROADCASTI128 breaks<>(SB), Y13
 	VPCMPEQB       X14, X14, X14
+	PCALIGN        $32
 
 block:
 	VMOVDQU (SI)(R8*1), Y0
@@ -67,10 +69,11 @@ block:
 	VPCMPEQB  Y1, Y5, Y5
 	VPOR      Y2, Y3, Y6
 	VPOR      Y4, Y5, Y7
-	VPOR      Y6, Y7, Y6
-	VPMOVMSKB Y6, R12
+	VPOR      Y6, Y7, Y7
+	VPMOVMSKB Y7, R12
 	XORL      R13, R13
 	XORL      R14, R14
+	XORL      R15, R15
 	ORQ       R11, R12
 	JNE       special
 
@@ -84,12 +87,16 @@ strings:
 	ANDQ       BX, R13
 	ANDNQ      R14, BX, R14
 	ORQ        R14, R13
-	VPOR       Y0, Y10, Y0
-	VPOR       Y1, Y10, Y1
-	EQUAL(Y0, Y1, Y11, AX)
-	EQUAL(Y0, Y1, Y12, DX)
+	VPOR       Y0, Y10, Y4
+	VPOR       Y1, Y10, Y5
+	EQUAL(Y4, Y5, Y11, AX)
+	EQUAL(Y4, Y5, Y12, DX)
 	ANDNQ      AX, BX, AX
 	ANDNQ      DX, BX, DX
+	ANDQ       AX, R15
+	JNE        opensLine
+
+brackets:
 	POPCNTQ    DX, CX
 	MOVQ       R9, R14
 	SUBQ       CX, R14
@@ -144,38 +151,41 @@ ends:
 	JMP     done
 
 special:
-	MASK(Y2, Y3, R14)
 	MASK(Y4, Y5, R13)
+	MOVL      R11, DX
+	SHRL      $1, DX
+	LEAQ      (DX)(R13*2), R15
+	RORXQ     $62, R13, R12
+	ANDL      $2, R12
+	VPBLENDVB Y4, Y10, Y0, Y0
+	VPBLENDVB Y5, Y10, Y1, Y1
+	VPMOVMSKB Y6, CX
+	MOVL      R11, DX
+	ANDL      $1, DX
+	ORL       DX, CX
+	JEQ       strings
 
 	// The bytes after an odd number of backslashes.
-	MOVQ  R11, DX
-	ANDL  $1, DX
+	MASK(Y2, Y3, R14)
 	ANDNQ R14, DX, BX
 	LEAQ  (DX)(BX*2), DX
 	MOVQ  $0xaaaaaaaaaaaaaaaa, CX
 	ANDQ  BX, CX
 	ANDNQ CX, DX, CX
-	XORL  R12, R12
 	ADDQ  BX, CX
-	SETCS R12
+	ADCL  $0, R12
 	ADDQ  CX, CX
 	MOVQ  $0x5555555555555555, BX
 	XORQ  BX, CX
 	ANDQ  DX, CX
 	ANDNQ AX, CX, AX
+	JMP   strings
 
-	EQUAL(Y0, Y1, Y11, BX)
-	MOVQ R11, DX
-	SHRQ $1, DX
-	LEAQ (DX)(R13*2), DX
-	ANDQ DX, BX
-	ORQ  BX, R14
-	MOVQ R13, DX
-	SHRQ $63, DX
-	LEAQ (R12)(DX*2), R12
-	VPBLENDVB Y4, Y10, Y0, Y0
-	VPBLENDVB Y5, Y10, Y1, Y1
-	JMP  strings
+opensLine:
+	EQUAL(Y0, Y1, Y11, R14)
+	ANDQ R15, R14
+	ORQ  R14, R13
+	JMP  brackets
 
 // SQUEEZE appends those bytes of the word R10 to DI whose bits are set in the lowest byte of DX, and shifts DX.
 #define SQUEEZE \
