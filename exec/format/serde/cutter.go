@@ -9,7 +9,7 @@ import (
 
 // pieceBytes is the approximate number of bytes that are decoded at a time by decoders that keep a few bits of state per byte. The text and the bits
 // then fit into the first-level cache.
-const pieceBytes = 8 << 10
+const pieceBytes = 16 << 10
 
 // cutter finds the record boundaries in a chunk.
 type cutter struct {
@@ -39,8 +39,10 @@ func (c *cutter) piece(b []byte) int {
 	if len(b) <= pieceBytes {
 		return len(b)
 	}
-	_, n := c.framing.Next(b[pieceBytes:], true)
-	return pieceBytes + n
+	if n := bytes.IndexByte(b[pieceBytes:], c.end); n >= 0 {
+		return pieceBytes + n + 1
+	}
+	return len(b)
 }
 
 // begin prepares the cutter for the records of b.

@@ -363,6 +363,8 @@ func (d *json) wrong(c *colbuf.Column) bool {
 func (d *json) structValue(s *jsonShape, c *colbuf.Column) bool {
 	row, ok := c.N, false
 	switch first := d.b[d.i]; {
+	case first == '{' && d.checked != nil && s.byName != nil:
+		ok = d.locatedObject(s, c.Children, row)
 	case first == '{':
 		ok = d.object(s, c.Children, row)
 	case first == '[' && !d.exact:

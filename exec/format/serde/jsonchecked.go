@@ -13,11 +13,10 @@ import (
 // valueTokens returns the range of the tokens of the value at byte p of the current record.
 func (s *jsonRecords) valueTokens(p int) (from, to int) {
 	from = s.tokens.Tokens(p)
-	in, n := s.outline.In[from-s.first:], 1
-	for in[n] != in[0] {
-		n++
+	if c := s.b[p]; c != '{' && c != '[' {
+		return from, from + 1
 	}
-	return from, from + n
+	return from, s.first + int(s.outline.Ends[from-s.first]) + 1
 }
 
 // afterValue returns the position of the comma or bracket that follows the value at byte p.

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/proto/scaletest"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // randomJSON returns a value with few different keys, in the spellings that decoders treat specially.
@@ -51,6 +53,22 @@ func TestJSONChunkOfRandomRecords(t *testing.T) {
 			text = text[:at] + string(`{}[],:"\ `[r.IntN(9)]) + text[at+r.IntN(2):]
 		}
 		all[r.IntN(len(all))].same(t, []byte(text+"\n"))
+	}
+}
+
+// Few fields of the items of an array are found by their colons, also among repeated keys and deeper ones of that name.
+func TestJSONChunkOfRandomItems(t *testing.T) {
+	columns := []string{"l array<struct<a:string,b:array<struct<a:int,k:string>>,a_rather_long_name:struct<b:string>>>"}
+	all := prepare(t, formTable{"json", nil, columns, nil}, formTable{"openx", nil, columns, nil},
+		formTable{"openx", map[string]string{"case.insensitive": "false"}, columns, nil},
+		formTable{"json", map[string]string{"winnow.exact": "true", property.Stated.Key: "l"}, columns, nil})
+	r := rand.New(rand.NewPCG(3, 4))
+	for range scaletest.Count(t, 1000) {
+		items := randomJSON(r, 0) + "," + randomJSON(r, 1) + `, {"b":[` + randomJSON(r, 0) + "]}," + randomJSON(r, 0)
+		if r.IntN(3) == 0 {
+			items = strings.ReplaceAll(items, `"k"`, `"a"`)
+		}
+		all[r.IntN(len(all))].same(t, []byte(`{"a":1,"l":[`+items+`],"b":2}`+"\n"))
 	}
 }
 

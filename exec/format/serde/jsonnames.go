@@ -84,14 +84,21 @@ func (s *jsonNames) distances() (all []int) {
 	return slices.Compact(all)
 }
 
-// mayHave is a quick test before find.
-func (s *jsonNames) mayHave(tail uint64) bool { return s.byEnding[keyEnding(tail)] != 0 }
+// byTail returns the index of a name that ends like a key whose last eight bytes are tail, or noName.
+func (s *jsonNames) byTail(tail uint64) int {
+	i := s.byEnding[keyEnding(tail)]
+	for i != 0 && tail&s.names[i-1].tail.mask != s.names[i-1].tail.bits {
+		i = s.names[i-1].sameEnding
+	}
+	return int(i - 1)
+}
 
-// find returns the index of the key at the end of b, which lacks its closing quote, or noName. tail is lastWord(b).
-func (s *jsonNames) find(b []byte, tail uint64) int {
+// find returns the index of the key at the end of b, which lacks its closing quote, or noName.
+func (s *jsonNames) find(b []byte) int {
+	tail := lastWord(b)
 	for i := s.byEnding[keyEnding(tail)]; i != 0; {
 		n := &s.names[i-1]
-		if tail&n.tail.mask == n.tail.bits && (len(n.head) == 0 || n.hasHead(b)) {
+		if tail&n.tail.mask == n.tail.bits && n.hasHead(b) {
 			return int(i - 1)
 		}
 		i = n.sameEnding

@@ -27,6 +27,7 @@ type jsonRecords struct {
 	names    jsonNames
 	colons   []jsonColon
 	open     []openObject
+	passed   int // index in colons at which colonsOf begins to search
 }
 
 // jsonColon is the position of a colon whose key may be one that the scan reads.
@@ -57,17 +58,26 @@ func newJSONRecords(end byte, root *jsonObject, fold bool) *jsonRecords {
 
 // addFields numbers the fields of o and of the objects in it, and adds their names.
 func (s *jsonRecords) addFields(o *jsonObject) {
+	s.addNames(o)
 	for i := range o.fields {
 		f := &o.fields[i]
 		f.index, s.at = len(s.at), append(s.at, -1)
-		name := s.names.add(f.name)
+		if f.object != nil {
+			s.addFields(f.object)
+		} else {
+			s.addItems(f.shape)
+		}
+	}
+}
+
+// addNames adds the names of the fields of o, and fills in o.byName.
+func (s *jsonRecords) addNames(o *jsonObject) {
+	for i := range o.fields {
+		name := s.names.add(o.fields[i].name)
 		for len(o.byName) <= name {
 			o.byName = append(o.byName, nil)
 		}
-		o.byName[name] = f
-		if f.object != nil {
-			s.addFields(f.object)
-		}
+		o.byName[name] = &o.fields[i]
 	}
 }
 
@@ -86,28 +96,18 @@ func (s *jsonRecords) next() (end int, ok bool) {
 		return end, false
 	}
 	o := s.outlines.Of(s.tokens, from, to)
-	s.first, s.outline = from, o
+	s.first, s.outline, s.passed = from, o, 0
 	return end, o.Good && s.keys(o, from)
 }
 
 // events processes the scanner events of the current record and collects the colons whose keys the scan may need.
 func (s *jsonRecords) events() (end int, ok bool) {
-	b, events := s.b, s.tokens.Events
-	colons, next, skip := s.colons[:0], s.event, 0
-	ok = true
-	for ; ; next++ {
-		p := int(events[next])
-		if p > 8 && binary.LittleEndian.Uint16(b[p-1:]) == '"'|':'<<8 { // nearly always
-			if tail := binary.LittleEndian.Uint64(b[p-9:]); s.names.mayHave(tail) {
-				if name := s.names.find(b[:p-1], tail); name != noName {
-					colons = append(colons, jsonColon{p, name})
-				}
-			}
-			continue
-		}
+	b, skip := s.b, 0
+	s.colons, ok = s.colons[:0], true
+	for {
+		p := s.usualEvents()
 		switch c := b[p]; {
 		case c == s.end:
-			s.event, s.colons = next+1, colons
 			return p, ok
 		case p == 0:
 			ok = false
@@ -120,7 +120,7 @@ func (s *jsonRecords) events() (end int, ok bool) {
 		case c == ':':
 			name, plain := s.keyBefore(p)
 			if ok = ok && plain; name != noName {
-				colons = append(colons, jsonColon{p, name})
+				s.colons = append(s.colons, jsonColon{p, name})
 			}
 		case c == '"':
 			ok = ok && b[p+1] != ':' // an escape in a key
@@ -130,9 +130,44 @@ func (s *jsonRecords) events() (end int, ok bool) {
 	}
 }
 
-// keyBefore looks up the key before a colon that follows whitespace or is near the start of the text. plain is false if
-// there is no key, or if it has escapes.
+// usualEvents processes the next colons that directly follow a key, and the next escapes of single characters. It takes
+// the event after them and returns its position. It makes no call, so its variables stay in registers.
+func (s *jsonRecords) usualEvents() int {
+	const afterKey, unicodeEscape = '"' | ':'<<8, '\\' | 'u'<<8
+	b, events := s.b, s.tokens.Events
+	for next := s.event; ; next++ {
+		p := int(events[next])
+		if p >= 9 && p+5 <= len(b) {
+			around := (*[14]byte)(b[p-9 : p+5])
+			switch binary.LittleEndian.Uint16(around[8:]) {
+			case afterKey:
+				tail := binary.LittleEndian.Uint64(around[:])
+				name := s.names.byTail(tail)
+				if name == noName {
+					continue
+				}
+				if n := len(s.colons); n < cap(s.colons) && s.names.names[name].hasHead(b[:p-1]) {
+					s.colons = s.colons[:n+1]
+					s.colons[n] = jsonColon{p, name}
+					continue
+				}
+			case unicodeEscape:
+				if r := textscan.Hex4(around[10:]); r >= 0 && !utf16.IsSurrogate(r) {
+					continue
+				}
+			}
+		}
+		s.event = next + 1
+		return p
+	}
+}
+
+// keyBefore looks up the key before a colon. plain is false if there is no key, or if it has escapes that are not an
+// event of their own.
 func (s *jsonRecords) keyBefore(colon int) (name int, plain bool) {
+	if s.b[colon-1] == '"' {
+		return s.names.find(s.b[:colon-1]), true
+	}
 	b, quoted := bytes.CutSuffix(s.b[:beforeBlanks(s.b, colon)], []byte(`"`))
 	if !quoted {
 		return noName, false
@@ -140,7 +175,7 @@ func (s *jsonRecords) keyBefore(colon int) (name int, plain bool) {
 	if open := bytes.LastIndexByte(b, '"'); open < 1 || bytes.IndexByte(b[open-1:], '\\') >= 0 {
 		return noName, false
 	}
-	return s.names.find(b, lastWord(b)), true
+	return s.names.find(b), true
 }
 
 // escape validates the escape sequence at p, the position after a backslash, and returns its length from there. Simple

@@ -31,6 +31,7 @@ type jsonShape struct {
 	entries  map[string]*jsonShape // the shapes of those values of a map of which only parts are wanted, by key
 	asStruct *jsonShape            // has the wanted members of a string as fields, for nextKey
 	seen     seenKeys
+	byName   []*jsonField // as in jsonObject, if jsonRecords.addItems has chosen this shape
 }
 
 // newRoot returns the jsonShape of a whole record. It honours these properties of OpenX's JsonSerDe: 'mapping.NAME'='key' for columns and fields called

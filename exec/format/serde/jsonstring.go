@@ -25,8 +25,11 @@ func (s *jsonScanner) appendString(c *colbuf.Column) bool {
 	if cap(c.Data)-len(c.Data) < textscan.UnescapeStep {
 		c.Data = colbuf.Grow(c, c.Data, textscan.UnescapeStep)
 	}
-	size := len(c.Data)
-	written, read := textscan.Unescape(c.Data[size:cap(c.Data)], s.b[s.i+1:])
+	size, text := len(c.Data), s.b
+	if s.checked != nil { // the string is known to end, so wide loads may reach into the next record
+		text = s.checked.b
+	}
+	written, read := textscan.Unescape(c.Data[size:cap(c.Data)], text[s.i+1:])
 	s.i += 1 + read
 	if s.accept('"') {
 		c.Data = c.Data[:size+written]

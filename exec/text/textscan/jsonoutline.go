@@ -2,6 +2,7 @@ package textscan
 
 import (
 	"bytes"
+	"encoding/binary"
 	"hash/maphash"
 )
 
@@ -12,6 +13,7 @@ type Outline[N any] struct {
 	Good  bool    // the record is one well-formed object, not nested too deep
 	In    []int32 // per token: index of the token that opens the array or object around it, or -1
 	Keys  []int32 // per token: the number of keys of the object that it opens, or 0
+	Ends  []int32 // per token that opens an array or object: index of the token that closes it
 	Notes []N     // for the caller; empty in a new outline
 }
 
@@ -52,6 +54,9 @@ func (o *Outline[N]) is(kinds []Kind) bool { return o != nil && bytes.Equal(o.ki
 // find returns the outline with the given kinds. It has two places in the cache, so that frequent outlines seldom
 // displace each other.
 func (s *Outlines[N]) find(kinds []Kind) *Outline[N] {
+	if len(kinds) > maxOutlineTokens {
+		return s.uncached(kinds)
+	}
 	hash := maphash.Bytes(s.seed, kinds)
 	first, second := &s.known[hash%maxOutlines], &s.known[hash>>32%maxOutlines]
 	switch {
@@ -67,20 +72,44 @@ func (s *Outlines[N]) find(kinds []Kind) *Outline[N] {
 	}
 	o := *first
 	growth := max(0, len(kinds)-cap(o.kinds))
-	if len(kinds) > maxOutlineTokens || s.tokens+growth > maxCachedTokens {
-		o, growth = &s.other, 0
+	if s.tokens+growth > maxCachedTokens {
+		return s.uncached(kinds)
 	}
 	s.tokens += growth
-	if n := len(kinds); cap(o.kinds) < n {
-		o.kinds, o.In, o.Keys = make([]Kind, n), make([]int32, n), make([]int32, n)
-	}
-	o.kinds = append(o.kinds[:0], kinds...)
-	o.judge()
+	o.reset(kinds, len(kinds))
 	return o
 }
 
-// judge checks the syntax, and sets Good, In and Keys. Each turn of its loop reads a member or an item, up to the comma
-// after it or to its opening bracket.
+// uncached returns an outline that is valid until the next call. It grows in steps, since its size varies widely.
+func (s *Outlines[N]) uncached(kinds []Kind) *Outline[N] {
+	s.other.reset(kinds, max(len(kinds), cap(s.other.kinds)*3/2))
+	return &s.other
+}
+
+// reset makes o the outline of kinds. If they do not fit, it allocates room for the given number of tokens.
+func (o *Outline[N]) reset(kinds []Kind, room int) {
+	if cap(o.kinds) < len(kinds) {
+		o.kinds, o.In, o.Keys, o.Ends = make([]Kind, room), make([]int32, room), make([]int32, room), make([]int32, room)
+	}
+	o.kinds = append(o.kinds[:0], kinds...)
+	o.judge()
+}
+
+// plainMembers returns how many members at the start of kinds have a string, number or word and then a comma. It sets
+// the entries of in for their tokens.
+func plainMembers(kinds []Kind, in []int32, open int32) int {
+	const plain = uint32(Text) | uint32(Colon)<<8 | uint32(Text)<<16 | uint32(Comma)<<24
+	const scalarAsText = uint32(Text) << 16
+	t := 0
+	for ; t+4 < len(kinds) && binary.LittleEndian.Uint32(kinds[t:t+4])|scalarAsText == plain; t += 4 {
+		member := in[t : t+4]
+		member[0], member[1], member[2], member[3] = open, open, open, open
+	}
+	return t / 4
+}
+
+// judge checks the syntax, and sets Good, In, Keys and Ends. Each turn of its loop reads a member or an item, up to the
+// comma after it or to its opening bracket.
 func (o *Outline[N]) judge() {
 	kinds := o.kinds
 	in, keys := o.In[:len(kinds)], o.Keys[:len(kinds)]
@@ -92,11 +121,13 @@ func (o *Outline[N]) judge() {
 	open, depth := int32(-1), 0
 	for t := 0; t+1 < len(kinds); {
 		if depth > 0 && kinds[open] == OpenObject {
+			plain := plainMembers(kinds[t:], in[t:], open)
+			t += 4 * plain
 			if t+3 >= len(kinds) || kinds[t] != Text || kinds[t+1] != Colon {
 				return
 			}
 			in[t], in[t+1] = open, open
-			keys[open]++
+			keys[open] += int32(plain) + 1
 			t += 2
 		}
 		value := kinds[t]
@@ -115,7 +146,7 @@ func (o *Outline[N]) judge() {
 			if closes := kinds[t]+1 == kinds[open]; !closes {
 				return
 			}
-			in[t] = open
+			in[t], o.Ends[open] = open, int32(t)
 			open, depth = in[open], depth-1
 			if t++; depth == 0 || t == len(kinds) {
 				o.Good = depth == 0 && t == len(kinds)

@@ -11,7 +11,7 @@ func scanAVX2(nibbles *[probes][2][16]byte, offsets *[probes]int, b *byte, block
 func flipCaseAVX2(b *byte, blocks int, first uint64)
 
 //go:noescape
-func asciiAVX2(b *byte, blocks int) int
+func asciiAVX2(b *byte, groups int) int
 
 // scan is like scanGo, but may report additional false candidates.
 func (s *Set) scan(b []byte, blocks int) (skipped int, candidates uint32) {
@@ -35,5 +35,5 @@ func asciiBlocks(b []byte) int {
 	if len(b) < 4*blockSize || !cpu.X86.HasAVX2 {
 		return 0
 	}
-	return asciiAVX2(&b[0], len(b)/blockSize)
+	return asciiAVX2(&b[0], len(b)/(4*blockSize))
 }

@@ -125,18 +125,23 @@ flip:
 	VZEROUPPER
 	RET
 
-// func asciiAVX2(b *byte, blocks int) int
+// func asciiAVX2(b *byte, groups int) int
+//
+// A group has four blocks.
 TEXT ·asciiAVX2(SB), NOSPLIT, $0-24
 	MOVQ b+0(FP), SI
-	MOVQ blocks+8(FP), CX
+	MOVQ groups+8(FP), CX
 	XORL DX, DX
 
 next:
 	VMOVDQU   (SI)(DX*1), Y0
+	VPOR      32(SI)(DX*1), Y0, Y0
+	VPOR      64(SI)(DX*1), Y0, Y0
+	VPOR      96(SI)(DX*1), Y0, Y0
 	VPMOVMSKB Y0, AX
 	TESTL     AX, AX
 	JNE       found
-	ADDQ      $32, DX
+	ADDQ      $128, DX
 	DECQ      CX
 	JNE       next
 
