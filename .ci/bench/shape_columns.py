@@ -1,7 +1,8 @@
 """A short notation for nested columns, and their types in each engine.
 
 A column is NAME (a string), NAME:TYPE, NAME{FIELDS} (a struct) or NAME[FIELDS] (an array of structs). The type json is
-JSON text in a string column, map is a map of strings, and array is an array of strings.
+JSON text in a string column, map is a map of strings, and array is an array of strings. A name with spaces is in
+backticks.
 """
 
 import re
@@ -15,7 +16,7 @@ T = TypeVar("T")
 
 
 def parse(text: str) -> Columns:
-    return _fields(iter(re.findall(r"[\w:]+[{\[]?|[}\]]", text)))
+    return _fields(iter(re.findall(r"(?:`[^`]+`|[\w:])+[{\[]?|[}\]]", text)))
 
 
 def _fields(tokens: Iterator[str]) -> Columns:
@@ -23,7 +24,7 @@ def _fields(tokens: Iterator[str]) -> Columns:
     for token in tokens:
         if token in ("}", "]"):
             break
-        name, _, kind = token.rstrip("{[").partition(":")
+        name, _, kind = token.replace("`", "").rstrip("{[").partition(":")
         if token.endswith("{"):
             fields[name] = _fields(tokens)
         elif token.endswith("["):

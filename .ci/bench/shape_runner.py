@@ -1,4 +1,4 @@
-"""Measures one run of a query of the suites shapes and services, in a new process with an empty cache."""
+"""Measures one run of a query of the suites shapes, services and real, in a new process with an empty cache."""
 
 import dataclasses
 import json

@@ -16,6 +16,7 @@ HIVE = Types[str](
     struct=lambda fields: f"struct<{listed('`{}`:{}', fields)}>",
     array="array<{}>".format,
 )
+JSON_FORMS = ("json", "array", "document")  # A file has an object on each line, one array of objects, or one object.
 
 
 @dataclass
@@ -24,7 +25,7 @@ class Table:
 
     folder: str  # In the file it is relative to the data, and by default the name of the table.
     columns: str  # in the notation of shape_columns.py
-    form: str  # how the peers read the files: json, records (CloudTrail's documents), lines, or a delimiter
+    form: str  # how the peers read the files: JSON_FORMS, records (CloudTrail's documents), lines, or a delimiter
     header: bool = False  # The first line names the columns, and columns only gives types.
     depth: int = 1  # of the files below the folder
     serde: str = ""
@@ -57,12 +58,14 @@ class Table:
         if self.form == "lines":
             return {"line": "string"}
         columns = shape_columns.parse(self.peer_columns) or self.all_columns()
-        if self.form in ("json", "records"):
+        if self.form in (*JSON_FORMS, "records"):
             return shape_columns.prune(columns, query)
         return {name: kind if shape_columns.is_named(name, query) else "string" for name, kind in columns.items()}
 
     def ddl(self, name: str) -> str:
-        parts = [f"create external table {name} ({listed('`{}` {}', HIVE.of(self.all_columns())).lower()})"]
+        parts = [f"create external table {name}"]
+        if columns := self.all_columns():  # A built-in log format has its own columns.
+            parts.append(f"({listed('`{}` {}', HIVE.of(columns)).lower()})")
         if self.serde:
             parts.append(f"row format serde '{self.serde}'")
         if self.serde_properties:

@@ -6,7 +6,7 @@ from collections.abc import Callable
 import chdb
 from shape_columns import Columns, Types, is_named, listed
 from shape_peer import Job
-from shape_tables import Table, quoted
+from shape_tables import JSON_FORMS, Table, quoted
 
 SCALARS = {"int": "Int32", "bigint": "Int64", "double": "Float64", "string": "String", "json": "String"}
 TYPES = Types[str](
@@ -14,7 +14,8 @@ TYPES = Types[str](
     struct=lambda fields: f"Tuple({listed('`{}` {}', fields)})",
     array="Array({})".format,
 )
-FORMATS = {"json": "JSONEachRow", "records": "JSONEachRow", "lines": "LineAsString", "\t": "TSV"}  # The rest is CSV.
+# The other forms are CSV.
+FORMATS = dict.fromkeys([*JSON_FORMS, "records"], "JSONEachRow") | {"lines": "LineAsString", "\t": "TSV"}
 SETTINGS = {
     "input_format_csv_detect_header": "0",
     "input_format_csv_allow_whitespace_or_tab_as_delimiter": "1",
@@ -29,8 +30,13 @@ def source(table: Table, columns: Columns) -> str:
     return f"file('{table.files}', {reader}, {quoted(listed('`{}` {}', TYPES.of(columns)))})"
 
 
-def view(table: Table, sql: str) -> str:
+def view(table: Table, sql: str, as_text: bool) -> str:
     columns = table.columns_for_peer(sql)
+    if as_text:  # JSONExtract uses simdjson.
+        reader = "LineAsString" if table.form == "json" else "JSONAsString"
+        record = f"JSONExtract(j, {quoted(TYPES.struct(TYPES.of(columns)))})"
+        fields = ", ".join(f"tupleElement(r, '{name}') as `{name}`" for name in columns)
+        return f"select {fields} from (select {record} as r from file('{table.files}', {reader}, 'j String'))"
     if table.form == "records":
         fields = ", ".join(f"r.{name} as {name}" for name in columns)
         return f"select {fields} from {source(table, {'Records': [columns]})} array join Records as r"
@@ -48,5 +54,5 @@ def prepare(job: Job) -> Callable[[], object]:
     connection = chdb.connect(":memory:")
     connection.query("set " + listed("{}='{}'", settings))
     for name, table in job.tables.items():
-        connection.query(f"create view {name} as {view(table, job.text)}")
+        connection.query(f"create view {name} as {view(table, job.text, job.engine.endswith('-text'))}")
     return lambda: json.loads(connection.query(job.text, "JSONCompact").bytes() or '{"data": []}')["data"]

@@ -1,6 +1,7 @@
-"""Measures one query of the suites shapes and services in one peer. The job and the result are JSON.
+"""Measures one query of the suites shapes, services and real in one peer. The job and the result are JSON.
 
 A peer is a module shape_ENGINE.py. Its function prepare returns a function that runs the query, which alone is timed.
+The engines duckdb-text and chdb-text read JSON records as text and parse them with a function, which can be faster.
 """
 
 import importlib
@@ -27,7 +28,7 @@ def main() -> None:
     tables = {name: Table(**table) for name, table in fields.pop("tables").items()}
     job = Job(**fields, tables=tables)
     os.environ["POLARS_MAX_THREADS"] = str(job.threads)  # Polars reads it on import.
-    run = importlib.import_module(f"shape_{job.engine}").prepare(job)
+    run = importlib.import_module(f"shape_{job.engine.removesuffix('-text')}").prepare(job)
     cpu, wall = time.process_time(), time.perf_counter()
     rows = run()
     cpu, wall = time.process_time() - cpu, time.perf_counter() - wall

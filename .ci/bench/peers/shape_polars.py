@@ -23,6 +23,8 @@ def scan(table: Table, schema: dict[str, pl.DataType]) -> pl.LazyFrame:
         return pl.scan_lines(files, name="line")
     if table.form == "json":
         return pl.scan_ndjson(files, schema=schema)
+    if table.form in ("array", "document"):
+        return pl.concat([pl.read_json(file, schema=schema) for file in files]).lazy()
     if table.form == "records":
         documents = pl.scan_ndjson(files, schema={"Records": pl.List(pl.Struct(schema))})
         return documents.explode("Records").unnest("Records")
