@@ -19,7 +19,7 @@ def measurer(binary, warehouse, args):
 
     def measure(name):
         sql = workload.query(name)
-        with timing.Shell(binary, warehouse) as shell:
+        with timing.Shell.winnow(binary, warehouse) as shell:
             shell.query(sql)
             measured = shell.query(sql)
         measured.error = measured.error or workload.mismatch({"rows": measured.rows}, name, args.size)

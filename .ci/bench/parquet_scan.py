@@ -14,7 +14,7 @@ def run(args):
     warehouse = f"{args.scratch}/warehouse"
     workload.create_tables(args.binary, warehouse, args.data, "plain")
     tables = {"weblogs": wide_tables.table(f"{warehouse}/copies.db/weblogs", [], "parquet", pattern="*.parquet")}
-    with timing.Shell(args.binary, warehouse) as shell:
+    with timing.Shell.winnow(args.binary, warehouse) as shell:
         for sql in COPY:
             if error := shell.query(sql).error:
                 sys.exit(f"{sql}: {error}")

@@ -74,12 +74,16 @@ def cpu_of(pid: int) -> float:
 
 
 class Shell:
-    """A running winnow process with its caches off, in which single queries are measured."""
+    """A running process that answers like winnow sql --stdio-json, in which single queries are measured."""
 
-    def __init__(self, binary: str, warehouse: str) -> None:
-        command = [binary, "sql", "--stdio-json", "--quiet", *workload.NO_CACHES, "--warehouse", warehouse]
+    def __init__(self, command: list[str]) -> None:
+        self.program = command[0]
         self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
         self.proc = Path(f"/proc/{self.process.pid}")
+
+    @classmethod
+    def winnow(cls, binary: str, warehouse: str, flags: Sequence[str] = workload.NO_CACHES) -> Self:
+        return cls([binary, "sql", "--stdio-json", "--quiet", *flags, "--warehouse", warehouse])
 
     def __enter__(self) -> Self:
         return self
@@ -93,9 +97,10 @@ class Shell:
         print(json.dumps({"sql": sql}), file=self.process.stdin, flush=True)
         line = self.process.stdout.readline()
         if not line:
-            raise SystemExit(f"winnow exited with status {self.process.wait()} during: {sql}")
+            raise SystemExit(f"{self.program} exited with status {self.process.wait()} during: {sql}")
         response = json.loads(line)
         wall, cpu = time.perf_counter() - begin, cpu_of(self.process.pid) - cpu
+        cpu = response.get("cpu", cpu)  # A peer measures itself, to leave out the work of Python.
         peak_kb = int((self.proc / "status").read_text().partition("VmHWM:")[2].split()[0])
         return Run(wall, cpu, peak_kb // 1024, response.get("error", ""), rows=response.get("rows"))
 

@@ -11,11 +11,13 @@ import os
 import re
 import shutil
 import sys
+from argparse import Namespace
 from pathlib import Path
 
 import queryfile
 import rowsets
 import timing
+import tpc_warm
 import wide_tables
 import workload
 
@@ -148,19 +150,28 @@ def run(args):
     return compare(args, tables, queries)
 
 
-def run_tpc(args):
-    """Measures TPC-H or TPC-DS over Parquet files that DuckDB has written, which shows the operators without the text reader."""
+def parquet_tables(args: Namespace, schemas: tpc_warm.Schemas) -> dict[str, object]:
+    """Has DuckDB write the text tables of TPC-H or TPC-DS as Parquet, once."""
     tables = {}
-    for name, body in re.findall(r"(?s)create external table (\w+) \(\n(.*?)\)\nrow", Path(args.data, "ddl.sql").read_text()):
-        columns, file = re.findall(r"`(\w+)` (\S+?),?$", body, re.MULTILINE), Path(args.data, "parquet", name, "0.parquet")
+    for name, columns in schemas.items():
+        file = Path(args.data, "parquet", name, "0.parquet")
         tables[name] = wide_tables.table(str(file.parent), columns, "parquet")
         if not file.exists():
             file.parent.mkdir(parents=True, exist_ok=True)
             duckdb(args, {"t": wide_tables.table(f"{args.data}/data/{name}", columns, "|")}, f"copy (from t) to '{file}' (format parquet)")
+    return tables
+
+
+def run_tpc(args):
+    """Measures TPC-H or TPC-DS over Parquet files or cached columns, which shows the operators without the text reader."""
+    bodies = re.findall(r"(?s)create external table (\w+) \(\n(.*?)\)\nrow", Path(args.data, "ddl.sql").read_text())
+    schemas = {name: re.findall(r"`(\w+)` (\S+?),?$", body, re.MULTILINE) for name, body in bodies}
     queries = {}
     for name in workload.select(sorted(path.stem for path in Path(args.data).glob("queries/q*.sql")), args.only):
         sql = Path(args.data, f"queries/{name}.sql").read_text().strip().rstrip(";")
         # AT, an alias in one query of TPC-DS, is a keyword in DuckDB 2.
         texts = {"winnow": sql, "duckdb": sql.replace("`", '"').replace(") AT,", ") at_,")}
         queries[name] = queryfile.Query(name, {"tolerance": "1e-4"}, texts)
-    return compare(args, tables, queries)
+    if args.warm:
+        return tpc_warm.compare(args, schemas, queries)
+    return compare(args, parquet_tables(args, schemas), queries)
