@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/winnowdb/winnow/cmd/internal/cachecmd"
+	_ "github.com/winnowdb/winnow/cmd/internal/fullclock"
 	"github.com/winnowdb/winnow/cmd/internal/heap"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/diag/redact"
