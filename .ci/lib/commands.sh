@@ -53,7 +53,7 @@ race() {
 random_tests() {
   local cheap=(PruningChangesNoResult ValuesFirst RandomQueries RandomRotations RandomFilesByPath ScanOfCachedColumns
     VerdictsAgreeWithRows JSONCorrectsItself AbsorbEqualsAppending BlocksReturn CompactKeeps KeepOfTexts OpenChecksDamaged
-    TypesRoundTrip DeclaredTraits BlocksKeep SelectionsOfCodes AvoidsNulls WarmColumns)
+    TypesRoundTrip DeclaredTraits BlocksKeep SelectionsOfCodes AvoidsNulls WarmColumns ChunksEqualRecords)
   local costly=(BackupsDuringWrites WriteLaw KindsInRandomTrees PlainOperators ValuesComeBack
     Aggregates CorrelatedSubqueries GuardedExpressions RowPatterns AggregateOverJoin ExactlyOnce ListingOrders
     FilesAreThoseThatThePatternNames PathPrefixesChangeNoResult ArchivesAreExact WordsChangeNoOtherRows DeclaredOrders

@@ -6,29 +6,23 @@ import (
 	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/exec/text/textscan"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
-	"github.com/winnowdb/winnow/exec/values/datatype"
 )
 
-// delimitedChunk decodes many records at once, in three steps. It lists the positions of the delimiters around the needed fields, or of
-// all delimiters if records differ in their number of fields. It then checks the conditions. Last, it decodes the remaining records column
-// by column. Chunks with lone CRs, or with an escape at the end of a record, are decoded record by record.
+// delimitedChunk decodes many records at once. It lists the positions of the delimiters around the needed fields, or of
+// all delimiters if records differ in their number of fields, and leaves the rest to a columnDecoder. Chunks with lone
+// CRs, or with an escape at the end of a record, are decoded record by record.
 type delimitedChunk struct {
 	*delimited
+	columnDecoder
 	framing textfile.Framing
 	end     byte // the last byte of each record
 	lines   lineKind
-	after   []int // columns to decode after the conditions were checked
+	text    []byte // the current chunk
 	pos     []uint32
 	even    bool                    // pos has the delimiters of picks; else all delimiters
 	picks   *textscan.DelimiterMask // the delimiters around needed fields; nil if the last records differed in their number of fields
 	first   []uint32                // per record, if not even: index in pos of the delimiter after its first field
-	sel     []uint32                // indexes of the records that meet the conditions, unless all do
-	all     bool                    // all records meet the conditions
-	from    []uint32                // per selected record: start of the current field; missing if there is none
-	to      []uint32                // per selected record: end of the current field
-	keep    []uint32                // buffer
 	crlf    bool                    // some records end with CRLF
-	escapes bool                    // the chunk contains the escape character
 	inner   nestedSpans
 }
 
@@ -39,8 +33,6 @@ const (
 	lineNewline                 // LF or CRLF
 	lineExact                   // one byte
 )
-
-const missing = textscan.Missing
 
 // newDelimitedChunk wraps d in a ChunkDecoder if the framing ends records with a single byte. Otherwise it returns d.
 func newDelimitedChunk(d *delimited, framing textfile.Framing) Decoder {
@@ -59,19 +51,10 @@ func newDelimitedChunk(d *delimited, framing textfile.Framing) Decoder {
 	default:
 		return d
 	}
-	c.after = slices.Clone(d.late)
-	for _, cond := range d.where {
-		if d.onText(cond) {
-			c.after = append(c.after, cond.Column)
-		}
-	}
+	c.columnDecoder = newColumnDecoder(c, &d.Parser, d.place, d.where)
+	c.hasNull = true
 	c.expect(len(c.place))
 	return c
-}
-
-// onText reports whether cond is evaluated on the raw bytes of a field, so that only the rows that pass have to be decoded.
-func (d *delimited) onText(cond colbuf.Condition) bool {
-	return datatype.Equal(d.types[cond.Column], datatype.String)
 }
 
 // DecodeChunk implements ChunkDecoder.
@@ -80,17 +63,17 @@ func (d *delimitedChunk) DecodeChunk(b []byte, out *colbuf.Columns) error {
 		return nil
 	}
 	if b[len(b)-1] != d.end || d.seps[0] == d.end {
-		return d.oneByOne(b, out)
+		return decodeEach(d, d.framing, b, out)
 	}
 	rows, marks := d.delimiters(b)
 	ok := false
 	if d.crlf, ok = d.lineEnds(b, marks); !ok {
-		return d.oneByOne(b, out)
+		return decodeEach(d, d.framing, b, out)
 	}
 	if d.escapes = d.Escaped && marks.Extra; d.escapes {
 		escaped := func(c byte) bool { return textscan.CountPairs(b, d.Escape, c) > 0 }
 		if d.Escape == d.seps[0] || d.Escape == d.end || escaped(d.end) || d.crlf && escaped('\r') {
-			return d.oneByOne(b, out)
+			return decodeEach(d, d.framing, b, out)
 		}
 		if escaped(d.seps[0]) {
 			d.dropEscaped(b)
@@ -98,14 +81,10 @@ func (d *delimitedChunk) DecodeChunk(b []byte, out *colbuf.Columns) error {
 	}
 	d.Counts = &out.Counts
 	d.countFields(rows, out)
-	wanted := d.filter(b, rows, out)
-	out.Counts.LeftOut += int64(rows - wanted)
-	for _, col := range d.after {
-		d.spans(b, col, wanted)
-		d.column(out.Cols[d.place[col]], b)
-	}
 	row := out.Rows()
-	out.AddRows(wanted)
+	d.text = b
+	d.selectAll(rows)
+	d.addRows(out)
 	if !marks.ASCII {
 		out.CountBadUTF8(row)
 	}
@@ -176,105 +155,6 @@ func (d *delimitedChunk) expect(fields int) {
 // takesRest reports whether the field for column col extends to the end of the record, including any delimiters.
 func (d *delimitedChunk) takesRest(col int) bool { return d.rest && col == len(d.place)-1 }
 
-// filter selects the records that meet all conditions and returns their number. Any values that it had to decode to evaluate the conditions are left in
-// out.
-func (d *delimitedChunk) filter(b []byte, rows int, out *colbuf.Columns) int {
-	d.all = true
-	n := rows
-	for i := range d.where {
-		cond := &d.where[i]
-		c := out.Cols[cond.Output]
-		d.spans(b, cond.Column, n)
-		d.keep = appendSequence(d.keep[:0], n)
-		var keep []uint32
-		if d.onText(*cond) {
-			keep = d.keepTexts(cond, b, d.keep)
-		} else {
-			d.column(c, b)
-			keep = cond.Keep(c, out.Rows(), d.keep)
-		}
-		if len(keep) == n {
-			continue
-		}
-		n = len(keep)
-		for j := range d.where[:i+1] {
-			if c := out.Cols[d.where[j].Output]; c.N > out.Rows() {
-				c.Compact(out.Rows(), keep)
-			}
-		}
-		if d.all {
-			d.sel = append(d.sel[:0], keep...)
-			d.all = false
-			continue
-		}
-		for k, at := range keep {
-			d.sel[k] = d.sel[at]
-		}
-		d.sel = d.sel[:n]
-	}
-	return n
-}
-
-// keepTexts filters keep, a list of indexes into d.from and d.to, and returns the indexes of the fields that meet cond.
-func (d *delimitedChunk) keepTexts(cond *colbuf.Condition, b []byte, keep []uint32) []uint32 {
-	for i := range cond.Tests {
-		t, n := &cond.Tests[i], 0
-		if t.Idle {
-			continue
-		}
-		if t.Op == colbuf.Contains && !d.escapes {
-			keep = d.keepContaining(t, b, keep)
-			continue
-		}
-		for _, k := range keep {
-			from, ok := d.from[k], false
-			if from == missing || d.IsNull(b[from:d.to[k]]) {
-				ok = t.Op == colbuf.IsNull
-			} else if d.escapes {
-				ok = t.Op == colbuf.IsNotNull || t.MatchText(d.Unescape(b[from:d.to[k]]))
-			} else {
-				ok = t.Op == colbuf.IsNotNull || t.MatchText(b[from:d.to[k]])
-			}
-			if ok {
-				keep[n] = k
-				n++
-			}
-		}
-		t.Note(len(keep), n)
-		keep = keep[:n]
-	}
-	return keep
-}
-
-// keepContaining is like keepTexts for a Contains test. It searches the whole chunk in one pass, since most fields do not match.
-func (d *delimitedChunk) keepContaining(t *colbuf.Test, b []byte, keep []uint32) []uint32 {
-	n, hit, size := 0, t.Pattern.Index(b, 0), len(t.Texts[0])
-	for _, k := range keep {
-		from := d.from[k]
-		if from == missing {
-			continue
-		}
-		if hit >= 0 && hit < int(from) {
-			hit = t.Pattern.Index(b, int(from))
-		}
-		if hit < 0 {
-			break
-		}
-		if to := d.to[k]; hit+size <= int(to) && !d.IsNull(b[from:to]) {
-			keep[n] = k
-			n++
-		}
-	}
-	return keep[:n]
-}
-
-func appendSequence(dst []uint32, n int) []uint32 {
-	for i := range uint32(n) {
-		dst = append(dst, i)
-	}
-	return dst
-}
-
 // lineEnds inspects the record terminators in b. ok reports whether every record ends with the byte d.end. crlf reports whether some terminators include
 // a CR before that byte.
 func (d *delimitedChunk) lineEnds(b []byte, marks textscan.Marks) (crlf, ok bool) {
@@ -283,17 +163,6 @@ func (d *delimitedChunk) lineEnds(b []byte, marks textscan.Marks) (crlf, ok bool
 	}
 	pairs := textscan.CountPairs(b, '\r', '\n')
 	return pairs > 0, d.lines == lineNewline || pairs == textscan.Count(b, '\r')
-}
-
-func (d *delimitedChunk) oneByOne(b []byte, out *colbuf.Columns) error {
-	for len(b) > 0 {
-		rec, n := d.framing.Next(b, true)
-		if err := d.Decode(rec, out); err != nil {
-			return err
-		}
-		b = b[n:]
-	}
-	return nil
 }
 
 // ragged stores in d.first the index in d.pos of each record's first delimiter, for records with varying numbers of fields. d.first has one more entry
@@ -348,17 +217,32 @@ func (d *delimitedChunk) countFields(rows int, out *colbuf.Columns) {
 	}
 }
 
-// spans sets d.from and d.to to the start and end offsets of column col in the n selected records.
-func (d *delimitedChunk) spans(b []byte, col, n int) {
-	d.from, d.to = grow(d.from[:0], n)[:n], grow(d.to[:0], n)[:n]
+// column implements fieldSource.
+func (d *delimitedChunk) column(c *colbuf.Column, b []byte) {
+	switch {
+	case c.Kind == colbuf.KindStruct && d.entryKeysPlain(c):
+		d.entries(c, b)
+	case d.splitsAtOnce(c, b):
+		d.nested(c, b)
+	default:
+		d.columnDecoder.column(c, b)
+	}
+}
+
+// appendField implements fieldSource.
+func (d *delimitedChunk) appendField(c *colbuf.Column, b []byte) { d.value(c, b, 1) }
+
+// spans implements fieldSource.
+func (d *delimitedChunk) spans(col int) []byte {
 	if d.even {
 		d.spansEven(col)
 	} else {
 		d.spansRagged(col)
 	}
 	if d.crlf && (!d.even || col >= d.picks.Fields()-1 || d.takesRest(col)) {
-		d.trimCR(b)
+		d.trimCR(d.text)
 	}
+	return d.text
 }
 
 func (d *delimitedChunk) spansEven(col int) {
@@ -403,11 +287,7 @@ func (d *delimitedChunk) spansEven(col int) {
 
 func (d *delimitedChunk) spansRagged(col int) {
 	rest := d.takesRest(col)
-	for k := range d.from {
-		r := k
-		if !d.all {
-			r = int(d.sel[k])
-		}
+	for k, r := range d.sel {
 		i := d.first[r] + uint32(col)
 		if i >= d.first[r+1] {
 			d.from[k], d.to[k] = missing, 0

@@ -10,20 +10,9 @@ import (
 )
 
 // column decodes the fields of b that d.from and d.to delimit and appends their values to c.
-func (d *delimitedChunk) column(c *colbuf.Column, b []byte) {
+func (d *columnDecoder) column(c *colbuf.Column, b []byte) {
 	k := c.Kind
-	if k == colbuf.KindStruct && d.entryKeysPlain(c) {
-		d.entries(c, b)
-		return
-	}
-	if d.splitsAtOnce(c, b) {
-		d.nested(c, b)
-		return
-	}
-	if d.escapes && k == colbuf.KindString {
-		k = colbuf.KindNull
-	}
-	if d.NullNumber && k != colbuf.KindString || k == colbuf.KindDate && d.HasFormats(c) || d.IsExact(c) && !d.fastIsExact(k, b) {
+	if !d.mayUseLoop(c, b) {
 		k = colbuf.KindNull
 	}
 	switch k {
@@ -44,37 +33,42 @@ func (d *delimitedChunk) column(c *colbuf.Column, b []byte) {
 			if from == missing {
 				c.AppendNull()
 			} else {
-				d.value(c, b[from:d.to[r]], 1)
+				d.source.appendField(c, b[from:d.to[r]])
 			}
 		}
 	}
 }
 
-// fastIsExact reports whether the fast loop for kind k can be used on the current fields of a table with winnow.exact. This requires that the loop
-// accepts no field that exact parsing rejects.
-func (d *delimitedChunk) fastIsExact(k colbuf.Kind, b []byte) bool {
-	if k != colbuf.KindInt32 && k != colbuf.KindInt64 {
-		return k != colbuf.KindDecimal
+// mayUseLoop reports whether the fast loop for the kind of c accepts none of the current fields that the properties of
+// the table give another meaning.
+func (d *columnDecoder) mayUseLoop(c *colbuf.Column, b []byte) bool {
+	p := d.parser
+	switch k := c.Kind; {
+	case k == colbuf.KindString:
+		return !d.escapes
+	case d.hasNull && p.NullNumber:
+		return false
+	case k == colbuf.KindDate:
+		return !p.HasFormats(c)
+	case k == colbuf.KindInt32, k == colbuf.KindInt64:
+		return !p.IsExact(c) || !d.hasLeadingZeros(b)
+	case k == colbuf.KindDecimal && p.IsExact(c):
+		return false
 	}
-	to := d.to[:len(d.from)]
-	for r, from := range d.from {
-		if from != missing && b[from] <= '0' && to[r]-from > 1 && (b[from] == '0' || b[from+1] == '0') {
-			return false // a leading zero
-		}
-	}
-	return true
+	return p.Point != ',' // there 1.234 is more than a thousand
 }
 
 // hasLeadingZeros reports whether one of the current fields may be a number like 01.5 or -007.
-func (d *delimitedChunk) hasLeadingZeros(b []byte) bool {
+func (d *columnDecoder) hasLeadingZeros(b []byte) bool {
+	to := d.to[:len(d.from)]
 	for r, from := range d.from {
-		if from == missing {
+		if uint(from) >= uint(len(b)) || b[from] > '0' {
 			continue
 		}
 		if b[from] == '-' {
 			from++
 		}
-		if from+1 < d.to[r] && b[from] == '0' && b[from+1] != '.' {
+		if from+1 < to[r] && b[from] == '0' && b[from+1] != '.' {
 			return true
 		}
 	}
@@ -82,7 +76,7 @@ func (d *delimitedChunk) hasLeadingZeros(b []byte) bool {
 }
 
 // readInts parses the current fields as integers and appends them to *values, which is the value slice of column c.
-func readInts[T int32 | int64](d *delimitedChunk, c *colbuf.Column, values *[]T, b []byte) {
+func readInts[T int32 | int64](d *columnDecoder, c *colbuf.Column, values *[]T, b []byte) {
 	*values = colbuf.Grow(c, *values, len(d.from))
 	for r, start := 0, c.N; r < len(d.from); r++ {
 		*values = textscan.Ints(*values, b, d.from[r:], d.to[r:])
@@ -91,17 +85,17 @@ func readInts[T int32 | int64](d *delimitedChunk, c *colbuf.Column, values *[]T,
 		if r = c.N - start; r == len(d.from) {
 			return
 		}
-		d.slow(c, b, r)
+		r = d.slow(c, b, r)
 	}
 }
 
-func (d *delimitedChunk) doubles(c *colbuf.Column, b []byte) {
+func (d *columnDecoder) doubles(c *colbuf.Column, b []byte) {
 	c.Float64s = colbuf.Grow(c, c.Float64s, len(d.from))
 	start, parse := c.N, datatype.ParseDouble
-	if d.IsExact(c) {
+	if d.parser.IsExact(c) {
 		parse = textvalue.ExactDouble
 	}
-	short := !d.IsExact(c) || !d.hasLeadingZeros(b)
+	short := !d.parser.IsExact(c) || !d.hasLeadingZeros(b)
 	for r := 0; r < len(d.from); r++ {
 		if short {
 			r += textscan.Doubles(c.Float64s[start+r:start+len(d.from)], b, d.from[r:], d.to[r:])
@@ -110,19 +104,19 @@ func (d *delimitedChunk) doubles(c *colbuf.Column, b []byte) {
 		if r == len(d.from) {
 			break
 		}
-		if from := d.from[r]; from != missing && !d.IsNull(b[from:d.to[r]]) {
+		if from := d.from[r]; from < d.to[r] && !d.isNull(b[from:d.to[r]]) {
 			if v, ok := parse(b[from:d.to[r]]); ok && finite(v) {
 				c.Float64s = append(c.Float64s, v)
 				continue
 			}
 		}
 		c.AddedMany(len(c.Float64s) - c.N)
-		d.slow(c, b, r)
+		r = d.slow(c, b, r)
 	}
 	c.AddedMany(start + len(d.from) - c.N)
 }
 
-func (d *delimitedChunk) decimals(c *colbuf.Column, b []byte) {
+func (d *columnDecoder) decimals(c *colbuf.Column, b []byte) {
 	c.Decimals = colbuf.Grow(c, c.Decimals, len(d.from))
 	limit := decimalLimit(c.Precision)
 	for r, start := 0, c.N; r < len(d.from); r++ {
@@ -138,7 +132,7 @@ func (d *delimitedChunk) decimals(c *colbuf.Column, b []byte) {
 				continue
 			}
 		}
-		d.slow(c, b, r)
+		r = d.slow(c, b, r)
 	}
 }
 
@@ -151,25 +145,28 @@ func decimalLimit(prec int) int64 {
 	return limit
 }
 
-func (d *delimitedChunk) dates(c *colbuf.Column, b []byte) {
+func (d *columnDecoder) dates(c *colbuf.Column, b []byte) {
 	c.Int32s = colbuf.Grow(c, c.Int32s, len(d.from))
 	start := c.N
-	for r, from := range d.from {
-		if from != missing {
+	for r := 0; r < len(d.from); r++ {
+		if from := d.from[r]; from != missing {
 			if v, ok := textscan.Date(b[from:d.to[r]]); ok {
 				c.Int32s = append(c.Int32s, v)
 				continue
 			}
 		}
 		c.AddedMany(len(c.Int32s) - c.N)
-		d.slow(c, b, r)
+		r = d.slow(c, b, r)
 	}
 	c.AddedMany(start + len(d.from) - c.N)
 }
 
-func (d *delimitedChunk) strings(c *colbuf.Column, b []byte) {
+func (d *columnDecoder) strings(c *colbuf.Column, b []byte) {
 	c.Offsets = colbuf.Grow(c, c.Offsets, len(d.from))
-	size := 0
+	size, null := 0, noNull
+	if d.hasNull {
+		null = d.parser.Null
+	}
 	for r, from := range d.from {
 		if from != missing {
 			size += int(d.to[r] - from)
@@ -177,22 +174,33 @@ func (d *delimitedChunk) strings(c *colbuf.Column, b []byte) {
 	}
 	c.Data = colbuf.Grow(c, c.Data, size+textscan.TextSlack)
 	for r, start := 0, c.N; r < len(d.from); r++ {
-		c.Data, c.Offsets = textscan.Texts(c.Data, c.Offsets, b, d.from[r:], d.to[r:], size, d.Null)
+		c.Data, c.Offsets = textscan.Texts(c.Data, c.Offsets, b, d.from[r:], d.to[r:], size, null)
 		c.AddedMany(len(c.Offsets) - 1 - c.N)
 		if r = c.N - start; r == len(d.from) {
 			return
 		}
-		d.slow(c, b, r)
+		r = d.slow(c, b, r)
 	}
 }
 
-// slow decodes the field of selected record r with the record-at-a-time decoder. It handles the values that the fast loop does not support.
-func (d *delimitedChunk) slow(c *colbuf.Column, b []byte, r int) {
-	if d.from[r] == missing {
-		c.AppendNull()
-		return
+// slow leaves field r, at which a fast loop has stopped, to the source. It does the same with any empty fields or
+// padded integers after it, since restarting the loop for each costs time. It returns the last index that it has done.
+func (d *columnDecoder) slow(c *colbuf.Column, b []byte, r int) int {
+	isInteger := c.Kind == colbuf.KindInt32 || c.Kind == colbuf.KindInt64
+	for ; ; r++ {
+		if d.from[r] == missing {
+			c.AppendNull()
+		} else {
+			d.source.appendField(c, b[d.from[r]:d.to[r]])
+		}
+		if r+1 == len(d.from) {
+			return r
+		}
+		next := d.from[r+1]
+		if mayFitLoop := next < d.to[r+1] && (!isInteger || b[next] != ' '); mayFitLoop {
+			return r
+		}
 	}
-	d.value(c, b[d.from[r]:d.to[r]], 1)
 }
 
 func grow[T any](s []T, n int) []T {

@@ -11,11 +11,6 @@ import (
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 )
 
-// spanList holds the starts and ends of values in a chunk.
-type spanList struct{ from, to []uint32 }
-
-func (s *spanList) reset(n int) { s.from, s.to = grow(s.from[:0], n)[:n], grow(s.to[:0], n)[:n] }
-
 // nestedSpans holds the buffers for decoding a column of arrays or maps.
 type nestedSpans struct {
 	delimiters  []uint32

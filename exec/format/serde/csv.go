@@ -144,7 +144,7 @@ func newCSV(s *spec, need Need) (Decoder, error) {
 	if err != nil {
 		return nil, err
 	}
-	return newCSVChunk(framing, &csv{csvChars: chars, width: len(s.types), texts: t, typed: csvTyped(s.props), epoch: csvEpoch(s.props), place: places(len(s.types), need),
+	return newQuotedChunk(framing, &csv{csvChars: chars, width: len(s.types), texts: t, typed: csvTyped(s.props), epoch: csvEpoch(s.props), place: places(len(s.types), need),
 		spark: csvSpark(s.props), null: s.props[property.NullFormat.Key], where: colbuf.NewConditions(need.Columns, need.Where)}), nil
 }
 
@@ -170,7 +170,7 @@ func (d *csv) decode(rec []byte, out *colbuf.Columns) {
 		col = d.fields(rec, out)
 	case d.cutter != nil:
 		col = d.cutFields(rec, out)
-	case d.spark && len(bytes.TrimLeft(rec, " \t")) == 0:
+	case d.spark && isBlankInSpark(rec):
 		return
 	case d.spark:
 		col = d.sparkFields(rec, out)
@@ -193,7 +193,7 @@ func (d *csv) decode(rec []byte, out *colbuf.Columns) {
 	}
 }
 
-// lostInValues counts the lost escapes in the values that matter, as csvChunk does: in all that are needed, or in those
+// lostInValues counts the lost escapes in the values that matter, as quotedChunk does: in all that are needed, or in those
 // that are tested until a condition rejects the row.
 func (d *csv) lostInValues(out *colbuf.Columns) (n int) {
 	rejects := slices.IndexFunc(d.where, func(c colbuf.Condition) bool { return !c.Holds(out.Cols[c.Output]) })
@@ -326,18 +326,24 @@ func (d *csv) add(b []byte, col int, out *colbuf.Columns) {
 	if col >= d.width || d.place[col] < 0 {
 		return
 	}
-	d.value(out.Cols[d.place[col]], b)
+	d.appendField(out.Cols[d.place[col]], b)
 }
 
-// value parses the field text b and appends the value to c.
-func (d *csv) value(c *colbuf.Column, b []byte) {
+// meansNull reports whether the field text b is NULL in a column of any type.
+func (d *csv) meansNull(b []byte) bool {
+	if d.spark {
+		return len(b) == 0 || string(b) == d.null
+	}
+	return d.cutter != nil && d.texts.IsNull(b)
+}
+
+// appendField parses the field text b and appends the value to c.
+func (d *csv) appendField(c *colbuf.Column, b []byte) {
 	switch {
-	case d.cutter != nil && d.texts.IsNull(b):
+	case d.meansNull(b):
 		c.AppendNull()
 	case !d.typed:
 		c.AppendBytes(b)
-	case d.spark && (len(b) == 0 || string(b) == d.null):
-		c.AppendNull()
 	case d.epoch && appendEpoch(c, b):
 	case c.Kind == colbuf.KindString:
 		d.texts.Append(c, b)

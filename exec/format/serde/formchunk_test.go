@@ -101,12 +101,11 @@ func (f *forms) same(t testing.TB, data []byte) {
 // rows prints the rows for which where is true, and what was counted.
 func (f *forms) rows(t testing.TB, cols *colbuf.Columns, where []colbuf.Predicate) (rows []string, counts string) {
 	t.Helper()
-	bad, fractions := int64(0), false
-	for i := range f.need.Columns {
-		fractions = fractions || cols.Cols[i].Truncated() != nil
-		bad += cols.BadValues(i)
+	counts = fmt.Sprint(cols.Counts)
+	for i, c := range cols.Cols {
+		_, examples := cols.Unread(i)
+		counts += fmt.Sprintf(" %d %q %t %t", cols.BadValues(i), examples, c.Truncated() != nil, c.Zoned())
 	}
-	counts = fmt.Sprint(cols.Counts, bad, fractions)
 	n, arrays := cols.Rows(), cols.Finish()
 	for r := range n {
 		row, keep := "", true

@@ -42,7 +42,7 @@ func (t *Table) newFormDecoder(need Need) (Decoder, error) {
 	}}
 	d.opencsv = t.followsOpenCSV() && form.Escape != 0 && !form.Padded
 	if form.Quote != 0 && !form.Padded {
-		d.quoted, _ = newCSVChunk(t.Framing, d.csv).(ChunkDecoder)
+		d.quoted, _ = newQuotedChunk(t.Framing, d.csv).(ChunkDecoder)
 	}
 	if form.point != ',' && !form.Padded && (texts.Exact || delimited) && !slices.ContainsFunc(need.Columns, func(c int) bool { return c >= d.width }) {
 		l := &lazyOptions{Parser: texts, seps: []byte{form.Sep}, types: s.types[:d.width:d.width]}

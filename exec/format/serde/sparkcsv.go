@@ -11,6 +11,11 @@ import (
 // at the start of a field, an escape character is special only within quotes, an empty field is NULL, and a blank line is not a row.
 func csvSpark(p props) bool { return property.Typed.Get(p) == "spark" }
 
+// isBlankInSpark reports whether Spark skips the record.
+func isBlankInSpark(rec []byte) bool {
+	return len(rec) == 0 || (rec[0] <= ' ' && len(bytes.TrimLeft(rec, " \t")) == 0)
+}
+
 // sparkFields splits rec into fields by Spark's rules, appends their values to out, and returns the number of fields.
 func (d *csv) sparkFields(rec []byte, out *colbuf.Columns) (col int) {
 	for {
@@ -48,8 +53,5 @@ func (d *csv) sparkField(b []byte) (value []byte, end int) {
 
 // nextSeparator returns the index of the first separator at or after from, or len(b).
 func (d *csv) nextSeparator(b []byte, from int) int {
-	if i := bytes.IndexByte(b[from:], d.sep); i >= 0 {
-		return from + i
-	}
-	return len(b)
+	return from + indexOrLen(b[from:], d.sep)
 }

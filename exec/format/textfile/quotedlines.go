@@ -81,21 +81,36 @@ type QuotedCutter struct {
 // Cut returns the end of the whole records in b, and their sizes with terminators, which are valid until the next call.
 func (c *QuotedCutter) Cut(f Quoted, b []byte) (end int, sizes []int) {
 	if q := f.Quoting(); c.scanner == nil || c.scanner.Quoting != q {
-		c.scanner = textscan.NewQuotedScanner(q, nil)
-	}
-	if c.scanner != nil {
-		c.scanner.Reset(b)
+		c.scanner = textscan.NewQuotedScanner(q, textscan.LineBreaks(true), nil)
 	}
 	c.sizes = c.sizes[:0]
-	for framing := Framing(f); end < len(b); {
-		_, next, _ := NextQuoted(framing, c.scanner, b, end, false)
-		if next == end {
+	for end < len(b) {
+		end += c.cutRegular(b[end:])
+		_, size := f.Next(b[end:], false)
+		if size == 0 {
 			break
 		}
-		c.sizes = append(c.sizes, next-end)
-		end = next
+		c.sizes = append(c.sizes, size)
+		end += size
 	}
 	return end, c.sizes
+}
+
+// cutRegular appends the sizes of a run of regular records at the start of b to c.sizes, and returns their sum.
+func (c *QuotedCutter) cutRegular(b []byte) int {
+	if c.scanner == nil {
+		return 0
+	}
+	records, size, _ := c.scanner.Scan(bytes.TrimSuffix(b, []byte{'\r'})) // a newline may follow the last CR
+	for i, from := 1, 0; i <= records; i++ {
+		next := size
+		if i < records {
+			next, _ = c.scanner.Record(i)
+		}
+		c.sizes = append(c.sizes, next-from)
+		from = next
+	}
+	return size
 }
 
 // WholeQuoted returns the end and the number of the whole records in b.
@@ -107,20 +122,4 @@ func WholeQuoted(f Quoted, b []byte) (end, records int) {
 	}
 	end, sizes := new(QuotedCutter).Cut(f, b)
 	return end, len(sizes)
-}
-
-// NextQuoted is f.Next for the record at b[from:], but leaves a regular record to s, a scanner of b or nil. It returns
-// the end of the record, the start of the next one, and the number of fields that s has found.
-func NextQuoted(f Framing, s *textscan.QuotedScanner, b []byte, from int, final bool) (to, next, fields int) {
-	if s != nil {
-		to, fields = s.Record(from, len(b))
-	}
-	switch {
-	case fields == 0 || to+1 >= len(b):
-		rec, n := f.Next(b[from:], final)
-		return from + len(rec), from + n, fields
-	case b[to] == '\r' && b[to+1] == '\n':
-		return to, to + 2, fields
-	}
-	return to, to + 1, fields
 }

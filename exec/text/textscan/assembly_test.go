@@ -26,8 +26,8 @@ func BenchmarkAssembly(b *testing.B) {
 	mixed := bytes.Repeat([]byte("2024-03-05 ошибка соединения, 接続エラー, Verbindung gestört\n"), 500)
 	kerneltest.Compare(b, "utf8", len(mixed), func() { ValidUTF8(mixed) }, func() { utf8.Valid(mixed) })
 	csv := bytes.Repeat([]byte(`17,"GET /cart","a ""quoted"" word, and more",200`+"\n"), 500)
-	quoted := &QuotedScanner{Quoting: Quoting{Sep: ',', Quote: '"', Doubled: true}}
-	kerneltest.CompareAVX2(b, "mark", len(csv), func() { quoted.mark(csv) })
+	quoted := NewQuotedScanner(Quoting{Sep: ',', Quote: '"', Doubled: true}, LineBreaks(false), []int{1})
+	kerneltest.CompareAVX2(b, "quoted", len(csv), func() { quoted.Scan(csv) })
 
 	dst, objects := make([]byte, len(text)), bytes.Repeat([]byte(`{"path":"/api/cart","tags":["a","b"],"ms":12},`), 500)
 	kerneltest.Compare(b, "nesting", len(objects),
@@ -53,6 +53,11 @@ func BenchmarkAssemblyOfValues(b *testing.B) {
 	kerneltest.Compare(b, "decimals", len(text), func() { shortDecimals(decimals, text, from, to, &form) },
 		func() { shortDecimalsPortable(decimals, text, from, to, &form) })
 	kerneltest.CompareAVX2(b, "doubles", len(text), func() { doubles(floats, text, from, to) })
+	ints, points := make([]int64, 0, n), make([]uint32, n)
+	for i, end := range to {
+		points[i] = end - uint32(len(".00"))
+	}
+	kerneltest.CompareAVX2(b, "ints", len(text), func() { Ints(ints, text, from, points) })
 	data, ends := make([]byte, 0, len(text)+TextSlack), make([]int32, 0, n)
 	kerneltest.CompareAVX2(b, "texts", len(text), func() { Texts(data, ends, text, from, to, len(text), `\N`) })
 }

@@ -1,0 +1,199 @@
+package serde
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/winnowdb/winnow/exec/format/textfile"
+	"github.com/winnowdb/winnow/exec/text/textscan"
+	"github.com/winnowdb/winnow/exec/values/colbuf"
+)
+
+// quotedChunk locates the fields of many CSV records for a columnDecoder.
+//
+// It is a shortcut for csv.decode, which defines the result: both must give the same rows and counts. The shortcut takes
+// only runs of regular records (see textscan.QuotedScanner), because all dialects agree on their fields. The records
+// between the runs, such as those with stray or unclosed quotes, go to csv.decode.
+type quotedChunk struct {
+	*csv
+	columnDecoder
+	runs    *textscan.QuotedScanner // scans the chunk
+	single  *textscan.QuotedScanner // scans line; nil until it is needed
+	scanner *textscan.QuotedScanner // the one of the two that has the current run
+	line    []byte                  // a copy of a record that runs could not scan, followed by a newline
+	framing textfile.Framing
+	dropped int // the escapes that the values of the current run have lost
+}
+
+// newQuotedChunk wraps d in a ChunkDecoder if records are lines or end with one byte, and all special characters are
+// ASCII. Otherwise it returns d.
+func newQuotedChunk(framing textfile.Framing, d *csv) Decoder {
+	lines, areLines := newCutter(framing)
+	_, multiline := framing.(textfile.Quoted)
+	if !areLines && !multiline {
+		return d
+	}
+	ends := textscan.LineBreaks(multiline)
+	if !lines.crEnds {
+		ends = textscan.Terminators{One: lines.end, Other: lines.end}
+	}
+	scanner := d.newScanner(ends)
+	if scanner == nil {
+		return d
+	}
+	c := &quotedChunk{csv: d, runs: scanner, framing: framing}
+	c.columnDecoder = newColumnDecoder(c, &d.texts, d.place, d.where)
+	return c
+}
+
+// newScanner returns a scanner with the rules by which decode reads a regular record, or nil.
+func (d *csv) newScanner(ends textscan.Terminators) *textscan.QuotedScanner {
+	escapesAsOpenCSV := !d.spark && (d.cutter == nil || d.opencsv)
+	q := textscan.Quoting{
+		Sep:          d.sep,
+		Quote:        d.quote,
+		Escape:       d.escape,
+		Doubled:      !d.spark,
+		FoldsBreaks:  !d.spark,
+		DropsEscapes: escapesAsOpenCSV,
+	}
+	if d.escape == d.quote { // a quote that escapes a quote is a doubled one
+		q.Escape = 0
+		q.Doubled = true
+	}
+	return textscan.NewQuotedScanner(q, ends, colbuf.Unconditional(d.place[:d.width], nil))
+}
+
+// DecodeChunk implements ChunkDecoder.
+func (d *quotedChunk) DecodeChunk(b []byte, out *colbuf.Columns) error {
+	firstRow := out.Rows()
+	d.texts.Counts = &out.Counts
+	for from, limit := 0, 0; from < len(b); {
+		if limit <= from {
+			limit = from + d.firstInnerBreak(b[from:])
+		}
+		records, size, full := d.runs.Scan(b[from:limit])
+		if records > 0 {
+			d.addRun(d.runs, b[from:], records, out)
+		}
+		from += size
+		if !full && from < len(b) {
+			rec, n := d.framing.Next(b[from:], true)
+			hasInnerBreak, lacksTerminator := limit < from+len(rec), n == len(rec)
+			if mayBeRegular := hasInnerBreak || lacksTerminator; !mayBeRegular || !d.addSingle(rec, out) {
+				d.decode(rec, out)
+			}
+			from += n
+		}
+	}
+	out.CountBadUTF8(firstRow)
+	return nil
+}
+
+// addSingle adds the row of a record that is not empty. It does nothing and returns false unless the record is regular,
+// with any line breaks within quotes.
+func (d *quotedChunk) addSingle(rec []byte, out *colbuf.Columns) bool {
+	if isBreak := d.sep == '\n' || d.sep == '\r'; isBreak || rec[len(rec)-1] == '\r' {
+		return false
+	}
+	if d.single == nil {
+		d.single = d.newScanner(textscan.LineBreaks(true))
+	}
+	d.line = append(append(d.line[:0], rec...), '\n')
+	if records, size, _ := d.single.Scan(d.line); records != 1 || size != len(d.line) {
+		return false
+	}
+	d.addRun(d.single, d.line, 1, out)
+	return true
+}
+
+// firstInnerBreak returns the position of the first CR or LF of b that could not end a record of this table, or len(b).
+// d.runs must not see it, since it would take it for a terminator or for ordinary text.
+func (d *quotedChunk) firstInnerBreak(b []byte) int {
+	switch f := d.framing.(type) {
+	case textfile.Newline:
+		at := indexOrLen(b, '\r')
+		for at+1 < len(b) && b[at+1] == '\n' {
+			at += 2 + indexOrLen(b[at+2:], '\r')
+		}
+		return at
+	case textfile.ExactEnd:
+		const pieceSize = 1 << 10 // one of the two bytes may be frequent and the other absent
+		for from := 0; from < len(b); from += pieceSize {
+			piece := b[from:min(from+pieceSize, len(b))]
+			for _, c := range []byte("\n\r") {
+				if c != f.End()[0] {
+					piece = piece[:indexOrLen(piece, c)]
+				}
+			}
+			if len(piece) < pieceSize {
+				return from + len(piece)
+			}
+		}
+	}
+	return len(b)
+}
+
+// indexOrLen returns the index of the first c in b, or len(b).
+func indexOrLen(b []byte, c byte) int {
+	if i := bytes.IndexByte(b, c); i >= 0 {
+		return i
+	}
+	return len(b)
+}
+
+// addRun adds the rows of the records that s has found at the start of text.
+func (d *quotedChunk) addRun(s *textscan.QuotedScanner, text []byte, records int, out *colbuf.Columns) {
+	d.scanner = s
+	d.selectAll(records)
+	if d.spark {
+		d.sel = slices.DeleteFunc(d.sel, func(r uint32) bool {
+			from, to := d.scanner.Record(int(r))
+			return isBlankInSpark(text[from:to])
+		})
+		d.all = len(d.sel) == records
+	}
+	if isUsual := d.width > 1 && s.AllHave(d.width); !isUsual {
+		for _, r := range d.sel {
+			d.countFields(d.correctFields(text, int(r)), out)
+		}
+	}
+	d.dropped = 0
+	d.addRows(out)
+	d.countLost(d.dropped, out)
+}
+
+// correctFields applies the rules for empty records and trailing separators to record r of the run, and returns the
+// number of its fields.
+func (d *quotedChunk) correctFields(text []byte, r int) int {
+	from, to := d.scanner.Record(r)
+	fields := d.scanner.Fields(r)
+	switch {
+	case from == to && d.cutter == nil: // opencsv finds no field in it, not even an empty one
+		d.scanner.DropFields(r)
+		return 0
+	case d.trailing && fields == d.width+1 && (from == to || text[to-1] == d.sep):
+		return d.width
+	}
+	return fields
+}
+
+// spans implements fieldSource.
+func (d *quotedChunk) spans(col int) []byte {
+	if col >= d.width {
+		for i := range d.from {
+			d.from[i], d.to[i] = missing, 0
+		}
+		return nil
+	}
+	text, dropped := d.scanner.Values(col, d.sel, d.from, d.to)
+	d.dropped += dropped
+	if mayBeNull := d.spark || (d.cutter != nil && d.texts.Null != noNull); mayBeNull {
+		for i, from := range d.from {
+			if from != missing && d.meansNull(text[from:d.to[i]]) {
+				d.from[i], d.to[i] = missing, 0
+			}
+		}
+	}
+	return text
+}

@@ -1,5 +1,0 @@
-//go:build !amd64 || purego
-
-package textscan
-
-func (s *QuotedScanner) mark(b []byte) { s.markPortable(b) }
