@@ -24,3 +24,17 @@ func shortDecimals(out []decimal128.Num, b []byte, from, to []uint32, f *decimal
 //
 //go:noescape
 func decimalsAVX2(out *decimal128.Num, b *byte, size int, from, to *uint32, fours int, f *decimalForm) int
+
+// intsAVX2 is shortInts for some groups of four fields, of which there is at least one. Each value has width bytes.
+//
+//go:noescape
+func intsAVX2(out unsafe.Pointer, b *byte, size int, from, to *uint32, fours int, width uintptr) int
+
+// shortInts is like intsPortable, but takes four fields at a time, and only those of one to eight digits.
+func shortInts[T int32 | int64](out []T, b []byte, from, to []uint32) int {
+	if !cpu.X86.HasAVX2 || len(from) < 4 {
+		return 0
+	}
+	width := unsafe.Sizeof(out[0])
+	return intsAVX2(unsafe.Pointer(&out[0]), unsafe.SliceData(b), len(b), &from[0], &to[0], len(from)/4, width)
+}

@@ -8,27 +8,40 @@ import (
 // Ints parses the fields b[from[i]:to[i]] and appends their values to dst. It stops at the first field that is Missing, that Int rejects, or that does
 // not fit T. dst must have room for all fields. Eight digits are parsed at once, so different lengths cause no branch mispredictions.
 func Ints[T int32 | int64](dst []T, b []byte, from, to []uint32) []T {
-	out := dst[len(dst) : len(dst)+len(from)]
-	to = to[:len(from)]
+	out, done := dst[len(dst):len(dst)+len(from)], 0
+	// The vector loop takes only short numbers. It is tried ever more rarely, since each stop costs time.
+	for step := 8; ; step *= 2 {
+		end := min(done+step, len(from))
+		done += intsPortable(out[done:], b, from[done:end], to[done:])
+		if done < end || done == len(from) {
+			return dst[:len(dst)+done]
+		}
+		done += shortInts(out[done:], b, from[done:], to[done:len(from)])
+	}
+}
+
+// intsPortable is like Ints, but writes to out and returns the number of values.
+func intsPortable[T int32 | int64](out []T, b []byte, from, to []uint32) int {
+	out, to = out[:len(from)], to[:len(from)]
 	for i, begin := range from {
 		end := to[i]
 		n := end - begin
 		if n-1 <= 7 && end >= 8 && int(end) <= len(b) {
-			x := binary.LittleEndian.Uint64(b[end-8:]) ^ '0'*ones
-			if x &= ^uint64(0) << (64 - 8*n); !notDigits(x) {
+			x := binary.LittleEndian.Uint64(b[end-8:end]) ^ '0'*ones
+			if x &= ^uint64(0) << ((64 - 8*n) % 64); !notDigits(x) {
 				out[i] = T(ofDigits(x))
 				continue
 			}
 		}
 		if begin == Missing {
-			return dst[:len(dst)+i]
+			return i
 		}
 		v, ok := Int(b[begin:end])
 		if out[i] = T(v); !ok || int64(T(v)) != v {
-			return dst[:len(dst)+i]
+			return i
 		}
 	}
-	return dst[:len(dst)+len(from)]
+	return len(from)
 }
 
 // notDigits reports whether x, eight bytes with '0' subtracted from each, contains a non-digit.
