@@ -27,6 +27,7 @@ type regex struct {
 	// further holds the columns beyond the groups, whose fields are in the last group; nil if the scan needs none of them.
 	further *keyedColumns
 	strays  *strays
+	run     *matchRun // nil until the first chunk
 }
 
 // FurtherFields is appended to a pattern whose records may have additional fields.
@@ -188,9 +189,26 @@ func (d *regex) Decode(rec []byte, out *colbuf.Columns) error {
 // DecodeChunk implements ChunkDecoder.
 func (d *regex) DecodeChunk(b []byte, out *colbuf.Columns) error {
 	row, spans := out.Rows(), d.records.of(b)
-	d.extractor.Each(b, spans, func(i int, m []int) { d.addMatch(b[spans[i].From:spans[i].To], m, out) })
+	if d.run == nil {
+		d.run = newMatchRun(d.textRow)
+	}
+	d.texts.Counts = &out.Counts
+	d.extractor.Each(b, spans, func(i int, m []int) {
+		if m != nil && !d.readsFurther(m) {
+			d.run.add(b[:spans[i].To], spans[i].From, m, out)
+			return
+		}
+		d.run.end(out)
+		d.addMatch(b[spans[i].From:spans[i].To], m, out)
+	})
+	d.run.end(out)
 	out.CountBadUTF8(row)
 	return cmp.Or(d.extractor.Err(), d.strays.Err())
+}
+
+// readsFurther reports whether the row of the match m depends on the fields within its last group.
+func (d *regex) readsFurther(m []int) bool {
+	return d.further != nil && (m[len(m)-2] >= 0 || len(d.further.Names) > 0)
 }
 
 // addMatch appends the row of rec to out. m holds the offsets of its groups, or is nil if it does not match.
@@ -202,11 +220,11 @@ func (d *regex) addMatch(rec []byte, m []int, out *colbuf.Columns) {
 		return
 	}
 	d.texts.Counts = &out.Counts
-	k, from, to := d.further, m[len(m)-2], m[len(m)-1]
-	if k == nil || from < 0 && len(k.Names) == 0 {
+	if !d.readsFurther(m) {
 		d.add(rec, m, out)
 		return
 	}
+	k, from, to := d.further, m[len(m)-2], m[len(m)-1]
 	copy(d.group, m[:2*k.first+2])
 	k.set(rec, max(from, 0), max(to, 0), out)
 	d.add(k.Text, d.group, out)

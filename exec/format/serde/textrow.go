@@ -112,7 +112,7 @@ func (r *textRow) groupOf(col int, m []int) int {
 	return of[0]
 }
 
-// value parses b and appends it to c, which is not a string column. As in Java's valueOf, which RegexSerDe uses, an integer must not have a fraction,
+// value parses b and appends it to c. As in Java's valueOf, which RegexSerDe uses, an integer must not have a fraction,
 // and any text other than true is the boolean false. A table with winnow.exact uses the rules of textvalue.Parser instead.
 func (r *textRow) value(c *colbuf.Column, b []byte) {
 	if r.texts.Exact {
