@@ -63,7 +63,7 @@ func (i Ignored) mayHave(b []byte) bool {
 	if len(i.Comment) > 0 {
 		comment = i.Comment[0]
 	}
-	return len(b) == 0 || b[0] <= ' ' || b[0] == separator || b[0] == comment || textscan.LineBeginsWith(b, separator, comment)
+	return len(b) == 0 || textscan.HasBlankOrComment(b, separator, comment)
 }
 
 // nextData is like the method next, but skips ignored records.

@@ -110,10 +110,13 @@ beginsFour:
 	BEGINS((SI)(R8*1), 1(SI)(R8*1))
 	BEGINS((SI)(R8*2), 1(SI)(R8*2))
 	BEGINS((SI)(R9*1), 1(SI)(R9*1))
+	KORTESTQ K7, K7
+	JNE      beginsDone
 	ADDQ     $64, SI
 	DECQ     CX
 	JNE      beginsFour
-	KORTESTQ K7, K7
+
+beginsDone:
 	SETNE    ret+32(FP)
 	VZEROUPPER
 	RET
