@@ -30,7 +30,8 @@ type Detector struct {
 	Delimiter bool     // the dialect and the decimal mark of a file can differ from those of the table
 	Header    bool     // the rows above the data and the order of the fields can
 
-	index index // of Columns
+	index index       // of Columns
+	last  headerMatch // the last call of Match, since most files of a table have the same header
 }
 
 // fittedRows is the number of data rows that are checked to decide whether a file matches the table's declared format.

@@ -43,6 +43,20 @@ const repeatMark = " ##"
 // Match matches the fields of a header to the table's columns. It returns a name for each field, and the number of fields that match a column. A
 // matching field gets the column's spelling from d.Columns. If several columns have the same Key, the one spelled exactly as in the header is preferred.
 func (d *Detector) Match(header []string) (names []string, known int) {
+	if m := &d.last; m.names == nil || !slices.Equal(m.header, header) || !slices.Equal(m.columns, d.Columns) {
+		m.header, m.columns = slices.Clone(header), slices.Clone(d.Columns)
+		m.names, m.known = d.match(header)
+	}
+	return slices.Clone(d.last.names), d.last.known
+}
+
+// headerMatch holds the input and the results of Detector.Match.
+type headerMatch struct {
+	header, columns, names []string
+	known                  int
+}
+
+func (d *Detector) match(header []string) (names []string, known int) {
 	if len(d.index.spelt) != len(d.Columns) {
 		d.index = newIndex(d.Columns)
 	}
