@@ -83,7 +83,8 @@ func NewReorderer(o Order) *Reorderer {
 // next call.
 func (o *Reorderer) Reader(path string, text io.Reader, warn warning.Func) io.Reader {
 	r := &o.r
-	r.in.Reset(text)
+	r.source.reset(text)
+	r.in.Reset(&r.source)
 	r.out.Reset()
 	r.path, r.warn, r.err, r.places = path, warn, nil, nil
 	return r
@@ -93,7 +94,8 @@ type reordered struct {
 	Order
 	path   string
 	warn   warning.Func
-	in     *bufio.Reader
+	source pushbackReader
+	in     *bufio.Reader // reads source
 	out    bytes.Buffer
 	err    error
 	places []int    // of the fields of a record; nil while they are in order
@@ -104,6 +106,9 @@ type reordered struct {
 
 // Read implements io.Reader.
 func (r *reordered) Read(p []byte) (int, error) {
+	if n := r.readDirectly(p[:min(len(p), r.MaxLine)]); n > 0 {
+		return n, nil
+	}
 	for r.err == nil && r.out.Len() < min(len(p), r.in.Size()) {
 		if lines := r.inOrder(len(p)); len(lines) > 0 {
 			if r.out.Len() > 0 {
@@ -129,8 +134,42 @@ func (r *reordered) inOrder(most int) []byte {
 		return nil
 	}
 	b, _ := r.in.Peek(min(most, r.in.Buffered())) // it has these bytes
-	if comment := bytes.IndexByte(b, '#'); comment >= 0 {
-		b = b[:comment]
+	return linesBeforeComment(b)
+}
+
+// readDirectly fills p with lines that need no change, without copying them through r.in. It returns their size, which
+// is 0 if the next line must take that way.
+func (r *reordered) readDirectly(p []byte) int {
+	if r.places != nil || r.err != nil || r.out.Len() > 0 || len(p) <= r.in.Size() {
+		return 0
+	}
+	buffered, _ := r.in.Peek(r.in.Buffered()) // it has these bytes
+	pending := r.source.pending.Bytes()
+	hasLine := bytes.IndexByte(buffered, '\n') >= 0 || bytes.IndexByte(pending, '\n') >= 0
+	if hasLine || len(buffered)+len(pending) >= len(p) {
+		return 0
+	}
+	n := copy(p, buffered)
+	r.in.Reset(&r.source)
+	n += copy(p[n:], pending)
+	r.source.pending.Reset()
+	more, _ := r.source.Read(p[n:]) // it returns an error again
+	size := len(linesBeforeComment(p[:n+more]))
+	r.source.pending.Write(p[size : n+more])
+	return size
+}
+
+// linesBeforeComment returns the whole lines at the start of b that are not comments.
+func linesBeforeComment(b []byte) []byte {
+	for at := 0; at < len(b); at++ {
+		n := bytes.IndexByte(b[at:], '#')
+		if n < 0 {
+			break
+		}
+		at += n
+		if at == 0 || b[at-1] == '\n' {
+			return b[:at]
+		}
 	}
 	return b[:bytes.LastIndexByte(b, '\n')+1]
 }
