@@ -1,6 +1,8 @@
 package op
 
 import (
+	"slices"
+
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/expr"
@@ -45,12 +47,13 @@ func (m *partitionMemory) release(env *Env) { env.Shared.Pool(partitionMemoryKey
 
 // split lends emit the rows of each partition that has any. It overwrites hashes, which are those of the rows of rec.
 func (m *partitionMemory) split(env *Env, rec arrow.Record, hashes []uint64, parts uint64, shift uint, emit func(uint32, arrow.Record) error) error {
-	of, ends, ordered := hashes, make([]int32, parts+1), true
+	of, ends := hashes, make([]int32, parts+1)
 	for i, v := range of {
-		of[i] = PartitionOfHash(v>>shift, parts)
-		ends[of[i]+1]++
-		ordered = ordered && (i == 0 || of[i-1] <= of[i])
+		p := PartitionOfHash(v>>shift, parts)
+		of[i] = p
+		ends[p+1]++
 	}
+	ordered := slices.IsSorted(of)
 	for p := range parts {
 		ends[p+1] += ends[p]
 	}
@@ -60,8 +63,8 @@ func (m *partitionMemory) split(env *Env, rec arrow.Record, hashes []uint64, par
 		rows = m.rows
 		next := append([]int32{}, ends...)
 		for i, p := range of {
-			rows[next[p]] = int32(i)
-			next[p]++
+			at := next[p]
+			rows[at], next[p] = int32(i), at+1
 		}
 	}
 	for p := range uint32(parts) {

@@ -13,7 +13,7 @@ import (
 // different name, such as string instead of varchar, is relabelled with the schema's type.
 func NewRecord(s *arrow.Schema, cols []arrow.Array, n int) (arrow.Record, error) {
 	defer vec.ReleaseAll(cols)
-	if len(cols) != len(s.Fields()) {
+	if len(cols) != s.NumFields() {
 		return nil, diag.Errorf(diag.Internal, "a batch has %d columns, but its schema has %d", len(cols), len(s.Fields()))
 	}
 	for i, c := range cols {

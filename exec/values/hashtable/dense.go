@@ -208,8 +208,12 @@ func (c *keyColumn) bounds(least, most int64) (int64, int64) {
 }
 
 func bounds[T integer](keys []T, null []int8, least, most int64) (int64, int64) {
+	if len(null) == 0 && len(keys) > 0 {
+		lo, hi := simd.Extremes(keys)
+		return min(least, int64(lo)), max(most, int64(hi))
+	}
 	for i, v := range keys {
-		if len(null) == 0 || null[i] == 0 {
+		if null[i] == 0 {
 			least, most = min(least, int64(v)), max(most, int64(v))
 		}
 	}

@@ -28,12 +28,12 @@ func markVectors[T Integer](marks []uint8, v []T) (done int) {
 }
 
 func digitVectors[T Signed](numbers []uint32, scale uint32, v []T, base int64, limit uint32) (done int, most uint32) {
-	wraps := base < math.MinInt32 || base > math.MaxInt32-int64(limit)
-	if done = inVectors(numbers); done == 0 || sizeOf(v) != 4 || wraps {
+	wraps := sizeOf(v) == 4 && (base < math.MinInt32 || base > math.MaxInt32-int64(limit))
+	if done = inVectors(numbers); done == 0 || sizeOf(v) < 4 || wraps {
 		return 0, 0
 	}
 	var lanes [8]uint32
-	digitsAVX2(&lanes, &numbers[0], start(v), done, scale, uint32(base), limit)
+	digitsAVX2(&lanes, &numbers[0], start(v), done, sizeOf(v), base, scale, limit)
 	return done, slices.Max(lanes[:])
 }
 
@@ -46,4 +46,4 @@ func sumAVX2(lanes *[2][4]int64, v *int64, n int)
 func markAVX2(marks *uint8, v unsafe.Pointer, n, size int)
 
 //go:noescape
-func digitsAVX2(most *[8]uint32, numbers *uint32, v unsafe.Pointer, n int, scale, base, limit uint32)
+func digitsAVX2(most *[8]uint32, numbers *uint32, v unsafe.Pointer, n, size int, base int64, scale, limit uint32)

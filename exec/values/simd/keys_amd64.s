@@ -67,25 +67,43 @@ narrow: // eight masks of 32 bits become bytes
 	VZEROUPPER
 	RET
 
-// func digitsAVX2(most *[8]uint32, numbers *uint32, v unsafe.Pointer, n int, scale, base, limit uint32)
-TEXT ·digitsAVX2(SB), NOSPLIT, $0-44
+// func digitsAVX2(most *[8]uint32, numbers *uint32, v unsafe.Pointer, n, size int, base int64, scale, limit uint32)
+TEXT ·digitsAVX2(SB), NOSPLIT, $0-56
 	MOVQ         numbers+8(FP), DI
 	MOVQ         v+16(FP), SI
 	MOVQ         n+24(FP), CX
-	VBROADCASTSS scale+32(FP), Y3
-	VBROADCASTSS base+36(FP), Y4
-	VBROADCASTSS limit+40(FP), Y5
+	MOVQ         size+32(FP), DX
+	VPBROADCASTQ base+40(FP), Y6
+	VPBROADCASTD X6, Y4
+	VBROADCASTSS scale+48(FP), Y3
+	VBROADCASTSS limit+52(FP), Y5
 	VPXOR        Y2, Y2, Y2
+	VPXOR        Y8, Y8, Y8
 
 loop:
 	VMOVDQU (SI), Y0
+	CMPQ    DX, $4
+	JNE     wide
 	VPSUBD  Y4, Y0, Y0
+	JMP     digits
+
+wide: // a difference becomes its lower half, or the limit unless its upper half is zero
+	VMOVDQU   32(SI), Y1
+	VPSUBQ    Y6, Y0, Y0
+	VPSUBQ    Y6, Y1, Y1
+	VSHUFPS   $0xdd, Y1, Y0, Y7
+	VSHUFPS   $0x88, Y1, Y0, Y0
+	VPCMPEQD  Y8, Y7, Y7
+	VPBLENDVB Y7, Y0, Y5, Y0
+	VPERMQ    $0xd8, Y0, Y0
+
+digits:
 	VPMINUD Y5, Y0, Y0
 	VPMAXUD Y0, Y2, Y2
 	VPMULLD (DI), Y3, Y1
 	VPADDD  Y0, Y1, Y1
 	VMOVDQU Y1, (DI)
-	ADDQ    $32, SI
+	LEAQ    (SI)(DX*8), SI
 	ADDQ    $32, DI
 	SUBQ    $8, CX
 	JNZ     loop

@@ -184,6 +184,8 @@ func BenchmarkKernels(b *testing.B) {
 	run("changes/portable", func() { markChanges(marks, longs) })
 	run("digits/vector", func() { AddDigits(rows, 9, ints, 5, 7) })
 	run("digits/portable", func() { addDigits(rows, 9, ints, 5, 7) })
+	run("wide digits/vector", func() { AddDigits(rows, 9, longs, 5, 7) })
+	run("wide digits/portable", func() { addDigits(rows, 9, longs, 5, 7) })
 	run("add/vector", func() { Add(out, ints, ints) })
 	run("add/portable", func() { add(out, ints, ints) })
 }

@@ -7,6 +7,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/bitutil"
 	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"github.com/winnowdb/winnow/exec/values/simd"
 )
 
 // Concat concatenates one or more Arrow arrays of the same type. The caller releases the result. It panics as Take does.
@@ -140,10 +142,8 @@ func concatOffsets(mem memory.Allocator, parts []arrow.ArrayData, n int) (*memor
 	dst[0] = 0
 	for _, p := range parts {
 		src := offsetsOf(p)
-		for i := range p.Len() {
-			at++
-			dst[at] = int32(total + int64(src[i+1]-src[0]))
-		}
+		simd.Convert(dst[at+1:], src[1:p.Len()+1], int32(total)-src[0])
+		at += p.Len()
 		total += int64(src[len(src)-1] - src[0])
 	}
 	if total > math.MaxInt32 {

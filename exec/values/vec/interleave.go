@@ -184,8 +184,15 @@ func copyTexts(out []byte, offsets []int32, texts []textView, refs []Ref) {
 		}
 	}
 	for k, r := range refs {
-		if from, to := offsets[k], offsets[k+1]; from < to {
-			copy(out[from:to], texts[r.Batch].data[starts[k]:])
+		from, to := offsets[k], offsets[k+1]
+		if from == to {
+			continue
+		}
+		const block = 16 // is copied without a call; the next string overwrites the excess
+		if dst, src := out[from:], texts[r.Batch].data[starts[k]:]; to-from <= block && min(len(dst), len(src)) >= block {
+			*(*[block]byte)(dst) = [block]byte(src)
+		} else {
+			copy(dst[:to-from], src)
 		}
 	}
 }

@@ -7,6 +7,7 @@ package vec
 import (
 	"math"
 	"math/bits"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -14,6 +15,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/exec/values/simd"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -173,23 +175,29 @@ func takeWord(bitmap []byte, first int, idx []int32) (word uint64) {
 		return word
 	}
 	for k := len(idx) - 1; k >= 0; k-- {
-		if word *= 2; idx[k] >= 0 {
-			at := first + int(idx[k])
-			word += uint64(bitmap[at>>3]) >> (at & 7) & 1
+		var bit uint64
+		if at := first + int(idx[k]); at >= first {
+			bit = bitOf(uint32(bitmap[at>>3]), at&7)
 		}
+		word = 2*word + bit
 	}
 	return word
 }
 
+// bitOf returns bit i of word. It compiles to a bit test, which costs less than a variable shift.
+func bitOf(word uint32, i int) uint64 {
+	if word&(1<<(i&31)) != 0 {
+		return 1
+	}
+	return 0
+}
+
 func anyNegative(idx []int32) bool {
-	var all int32
-	for ; len(idx) >= 8; idx = idx[8:] {
-		all |= idx[0] | idx[1] | idx[2] | idx[3] | idx[4] | idx[5] | idx[6] | idx[7]
+	if len(idx) < 128 { // too few to pay for merging the lanes of vectors
+		return slices.ContainsFunc(idx, func(i int32) bool { return i < 0 })
 	}
-	for _, i := range idx {
-		all |= i
-	}
-	return all < 0
+	least, _ := simd.Extremes(idx)
+	return least < 0
 }
 
 func takeBits(mem memory.Allocator, d arrow.ArrayData, idx []int32) *memory.Buffer {
@@ -226,9 +234,17 @@ func takeAs[T arrow.FixedWidthType](mem memory.Allocator, d arrow.ArrayData, idx
 // no value buffer.
 func pickInto[T any](dst, src []T, idx []int32) {
 	dst = dst[:len(idx)]
-	for k, i := range idx {
+	k, n := 0, uint(len(src))
+	for ; k < len(idx)-3; k += 4 { // the loop costs more than a copy
+		a, b, c, d := uint(idx[k]), uint(idx[k+1]), uint(idx[k+2]), uint(idx[k+3])
+		if a >= n || b >= n || c >= n || d >= n {
+			break
+		}
+		dst[k], dst[k+1], dst[k+2], dst[k+3] = src[a], src[b], src[c], src[d]
+	}
+	for ; k < len(idx); k++ {
 		var v T
-		if uint(i) < uint(len(src)) {
+		if i := idx[k]; uint(i) < uint(len(src)) {
 			v = src[i]
 		}
 		dst[k] = v
@@ -255,18 +271,12 @@ func bytesOf(d arrow.ArrayData, k int) []byte {
 	return nil
 }
 
-// takeOffsets returns the offsets of the values at idx and their total length.
-func takeOffsets(mem memory.Allocator, d arrow.ArrayData, src []int32, idx []int32) (*memory.Buffer, int) {
+// takeOffsets returns the offsets of the values at idx and their total length, and sets starts to their offsets in d.
+func takeOffsets(mem memory.Allocator, d arrow.ArrayData, idx, starts []int32) (*memory.Buffer, int) {
 	buf := newBuffer(mem, (len(idx)+1)*4)
-	dst := arrow.GetData[int32](buf.Bytes())[:len(idx)+1]
-	total := int64(0)
-	dst[0] = 0
-	for k, i := range idx {
-		if i >= 0 {
-			total += int64(src[i+1] - src[i])
-		}
-		dst[k+1] = int32(total)
-	}
+	offsets := rowList(buf)
+	offsets[0] = 0
+	total := sumLengths(offsets[1:], starts, offsetsOf(d), idx)
 	if total > math.MaxInt32 {
 		buf.Release()
 		panic(tooLong(d.DataType()))
@@ -274,47 +284,49 @@ func takeOffsets(mem memory.Allocator, d arrow.ArrayData, src []int32, idx []int
 	return buf, int(total)
 }
 
-func takeBytes(mem memory.Allocator, d arrow.ArrayData, idx []int32) (offsets, data *memory.Buffer) {
-	from := offsetsOf(d)
-	offsets, total := takeOffsets(mem, d, from, idx)
-	data = newBuffer(mem, total)
-	if total == 0 {
-		return offsets, data
+// sumLengths is the loop of takeOffsets. On its own, it keeps its variables in registers.
+//
+//go:noinline
+func sumLengths(ends, starts, offsets, idx []int32) (total int64) {
+	ends, starts = ends[:len(idx)], starts[:len(idx)]
+	for k, i := range idx {
+		var start int32
+		if row := int(i); row >= 0 {
+			end := offsets[row+1]
+			start = offsets[row]
+			total += int64(end - start)
+		}
+		starts[k], ends[k] = start, int32(total)
 	}
-	src, dst := bytesOf(d, 2), data.Bytes()
-	n := 0
-	for _, i := range idx {
-		if i < 0 {
-			continue
-		}
-		at, end := int(from[i]), int(from[i+1])
-		if end-at <= shortString && at+shortString <= len(src) && n+shortString <= len(dst) {
-			*(*[16]byte)(dst[n:]) = [16]byte(src[at:])
-			*(*[16]byte)(dst[n+16:]) = [16]byte(src[at+16:])
-		} else {
-			copy(dst[n:], src[at:end])
-		}
-		n += end - at
+	return total
+}
+
+func takeBytes(mem memory.Allocator, d arrow.ArrayData, idx []int32) (offsets, data *memory.Buffer) {
+	var few [128]int32
+	starts := few[:min(len(idx), len(few))]
+	if len(idx) > len(few) {
+		many := newBuffer(mem, 4*len(idx))
+		defer many.Release()
+		starts = rowList(many)
+	}
+	offsets, total := takeOffsets(mem, d, idx, starts)
+	data = newBuffer(mem, total)
+	if total > 0 {
+		simd.CopyRanges(data.Bytes(), rowList(offsets), bytesOf(d, 2), starts)
 	}
 	return offsets, data
 }
 
-// shortString is the maximum length of a string that is copied as a fixed-size block, which avoids a function call and a branch on the length. The next
-// string overwrites the excess bytes.
-const shortString = 32
-
 func takeList(mem memory.Allocator, d arrow.ArrayData, idx []int32) (*memory.Buffer, arrow.ArrayData) {
-	from := offsetsOf(d)
-	offsets, total := takeOffsets(mem, d, from, idx)
+	starts := newBuffer(mem, 4*len(idx))
+	defer starts.Release()
+	offsets, total := takeOffsets(mem, d, idx, rowList(starts))
 	places := newBuffer(mem, 4*total) // from mem, so that a Quota refuses it in time
 	defer places.Release()
-	inner := rowList(places)[:0]
-	for _, i := range idx {
-		if i < 0 {
-			continue
-		}
-		for j := from[i]; j < from[i+1]; j++ {
-			inner = append(inner, j)
+	inner, ends := rowList(places)[:0], rowList(offsets)[1:]
+	for k, element := range rowList(starts) {
+		for ; len(inner) < int(ends[k]); element++ {
+			inner = append(inner, element)
 		}
 	}
 	return offsets, takeData(mem, d.Children()[0], inner)
