@@ -17,6 +17,7 @@ func (x *keyIndex) groupRows(slot *slots.Slot, ids []int32, keys int) {
 	byKey := make([]int32, keys+1)
 	x.order, x.longest = byKey[:keys], 1
 	if ascending(slot, ids) {
+		x.inOrder = keys == len(ids)
 		slot.Ranges(keys, pieceRows, func(from, to int) { fill(byKey[from:to], -1) })
 		slot.Ranges(len(ids), pieceRows, func(from, to int) {
 			for i, id := range ids[from:to] {

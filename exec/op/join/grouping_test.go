@@ -34,6 +34,7 @@ func TestIndexInParallel(t *testing.T) {
 		"one repeat":  {datatype.Int, n, false, func(i int) string { return strconv.Itoa(i - i/pieceRows) }},
 		"unique":      {datatype.Int, n, false, func(i int) string { return strconv.Itoa(i ^ 0x5555) }},
 		"repeats":     {datatype.Int, n, false, func(i int) string { return strconv.Itoa(10_000 + r.IntN(n))[:min(i%99, 5)] }},
+		"gaps":        {datatype.Int, n, false, func(int) string { return strconv.Itoa(r.IntN(50 * n)) }},
 		"sparse":      {datatype.BigInt, n, false, func(int) string { return strconv.Itoa(r.IntN(9*n) << 30) }},
 		"tags repeat": {datatype.String, 3 * n, true, func(i int) string { return fmt.Sprintf("%0*d", i%2*20, r.IntN(9*n)) }},
 		"NULL is a key": {datatype.String, n, true, func(i int) string {

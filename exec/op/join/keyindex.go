@@ -18,6 +18,7 @@ type keyIndex struct {
 	// The rows of key k are order[starts[k]:starts[k+1]]. If no key has two rows, starts is nil and the row of key k is order[k], or -1.
 	starts   []int32
 	order    []int32
+	inOrder  bool // the number of each key is its only row
 	longest  int  // rows of the largest group
 	hasNulls bool // some rows are in no group, since they have NULL in a key that = compares
 }
@@ -76,6 +77,7 @@ func (x *keyIndex) insert(env *op.Env, keys []arrow.Array, ids []int32) {
 
 // renumber replaces each row number r in the index with rows[r].
 func (x *keyIndex) renumber(rows []int32) {
+	x.inOrder = false
 	for i, r := range x.order {
 		if r >= 0 {
 			x.order[i] = rows[r]
@@ -109,6 +111,19 @@ func (x *keyIndex) group(id int32) (from, to int32) {
 	return 0, 0
 }
 
+// onlyRows replaces each key number by the row of that key, or by -1. No key may have two rows.
+//
+//go:noinline
+func (x *keyIndex) onlyRows(ids []int32) {
+	if x.inOrder {
+		return
+	}
+	order := x.order
+	for i, id := range ids {
+		ids[i] = order[id&^(id>>31)] | id>>31 // -1 for -1, without a branch
+	}
+}
+
 // spans returns the candidates of the rows with the key numbers ids, in the memory of buf. Empty spans are dropped in
 // a loop of their own, so that the cache misses of the first loop overlap.
 func (x *keyIndex) spans(buf []span, ids []int32) []span {
@@ -130,6 +145,9 @@ func (x *keyIndex) size() int64 {
 	n := 4 * int64(cap(x.order)+len(x.starts))
 	if x.table != nil {
 		n += x.table.Size()
+	}
+	if x.perfect != nil {
+		n += 8 * int64(len(x.perfect.ranks))
 	}
 	return n
 }

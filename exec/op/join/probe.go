@@ -2,12 +2,14 @@ package join
 
 import (
 	"context"
+	"math"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/exec/values/simd"
 	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/proto/progress"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -58,6 +60,7 @@ func (p *probe) release() {
 // close releases the probe's resources and drops the rest of the batch.
 func (p *probe) close() {
 	p.release()
+	p.search.source.release()
 	if p.rest != nil {
 		p.rest.Release()
 		p.rest = nil
@@ -282,16 +285,22 @@ func (p *probe) matchUnique(x *keyIndex) error {
 	if err := p.search.findKeys(p.j.env, p.j.base.keys, x, p.rec); err != nil {
 		return err
 	}
-	ids, order, n := p.search.ids, x.order, 0
-	left, right := vec.Sized(p.pairs.left, len(ids)), vec.Sized(p.pairs.right, len(ids))
-	for i, id := range ids {
-		row := order[id&^(id>>31)] | id>>31 // -1 for -1, without a branch
-		left[n], right[n] = int32(i), row
-		n += int(^uint32(row) >> 31)
+	rows := p.search.ids
+	x.onlyRows(rows)
+	left, right := vec.Sized(p.pairs.left, len(rows)), vec.Sized(p.pairs.right, len(rows))
+	found := simd.Within(unsigned(left), unsigned(rows), 0, 0, math.MaxInt32)
+	if len(found) == len(rows) {
+		copy(right, rows)
+	} else {
+		for k, i := range found {
+			right[k] = rows[i]
+		}
 	}
-	p.pairs = pairs{left[:n], right[:n]}
+	p.pairs = pairs{left[:len(found)], right[:len(found)]}
 	return nil
 }
+
+func unsigned(v []int32) []uint32 { return arrow.GetData[uint32](arrow.GetBytes(v)) }
 
 // matchCandidates applies the residual condition of l to the next untested pairs and records the matches. If the join outputs pairs of rows, it returns the
 // joined rows.
@@ -305,14 +314,17 @@ func (p *probe) matchCandidates(l *lookup) (arrow.Record, error) {
 		if err != nil {
 			return nil, p.retryInOrder(l, err)
 		}
-		for i, k := range keep {
-			left[i], right[i] = left[k], right[k]
+		if len(keep) < len(left) {
+			for i, k := range keep {
+				left[i], right[i] = left[k], right[k]
+			}
 		}
 		left, right = left[:len(keep)], right[:len(keep)]
 	}
 	if j.marksLeft() {
+		state, flag := p.state, l.sets
 		for _, i := range left {
-			p.state[i] |= l.sets
+			state[i] |= flag
 		}
 	}
 	if p.matched != nil {
@@ -389,11 +401,8 @@ func (p *probe) markUnknown() error {
 
 // leftRows returns the left rows whose match state equals state, with NULLs for the right columns. It returns nil if there are none.
 func (p *probe) leftRows(state uint8) arrow.Record {
-	rows, n := vec.Sized(p.pairs.left, len(p.state)), 0
-	for i, s := range p.state {
-		rows[n] = int32(i)
-		n += lessThan(int64(s^state), 1)
-	}
+	rows := vec.Sized(p.pairs.left, len(p.state))
+	n := len(simd.Within(unsigned(rows), p.state, 0, uint32(state), 0))
 	if p.pairs.left = rows; n == 0 {
 		return nil
 	}

@@ -21,6 +21,7 @@ type search struct {
 	quota  int32   // how many candidates of a span a round lists
 	floors []int64 // per left row: the limit of the second value of the range index; empty: there is none
 
+	source  sourceNumbers
 	hash    hashtable.Keys
 	ids     []int32
 	limits  []int64
@@ -32,6 +33,9 @@ type span struct{ row, from, to int32 }
 
 // findKeys sets ids to the key number of each row of rec.
 func (s *search) findKeys(env *op.Env, keys keyPairs, x *keyIndex, rec arrow.Record) error {
+	if s.findInSource(keys, x, rec) {
+		return nil
+	}
 	values, err := op.EvalAll(env, keys.left, rec)
 	if err != nil {
 		return err
@@ -93,6 +97,10 @@ func (s *search) findGroups(env *op.Env, l *lookup, rec arrow.Record) error {
 		defer texts.Release()
 		s.lastRow = vec.Zeroed(s.lastRow, len(x.literals.literals))
 		s.spans = x.literals.find(s.spans, texts.(*array.String), s.lastRow)
+		return nil
+	}
+	if l.listSide != leftSide && s.findInSource(l.keys, x.keys, rec) {
+		s.spans = x.keys.spans(s.spans, s.ids)
 		return nil
 	}
 	keys, err := op.EvalAll(env, l.keys.left, rec)
@@ -198,6 +206,9 @@ func (s *search) list(out *pairs, want int, decided []uint8, open *openRows) {
 func (s *search) listAll(out *pairs, want int) {
 	const atOnce = 4
 	first := len(out.left)
+	if most := len(s.spans) * s.index.keys.longest; most < want-first { // a small join needs no buffers for a whole batch
+		want = first + most
+	}
 	left, right := slices.Grow(out.left, want+atOnce)[:want+atOnce], slices.Grow(out.right, want+atOnce)[:want+atOnce]
 	n := first
 	for ; s.at < len(s.spans); s.at++ {
