@@ -20,6 +20,10 @@ func (c *cutter) join(n *logical.Join) (*stageBuilder, error) {
 	if err != nil {
 		return nil, err
 	}
+	if !n.Broadcast {
+		left = c.narrowFor(n, left)
+	}
+	right = c.narrowFor(n, right)
 	pb, err := c.joinKeys(n, left.columns(), right.columns())
 	if err != nil {
 		return nil, err
@@ -39,19 +43,52 @@ func (c *cutter) join(n *logical.Join) (*stageBuilder, error) {
 		left, right = c.copartition(left, right, pb.LeftKeys, pb.RightKeys)
 	}
 	if n.Keep != nil {
-		pb.Output = keptColumns(n)
+		pb.Output = keptColumns(n, left, right)
 	}
 	out := c.over(n.Fields(), &winnowpb.Node{Op: &winnowpb.Node_Join{Join: pb}}, left, right)
 	out.partitioning = joinPartitioning(n, pb, left, right)
 	return out, nil
 }
 
-// keptColumns returns the indexes of the columns that n returns.
-func keptColumns(n *logical.Join) []uint32 {
-	first, rest := n.Joined()
+// narrowFor drops the columns of an input that the join n neither reads nor returns, such as those that only the
+// filter of a scan has needed. They would be copied, sent and held for nothing.
+func (c *cutter) narrowFor(n *logical.Join, in *stageBuilder) *stageBuilder {
+	if in.root.GetScan() == nil && in.root.GetFilter() == nil { // other operators have been pruned
+		return in
+	}
+	read, returned := map[uint32]bool{}, logical.Output(n)
+	for _, cond := range n.On {
+		for _, id := range expr.Columns(cond) {
+			read[id] = true
+		}
+	}
+	var fields []logical.Field
+	project := &winnowpb.Project{}
+	for i, f := range in.fields {
+		if read[f.ID] || returned.Has(f.ID) {
+			fields, project.Exprs = append(fields, f), append(project.Exprs, column(i, f))
+		}
+	}
+	if len(fields) == 0 || len(fields) == len(in.fields) {
+		return in
+	}
+	out, node := c.on(in, fields)
+	node.Op = &winnowpb.Node_Project{Project: project}
+	return out
+}
+
+// keptColumns returns the indexes of the columns that n returns, given its inputs.
+func keptColumns(n *logical.Join, left, right *stageBuilder) []uint32 {
+	first, rest := left.fields, right.fields
+	switch n.Kind {
+	case logical.RightSemi, logical.RightAnti:
+		first, rest = right.fields, nil
+	case logical.Mark:
+		_, rest = n.Joined()
+	}
 	kept := n.Fields()
 	indexes, offset := make([]uint32, 0, len(kept)), 0
-	for _, fields := range [][]logical.Field{first.Fields(), rest} {
+	for _, fields := range [][]logical.Field{first, rest} {
 		for i := range fields {
 			if len(indexes) < len(kept) && kept[len(indexes)].ID == fields[i].ID {
 				indexes = append(indexes, uint32(offset+i))

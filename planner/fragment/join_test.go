@@ -2,6 +2,7 @@ package fragment
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -96,5 +97,23 @@ func TestJoinStages(t *testing.T) {
 				t.Errorf("got\n%s\nwant\n%s", a, b)
 			}
 		})
+	}
+}
+
+func TestJoinSendsOnlyNeededColumns(t *testing.T) {
+	left, right := scanOf("l", 1), scanOf("r", 2)
+	on, err := expr.NewCall("=", []expr.Expr{left.Fields()[0].Column(diag.Span{}), right.Fields()[0].Column(diag.Span{})}, diag.Span{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	wide := scanOf("l", 3)
+	wide.Columns = append(wide.Columns, left.Columns...)
+	plan, err := Cut(&logical.Join{Left: wide, Right: right, On: []expr.Expr{on}, Keep: []uint32{2}}, Config{Partitions: 2})
+	if err != nil {
+		t.Fatal(err)
+	}
+	sent, output := plan.Stages[0].Schema, plan.Stages[2].Root.GetJoin().GetOutput()
+	if len(sent) != 1 || !slices.Equal(output, []uint32{1}) {
+		t.Errorf("the left side sends %v, and the join returns %v", sent, output)
 	}
 }
