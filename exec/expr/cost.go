@@ -20,6 +20,9 @@ func callCost(e *Call) int {
 		return funcs.PatternCost
 	}
 	if fixed(e.T) && !slices.ContainsFunc(e.Args, func(a Expr) bool { return !fixed(a.Type()) }) {
+		if funcs.IsOfTimes(e.Name) {
+			return funcs.TimeCost
+		}
 		return funcs.CheapCost
 	}
 	return cmp.Or(int(e.Traits().Cost), funcs.ParseCost)
@@ -45,6 +48,13 @@ func worthDistinct(n *notes) bool {
 		lookup *= 3
 	}
 	return lookup > 0 && n.cost >= 2*lookup
+}
+
+// worthRuns reports whether a cheaper expression should still be evaluated only once for each run of equal times.
+func worthRuns(n *notes) bool {
+	t := n.source.Type()
+	mayBeTime := t.ID() == arrow.DATE32 || (t.ID() == arrow.DECIMAL128 && !datatype.IsDecimal(t))
+	return mayBeTime && n.cost > funcs.TimeCost && n.of.Type().ID() != arrow.BOOL
 }
 
 // harmless reports whether e may also be evaluated for rows that do not need it. That is the case if e cannot fail or warn, and costs less than copying

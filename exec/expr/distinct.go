@@ -4,12 +4,15 @@ import (
 	"bytes"
 	"cmp"
 	"math/bits"
+	"slices"
 	"sync/atomic"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/zeebo/xxh3"
 
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/exec/values/hashtable"
 	"github.com/winnowdb/winnow/exec/values/vec"
 )
 
@@ -21,13 +24,15 @@ type dictionary struct {
 
 // repeats tracks, across batches, whether the values of a source expression (see notes) repeat often enough for dictionary encoding to pay off.
 type repeats struct {
-	cost  int                      // of the most expensive expression of it
-	pause atomic.Int64             // rows until distinct values are searched again
-	spare atomic.Pointer[[]uint64] // memory for the large table of distinctRows
+	cost  int                            // of the most expensive expression of it
+	pause atomic.Int64                   // rows until distinct values are searched again
+	spare atomic.Pointer[[]uint64]       // memory for the large table of distinctRows
+	keys  atomic.Pointer[hashtable.Keys] // memory for runs
 }
 
 const (
 	minDistinctRows = 64   // fewer rows are not worth a search
+	minRunRows      = 8    // shorter runs are not worth copying the results
 	pauseFactor     = 8    // after a fruitless search, this many times as many rows are not searched
 	sampleRows      = 1024 // a search ends after so many rows if hardly any value has repeated
 )
@@ -76,8 +81,7 @@ func (in *input) dictionary(c *funcs.Ctx, n *notes) (*dictionary, error) {
 		if v.Const {
 			return nil, nil
 		}
-		most := in.n*9/10 - in.n*lookupCost(v.DataType())/n.repeats.cost
-		if firsts, codes := n.repeats.distinctRows(v.Array, most); codes != nil {
+		if firsts, codes := n.repeats.encode(v.Array); codes != nil {
 			d = &dictionary{firsts: in.sub(firsts), codes: codes}
 			d.firsts.distinct = true
 		} else {
@@ -89,6 +93,39 @@ func (in *input) dictionary(c *funcs.Ctx, n *notes) (*dictionary, error) {
 	}
 	in.dictionaries[n.source] = d
 	return d, nil
+}
+
+// encode returns the result of runs or of distinctRows, if either pays off.
+func (r *repeats) encode(a arrow.Array) (firsts, codes []int32) {
+	lookup := lookupCost(a.DataType())
+	if firsts, codes = r.runs(a); codes != nil || r.cost < 2*lookup {
+		return firsts, codes
+	}
+	return r.distinctRows(a, a.Len()*9/10-a.Len()*lookup/r.cost)
+}
+
+// runs is like distinctRows, but only adjacent rows share a code, which needs no hashing. The times of logs and metrics
+// repeat in this way. The dearer the expression, the longer the runs must be, since a value can be in many of them.
+func (r *repeats) runs(a arrow.Array) (firsts, codes []int32) {
+	if datatype.CarriesZone(a.DataType()) { // equal keys can have different zones
+		return nil, nil
+	}
+	keys := r.keys.Swap(nil)
+	if keys == nil {
+		keys = new(hashtable.Keys)
+	}
+	defer r.keys.Store(keys)
+	keys.Set([]arrow.Array{a}, a.Len())
+	if firsts = keys.LongRuns(max(minRunRows, r.cost/funcs.TimeCost)); firsts == nil {
+		return nil, nil
+	}
+	codes = make([]int32, a.Len())
+	numbers := make([]int32, len(firsts))
+	for run := range numbers {
+		numbers[run] = int32(run)
+	}
+	hashtable.FillRuns(codes, numbers, firsts)
+	return slices.Clone(firsts), codes
 }
 
 // distinctRows dictionary-encodes a. firsts holds the first row with each distinct value, and codes holds each row's index into firsts. NULL counts as a

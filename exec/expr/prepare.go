@@ -172,7 +172,7 @@ func (p *preparer) annotate(n *notes) {
 		n.source = n.of
 		return
 	}
-	if n.source == nil || !worthDistinct(n) {
+	if n.source == nil || !(worthDistinct(n) || worthRuns(n)) {
 		return
 	}
 	if p.repeats[n.source] == nil {

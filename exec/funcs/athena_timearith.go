@@ -36,11 +36,11 @@ func athenaTimeArith(op string, a, b arrow.DataType) (Bound, bool) {
 			sign = -1
 		}
 		k := tryFixed2(a, func(d int32, v decimal128.Num) (int32, bool) {
-			days, rest := datatype.QuoRem(v, decimal128.FromI64(nanosPerDay))
-			if rest != (decimal128.Num{}) {
+			days := wholeUnits(v, nanosPerDay)
+			if times128(decimal128.FromI64(days), decimal128.FromI64(nanosPerDay)) != v {
 				return 0, false
 			}
-			return dayInRange(int64(d) + sign*int64(days.LowBits()))
+			return dayInRange(int64(d) + sign*days)
 		})
 		return Bound{Casts: []arrow.DataType{a, b}, Type: a, Kernel: orFail(k, "%[1]s "+op+" %[2]s: only whole days can be added to a date; CAST it to timestamp to add hours")}, true
 	}

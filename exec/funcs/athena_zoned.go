@@ -36,7 +36,7 @@ var athenaZoned = []Scalar{
 		Traits: Traits{Order: patternOrder(javatime.NewJoda)}},
 	{Name: "from_unixtime", Bind: bindFromSeconds, Traits: Traits{Order: fromUnixOrder, ResultZone: ZoneByLaterArgs}},
 	{Name: "date_trunc", Bind: anyUnit(keepingDigits(1, ofDays("date_trunc", hiveBind("date_trunc")))),
-		Traits: Traits{Order: floorOrder, ResultZone: ZoneOfLastArg}},
+		Traits: Traits{Cost: TimeCost, Order: floorOrder, ResultZone: ZoneOfLastArg}},
 	{Name: "date_add", Bind: bindAthenaDateAdd, Traits: Traits{Order: dateAddOrder, ResultZone: ZoneOfLastArg}},
 	{Name: "date_diff", Bind: anyUnit(ofDays("date_diff", bindDateDiff)),
 		Traits: Traits{Order: dateDiffOrder, Implies: linearDateDiff}},

@@ -36,7 +36,7 @@ func castToTime(from, to arrow.DataType) Kernel {
 		case datatype.IsText(from):
 			return textToFixed(to, datatype.ParseDate)
 		case isTimestamp(from):
-			return mapFixed(to, dayOf)
+			return mapAll(to, daysOf)
 		case isLTZ(from):
 			return zonedKernel(to, func(v decimal128.Num, z *time.Location) int32 { return dayOf(toLocal(v, z)) })
 		}
@@ -140,9 +140,25 @@ func timestampToInt[R integer](to arrow.DataType) Kernel {
 
 // dayOf returns the date of a timestamp, as days since 1970-01-01.
 func dayOf(v decimal128.Num) int32 {
+	if v.HighBits() == 0 {
+		return int32(v.LowBits() / nanosPerDay)
+	}
 	sec, _ := datatype.SplitTimestamp(v)
 	d, _ := datatype.SplitSecond(sec)
 	return d
+}
+
+// daysOf is dayOf for many timestamps.
+func daysOf(days []int32, times []decimal128.Num) {
+	days = days[:len(times)]
+	var high int64
+	for i, ts := range times {
+		days[i] = int32(ts.LowBits() / nanosPerDay)
+		high |= ts.HighBits()
+	}
+	for i := 0; high != 0 && i < len(times); i++ { // some are before 1970 or after 2554
+		days[i] = dayOf(times[i])
+	}
 }
 
 // midnight returns the timestamp at which a day begins.

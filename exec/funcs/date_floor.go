@@ -18,7 +18,7 @@ var dateFloors = []Scalar{
 	{Name: "ceil_unit", Doc: "ceil_unit(t, unit): CEIL(t TO unit), which rounds t up to the start of the next unit unless t is already on a boundary; ceil_unit(timestamp '2020-05-06 07:08:09', 'day') is timestamp '2020-05-07 00:00:00'", Bind: bindFloorUnit("ceil_unit", 1, true),
 		Traits: Traits{Order: floorOrder}},
 	{Name: "date_trunc", Uses: AsTime.last, Doc: "date_trunc(unit, t): t truncated to the start of the unit; date_trunc('hour', timestamp '2020-05-06 07:08:09') is timestamp '2020-05-06 07:00:00'", Bind: bindFloorUnit("date_trunc", 0, false),
-		Traits: Traits{Order: floorOrder}},
+		Traits: Traits{Cost: TimeCost, Order: floorOrder}},
 	{Name: "tumbling_window", Doc: "tumbling_window(t, width[, origin]): the start of the fixed-width window that contains t. Windows are aligned to origin (default 1970-01-01); tumbling_window(timestamp '2020-05-06 07:08:09', interval '5' minute) is timestamp '2020-05-06 07:05:00'", Bind: bindWindowStart("tumbling_window", 0, 1, datatype.DaysOf(1970, 1, 1)),
 		Traits: Traits{Order: floorOrder}},
 	{Name: "time_bucket", Doc: "time_bucket(width, t[, origin]): the start of the time bucket that contains t. Buckets are aligned to origin (default Monday 2000-01-03, or 2000-01-01 for months); time_bucket(interval '5' minute, timestamp '2020-05-06 07:08:09') is timestamp '2020-05-06 07:05:00'", Bind: bindWindowStart("time_bucket", 1, 0, datatype.DaysOf(2000, 1, 3)),
@@ -84,6 +84,32 @@ func (u timeUnit) floor(ts decimal128.Num) decimal128.Num {
 	return midnight(datatype.DaysOf(max(1, int(n/12)), int(n%12)+1, 1))
 }
 
+// floorAll is floor for many times. Adjacent rows are mostly in the same unit, and then need no division.
+func (u timeUnit) floorAll(out, times []decimal128.Num) {
+	for i := 0; i < len(times); i++ {
+		out[i] = u.floor(times[i])
+		start, width := out[i], u.nanos
+		if u.months > 0 { // their lengths vary
+			start, width = midnight(dayOf(times[i])), nanosPerDay
+		}
+		i += fillWithin(out[i+1:], out[i], times[i+1:], start, width)
+	}
+}
+
+// fillWithin sets out to v for the leading times that are within width nanoseconds from start, and returns their number.
+//
+//go:noinline
+func fillWithin(out []decimal128.Num, v decimal128.Num, times []decimal128.Num, start decimal128.Num, width int64) int {
+	out = out[:len(times)]
+	for i, ts := range times {
+		if ts.HighBits() != start.HighBits() || ts.LowBits() < start.LowBits() || ts.LowBits()-start.LowBits() >= uint64(width) {
+			return i
+		}
+		out[i] = v
+	}
+	return len(times)
+}
+
 // floorFrom returns the latest time origin + k·width, for an integer k, that is not after ts.
 func floorFrom(ts, origin decimal128.Num, width int64) decimal128.Num {
 	since := ts.Sub(origin)
@@ -114,8 +140,7 @@ func (u timeUnit) add(ts decimal128.Num, n int64) (decimal128.Num, bool) {
 // between returns the number of whole units from a to b. It is negative if b is before a.
 func (u timeUnit) between(a, b decimal128.Num) int64 {
 	if u.months == 0 {
-		q, _ := datatype.QuoRem(b.Sub(a), decimal128.FromI64(u.nanos))
-		return int64(q.LowBits())
+		return wholeUnits(minus128(b, a), u.nanos)
 	}
 	if b.Less(a) {
 		return -u.between(b, a)
@@ -130,11 +155,26 @@ func (u timeUnit) between(a, b decimal128.Num) int64 {
 	return n / u.months
 }
 
+// wholeUnits returns span / nanos. The usual units are constants here, whose divisions compile to multiplications.
+func wholeUnits(span decimal128.Num, nanos int64) int64 {
+	switch n := int64(span.LowBits()); {
+	case !fits64(span):
+	case nanos == nanosPerDay:
+		return n / nanosPerDay
+	case nanos == nanosPerSecond:
+		return n / nanosPerSecond
+	case nanos == 1e6:
+		return n / 1e6
+	}
+	q, _ := datatype.QuoRem(span, decimal128.FromI64(nanos))
+	return int64(q.LowBits())
+}
+
 // floorTo returns the definition of the SQL function that rounds a time down to the given unit, such as floor_day.
 func floorTo(unit string) Scalar {
 	name := "floor_" + unit
 	u := timeUnits[unit]
-	f := strict(name, name+"(t): t truncated to the start of its "+unit, datatype.Timestamp, mapFixed(datatype.Timestamp, u.floor), aTimestamp)
+	f := strict(name, name+"(t): t truncated to the start of its "+unit, datatype.Timestamp, mapAll(datatype.Timestamp, u.floorAll), aTimestamp)
 	f.Bind = keepingZone(0, u.rule(), f.Bind)
 	return f.with(Traits{Order: floorOrder})
 }
@@ -169,9 +209,9 @@ func bindFloorUnit(name string, unitAt int, up bool) func(args []Arg) (Bound, er
 			case up:
 				return tryFixed(to, u.ceil)(c, t, n)
 			case isDate(to):
-				return mapFixed(to, func(d int32) int32 { return dayOf(u.floor(midnight(d))) })(c, t, n)
+				return mapAll(to, byDay(func(d int32) int32 { return dayOf(u.floor(midnight(d))) }))(c, t, n)
 			}
-			return mapFixed(to, u.floor)(c, t, n)
+			return mapAll(to, u.floorAll)(c, t, n)
 		}}, nil
 	})
 }
@@ -208,9 +248,9 @@ func bindWindowStart(name string, timeAt, widthAt int, epoch int32) func(args []
 		}
 		return Bound{Casts: casts, Type: datatype.Timestamp, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 			o := newFixed[decimal128.Num](c, datatype.Timestamp, n, args...)
-			origin := func(int) decimal128.Num { return start }
+			origin := fixed[decimal128.Num]{vals: []decimal128.Num{start}}
 			if len(args) == 3 {
-				origin = fixedReader[decimal128.Num](args[2])
+				origin = fixedOf[decimal128.Num](args[2])
 			}
 			if err := k(name, o, fixedOf[decimal128.Num](args[timeAt]), args[widthAt], origin); err != nil {
 				o.discard()
@@ -221,9 +261,9 @@ func bindWindowStart(name string, timeAt, widthAt int, epoch int32) func(args []
 	})
 }
 
-func windowStart(name string, o *fixedOut[decimal128.Num], ts fixed[decimal128.Num], width Vec, origin func(i int) decimal128.Num) error {
+func windowStart(name string, o *fixedOut[decimal128.Num], ts fixed[decimal128.Num], width Vec, origin fixed[decimal128.Num]) error {
 	widths := fixedOf[decimal128.Num](width)
-	for i := range o.vals {
+	for i := 0; i < len(o.vals); i++ {
 		if o.null(i) {
 			continue
 		}
@@ -231,14 +271,17 @@ func windowStart(name string, o *fixedOut[decimal128.Num], ts fixed[decimal128.N
 		if w.Sign() <= 0 || w.HighBits() != 0 || int64(w.LowBits()) < 0 {
 			return badWidth(name)
 		}
-		o.vals[i] = floorFrom(ts.at(i), origin(i), int64(w.LowBits()))
+		o.vals[i] = floorFrom(ts.at(i), origin.at(i), int64(w.LowBits()))
+		if onlyTimeVaries := width.Const && origin.mask == 0 && ts.mask != 0; onlyTimeVaries {
+			i += fillWithin(o.vals[i+1:], o.vals[i], ts.vals[i+1:len(o.vals)], o.vals[i], int64(w.LowBits()))
+		}
 	}
 	return nil
 }
 
 // monthWindowStart computes window starts for widths given in months. The windows begin on the same day of the month and at the same time of day as the
 // origin.
-func monthWindowStart(name string, o *fixedOut[decimal128.Num], ts fixed[decimal128.Num], width Vec, origin func(i int) decimal128.Num) error {
+func monthWindowStart(name string, o *fixedOut[decimal128.Num], ts fixed[decimal128.Num], width Vec, origin fixed[decimal128.Num]) error {
 	widths := fixedOf[int32](width)
 	month := timeUnit{months: 1}
 	for i := range o.vals {
@@ -249,12 +292,12 @@ func monthWindowStart(name string, o *fixedOut[decimal128.Num], ts fixed[decimal
 		if w <= 0 {
 			return badWidth(name)
 		}
-		n := month.between(origin(i), ts.at(i))
+		n := month.between(origin.at(i), ts.at(i))
 		n -= (n%w + w) % w
-		start, ok := month.add(origin(i), n)
+		start, ok := month.add(origin.at(i), n)
 		for ok && ts.at(i).Less(start) { // between cuts toward zero
 			n -= w
-			start, ok = month.add(origin(i), n)
+			start, ok = month.add(origin.at(i), n)
 		}
 		if o.vals[i] = start; !ok {
 			o.setNull(i)

@@ -429,3 +429,29 @@ func bindStrftime(args []Arg) (Bound, error) {
 		})
 	}}, f.err
 }
+
+// periodText formats local times. It keeps the text of the last, because the next row of a log is mostly in the same
+// day, hour or minute.
+type periodText struct {
+	zone     *time.Location
+	format   *javatime.Format
+	period   int64 // the Period of format
+	from, to int64 // the range of seconds that have text
+	text     []byte
+}
+
+func (p *periodText) append(dst []byte, f *javatime.Format, ts decimal128.Num) []byte {
+	if f != p.format {
+		p.format, p.period, p.to = f, f.Period(), p.from
+	}
+	sec, nano := datatype.SplitTimestamp(ts)
+	if p.period == 0 || sec < 0 {
+		return f.AppendLocal(dst, sec, nano, p.zone)
+	}
+	if sec < p.from || sec >= p.to {
+		p.from = sec - int64(uint32(sec%secondsInDay)%uint32(p.period))
+		p.to = p.from + p.period
+		p.text = f.AppendLocal(p.text[:0], sec, nano, p.zone)
+	}
+	return append(dst, p.text...)
+}

@@ -147,9 +147,9 @@ var anInstant = param{what: aTimestamp.what, cast: func(t arrow.DataType) arrow.
 func momentWriter(c *Ctx, v Vec) func(dst []byte, f *javatime.Format, i int) []byte {
 	if !isTZ(v.DataType()) {
 		times := fixedOf[decimal128.Num](v)
+		last := periodText{zone: c.Session.Zone}
 		return func(dst []byte, f *javatime.Format, i int) []byte {
-			sec, nano := datatype.SplitTimestamp(times.at(i))
-			return f.AppendLocal(dst, sec, nano, c.Session.Zone)
+			return last.append(dst, f, times.at(i))
 		}
 	}
 	times := bytesOf(v)

@@ -5,6 +5,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/exec/values/simd"
 )
 
 // dateParts are the functions that extract a field from a date or time. Strings are parsed as by CAST.
@@ -80,7 +81,30 @@ func datePart(names, doc string, of func(day int32) int32, ofMonths func(months 
 
 func bindDatePart(name string, args []Arg, of func(day int32) int32) (Bound, error) {
 	casts, err := takes(name, args, []param{aDay})
-	return Bound{Casts: casts, Type: datatype.Int, Kernel: mapFixed(datatype.Int, of)}, err
+	return Bound{Casts: casts, Type: datatype.Int, Kernel: mapAll(datatype.Int, byDay(of))}, err
+}
+
+// byDay returns a loop that applies of to dates. If they are close together, it does so once for each day.
+func byDay(of func(day int32) int32) func(out, days []int32) {
+	return func(out, days []int32) {
+		if len(days) == 0 {
+			return
+		}
+		first, last := simd.Extremes(days)
+		if int64(last)-int64(first) >= int64(len(days)/2) {
+			for i, day := range days {
+				out[i] = of(day)
+			}
+			return
+		}
+		parts := make([]int32, last-first+1)
+		for i := range parts {
+			parts[i] = of(first + int32(i))
+		}
+		for i, day := range days {
+			out[i] = parts[day-first]
+		}
+	}
 }
 
 func quarterOf(d int32) int32 {

@@ -72,6 +72,7 @@ type Cost int
 // The classes of costs.
 const (
 	CheapCost   = 2   // arithmetic, a comparison
+	TimeCost    = 8   // a part of a time
 	TextCost    = 20  // one pass over a short text
 	ParseCost   = 60  // parsing or formatting a string
 	PatternCost = 200 // a regular expression, a lambda

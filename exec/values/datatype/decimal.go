@@ -251,6 +251,9 @@ func QuoRem(a, b decimal128.Num) (q, r decimal128.Num) {
 // divU128 divides numbers that are not negative.
 func divU128(a, b decimal128.Num) (q, r decimal128.Num) {
 	ah, al, bh, bl := uint64(a.HighBits()), a.LowBits(), uint64(b.HighBits()), b.LowBits()
+	if ah == 0 && bh == 0 {
+		return decimal128.FromU64(al / bl), decimal128.FromU64(al % bl)
+	}
 	if bh == 0 {
 		qh := ah / bl
 		ql, rl := bits.Div64(ah%bl, al, bl)

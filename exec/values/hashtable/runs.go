@@ -25,6 +25,18 @@ func (k *Keys) hasRuns() bool {
 	return k.rows >= 2*runSample && 3*len(k.findRuns(runSample)) <= 2*runSample
 }
 
+// LongRuns returns the rows that begin runs of equal keys, or nil unless these have the given average length, both in
+// the first rows and in all. The result is valid until k is used again.
+func (k *Keys) LongRuns(length int) []int32 {
+	if k.rows < 2*runSample || length*(len(k.findRuns(runSample))-1) > runSample {
+		return nil
+	}
+	if heads := k.findRuns(k.rows); length*len(heads) <= k.rows {
+		return heads
+	}
+	return nil
+}
+
 // findRuns returns the rows that begin runs, among the first n.
 func (k *Keys) findRuns(n int) []int32 {
 	r := &k.runs
@@ -39,6 +51,26 @@ func (k *Keys) findRuns(n int) []int32 {
 		}
 	}
 	return as[int32](arrow.GetBytes(simd.Within(r.heads, r.differs, 0, 1, 0)))
+}
+
+// longRun is the average length from which FillRuns is faster than spreadRuns.
+const longRun = 16
+
+// FillRuns gives each row the value of its run. heads are the rows that begin runs.
+func FillRuns[T int32 | uint32](rows, values []T, heads []int32) {
+	for run, v := range values[:len(heads)] {
+		at, end := int(heads[run]), len(rows)
+		if run+1 < len(heads) {
+			end = int(heads[run+1])
+		}
+		for ; at < end && at+8 <= len(rows); at += 8 { // the next run overwrites the excess
+			to := (*[8]T)(rows[at:])
+			to[0], to[1], to[2], to[3], to[4], to[5], to[6], to[7] = v, v, v, v, v, v, v, v
+		}
+		for ; at < end; at++ {
+			rows[at] = v
+		}
+	}
 }
 
 // spreadRuns gives each row the number of its run.
@@ -64,13 +96,19 @@ func (c *keyColumn) markChanges(differs []uint8) {
 	case 8:
 		simd.MarkChanges(differs[1:], as[int64](c.data))
 	case pairBytes:
-		values := as[pair](c.data)
-		for i := 1; i < len(differs); i++ {
-			differs[i] |= uint8(one(values[i] != values[i-1]))
-		}
+		markPairChanges(differs, as[pair](c.data))
 	}
 	if len(c.null) > 0 {
 		simd.MarkChanges(differs[1:], c.null)
+	}
+}
+
+//go:noinline
+func markPairChanges(differs []uint8, values []pair) {
+	last := values[0]
+	for i, v := range values[:len(differs)] {
+		differs[i] |= uint8(one((v.a^last.a)|(v.b^last.b) != 0))
+		last = v
 	}
 }
 
@@ -91,7 +129,11 @@ func (t *Table) insertRuns(k *Keys, ids []uint32) {
 	some := k.subset(heads)
 	k.runs.numbers = vec.Sized(k.runs.numbers, len(heads))
 	t.insertHashed(some, k.runs.numbers)
-	spreadRuns(ids, k.runs.numbers, k.runs.differs)
+	if longRun*len(heads) <= k.rows {
+		FillRuns(ids, k.runs.numbers, heads)
+	} else {
+		spreadRuns(ids, k.runs.numbers, k.runs.differs)
+	}
 	k.hashes, k.freshHashed = vec.Sized(k.hashes, k.rows), true
 	for j, run := range t.fresh {
 		t.fresh[j] = heads[run]
