@@ -3,6 +3,7 @@ package funcs
 import (
 	"bytes"
 	"cmp"
+	"encoding/binary"
 	"math"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -222,15 +223,14 @@ func (s *extremeDecimal) Reuse(old State) {
 func (s *extremeDecimal) Grow(n int) { s.val, s.seen = grow(s.val, n), grow(s.seen, n) }
 
 func (s *extremeDecimal) Update(groups []uint32, args []Vec) error {
-	in := fixedOf[decimal128.Num](args[0])
-	for i, g := range groups {
-		if in.nulls.at(i) {
-			continue
+	eachPresent(groups, args[0], func(groups []uint32, values []decimal128.Num) {
+		best, seen, greatest := s.val, s.seen[:len(s.val)], s.greatest
+		for i, g := range groups[:len(values)] {
+			if v := values[i]; best[g].Less(v) == greatest || !seen[g] {
+				best[g], seen[g] = v, true
+			}
 		}
-		if v := in.at(i); !s.seen[g] || (s.greatest && s.val[g].Less(v)) || (!s.greatest && v.Less(s.val[g])) {
-			s.val[g], s.seen[g] = v, true
-		}
-	}
+	})
 	return nil
 }
 
@@ -251,19 +251,54 @@ type extremeBytes struct {
 	t        arrow.DataType
 	greatest bool
 	val      [][]byte
+	ranks    []uint64 // the rank of each value; 0 for a group without rows
 	seen     []bool
 	held     int64 // bytes allocated for val's elements
 }
 
-func (s *extremeBytes) Grow(n int) { s.val, s.seen = grow(s.val, n), grow(s.seen, n) }
+func (s *extremeBytes) Grow(n int) {
+	s.val, s.seen, s.ranks = grow(s.val, n), grow(s.seen, n), grow(s.ranks, min(n, mostRankedGroups))
+}
+
+// mostRankedGroups limits the groups that have ranks. With more groups, a larger share of the rows wins anyway.
+const mostRankedGroups = 1 << 14
+
+// rankOf returns a number for a string of n bytes that begins with head. A string with a lower rank loses against one
+// with a higher rank. flip is 0 for max, and has all bits set for min.
+func rankOf(head []byte, n int, flip uint64) uint64 {
+	return binary.BigEndian.Uint64(head)&^(math.MaxUint64>>uint(8*n)) ^ flip
+}
+
+// leadingLosers counts the first strings that lose by their ranks alone, as most do.
+//
+//go:noinline
+func leadingLosers(ranks []uint64, groups []uint32, offsets []int32, data []byte, flip uint64) int {
+	from := int(offsets[0])
+	for i, end := range offsets[1:][:len(groups)] {
+		g := int(groups[i])
+		if g >= len(ranks) || from+8 > len(data) || rankOf(data[from:from+8], int(end)-from, flip) >= ranks[g] {
+			return i
+		}
+		from = int(end)
+	}
+	return len(groups)
+}
 
 func (s *extremeBytes) Update(groups []uint32, args []Vec) error {
-	in := bytesOf(args[0])
-	for i, g := range groups {
-		if in.nulls.at(i) {
+	const undecidedRows = 8 // are compared in full after a row that its rank did not decide, as with a common prefix
+	in, flip, nextTry := bytesOf(args[0]), uint64(b2i(s.greatest))-1, 0
+	for i := 0; i < len(groups); i++ {
+		if i >= nextTry && !args[0].Const {
+			losers := leadingLosers(s.ranks, groups[i:], in.offsets[i:], in.data, flip)
+			if losers == 0 {
+				nextTry = i + undecidedRows
+			}
+			i += losers
+		}
+		if i == len(groups) || in.nulls.at(i) {
 			continue
 		}
-		v := in.at(i)
+		g, v := groups[i], in.at(i)
 		if s.seen[g] {
 			if c := bytes.Compare(v, s.val[g]); c == 0 || c > 0 != s.greatest {
 				continue
@@ -272,6 +307,10 @@ func (s *extremeBytes) Update(groups []uint32, args []Vec) error {
 		old := cap(s.val[g])
 		s.val[g], s.seen[g] = append(s.val[g][:0], v...), true
 		s.held += int64(cap(s.val[g]) - old)
+		if int(g) < len(s.ranks) {
+			var head [8]byte
+			s.ranks[g] = rankOf(head[:], copy(head[:], v), flip)
+		}
 	}
 	return nil
 }
@@ -286,7 +325,7 @@ func (s *extremeBytes) Final(mem memory.Allocator) (arrow.Array, error) {
 	return bytesArray(mem, s.t, s.val, s.seen)
 }
 
-func (s *extremeBytes) Size() int64 { return sizeOf(s.val) + sizeOf(s.seen) + s.held }
+func (s *extremeBytes) Size() int64 { return sizeOf(s.val) + sizeOf(s.seen) + sizeOf(s.ranks) + s.held }
 
 // byteView is a view of a string or binary argument.
 type byteView struct {

@@ -26,7 +26,7 @@ func exactArith(op string, a, b, t arrow.DataType) Kernel {
 		if s != s1+s2 {
 			return nil
 		}
-		if p == p1+p2+1 {
+		if p >= p1+p2 {
 			return productKernel(t)
 		}
 		if p == datatype.MaxPrecision {
@@ -124,7 +124,7 @@ func raiseAll(v []decimal128.Num, digits int, room []decimal128.Num) []decimal12
 	return room
 }
 
-// productKernel returns the multiplication kernel for a result type t that has room for p1+p2+1 digits, which is enough for any product.
+// productKernel returns the multiplication kernel for a result type t that has room for p1+p2 digits, which is enough for any product.
 func productKernel(t arrow.DataType) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o := newFixed[decimal128.Num](c, t, n, args[0], args[1])
