@@ -250,14 +250,37 @@ func (p *numbers) appendDecimals(c *Column, s selection, valid []byte) {
 	first := len(c.Decimals)
 	c.Decimals = lengthen(c, c.Decimals, s.n)
 	dst := c.Decimals[first:]
-	// The numbers are unpacked into the second half of dst and widened from the front, which overwrites only those that were read.
-	low := inBytes[int64](bytesOf(dst))[s.n:]
-	unpack(low, p, s)
-	for i, x := range low[:len(dst)] {
-		dst[i] = decimal128.New(x>>63, uint64(x))
+	switch p.width {
+	case 0:
+		simd.Fill(dst, decimal128.FromI64(int64(p.base)))
+	case 1:
+		scaleWide(dst, p.steps[s.from:], s.rows, p.base, p.factor)
+	case 2:
+		scaleWide(dst, inBytes[uint16](p.steps)[s.from:], s.rows, p.base, p.factor)
+	case 4:
+		scaleWide(dst, inBytes[uint32](p.steps)[s.from:], s.rows, p.base, p.factor)
+	case 8:
+		scaleWide(dst, inBytes[uint64](p.steps)[s.from:], s.rows, p.base, p.factor)
 	}
 	if valid != nil {
 		fillNulls(dst, decimal128.Num{}, valid, first)
+	}
+}
+
+// scaleWide is scale for values of 128 bits.
+//
+//go:noinline
+func scaleWide[U unsigned](dst []decimal128.Num, steps []U, rows []uint32, base, factor uint64) {
+	if rows == nil {
+		for i, step := range steps[:len(dst)] {
+			v := base + factor*uint64(step)
+			dst[i] = decimal128.New(int64(v)>>63, v)
+		}
+		return
+	}
+	for i, row := range rows[:len(dst)] {
+		v := base + factor*uint64(steps[row])
+		dst[i] = decimal128.New(int64(v)>>63, v)
 	}
 }
 
