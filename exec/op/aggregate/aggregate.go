@@ -64,12 +64,13 @@ type aggSpec struct {
 
 // boundCall is a call of an aggregate function.
 type boundCall struct {
-	bound       funcs.AggBound
-	args        []expr.Expr
-	filter      expr.Expr
-	distinct    bool
-	batch       op.BatchSize // of the rows whose arguments are computed together
-	sharedState int          // the first call with the same state; its own index if it has a state
+	bound          funcs.AggBound
+	args           []expr.Expr
+	filter         expr.Expr
+	distinct       bool
+	ignoresRepeats bool         // a value counts only the first time that its group has it
+	batch          op.BatchSize // of the rows whose arguments are computed together
+	sharedState    int          // the first call with the same state; its own index if it has a state
 }
 
 // New returns the operator of an Aggregate node.
@@ -171,6 +172,7 @@ func bindCall(c *winnowpb.AggCall, merges bool) (*boundCall, error) {
 		return nil, err
 	}
 	call := &boundCall{args: args, distinct: c.Distinct && !agg.IgnoresDistinct}
+	call.ignoresRepeats = call.distinct || agg.Traits.Extreme != 0
 	if c.Filter != nil {
 		if call.filter, err = expr.FromProto(c.Filter); err != nil {
 			return nil, err

@@ -166,8 +166,8 @@ func (g *groupTable) assignSame(cols []arrow.Array) {
 	first := vec.SliceAll(cols, 0, 1)
 	defer vec.ReleaseAll(first)
 	g.insertKeys(keyRows{cols: first}, g.ids[:1])
-	for i := range g.ids {
-		g.ids[i] = g.ids[0]
+	for done := 1; done < len(g.ids); done *= 2 {
+		copy(g.ids[done:], g.ids[:done])
 	}
 }
 

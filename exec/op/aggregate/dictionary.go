@@ -6,11 +6,13 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
+	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/exec/values/vec"
 )
 
 // dictionary assigns integer codes to the values of some of the grouping keys, so that the group table can store a
-// code instead of the strings. It is used for keys that a sourceMemo suits, if the aggregation also has other keys.
+// code instead of the strings. It is used for keys that a sourceMemo suits and for periods of time, if the
+// aggregation also has other keys.
 type dictionary struct {
 	*groupMemory       // its keys are the values, and its ids the codes of the last batch
 	columns      []int // positions among the keys of the aggregation
@@ -22,8 +24,13 @@ func (g *groupTable) useDictionaries(keys keyRows) {
 	if keys.commonRows() != nil { // the code would be the number of the group
 		return
 	}
+	hasCodes := false
 	for k, rows := range keys.rows {
-		if !mayRepeat(keys.cols[k], rows, g.env.BatchRows) {
+		hasCodes = hasCodes || mayRepeat(keys.cols[k], rows, g.env.BatchRows)
+	}
+	for k, rows := range keys.rows {
+		isPeriod := rows == nil && len(keys.cols) > 1 && (hasCodes || keys.othersAreIntegers(k)) && g.isPeriod(keys.cols[k])
+		if !isPeriod && !mayRepeat(keys.cols[k], rows, g.env.BatchRows) {
 			continue
 		}
 		at := slices.IndexFunc(g.dictionaries, func(d *dictionary) bool { return sameList(keys.rows[d.columns[0]], rows) })
@@ -34,6 +41,22 @@ func (g *groupTable) useDictionaries(keys keyRows) {
 		}
 		g.dictionaries[at].columns = append(g.dictionaries[at].columns, k)
 	}
+}
+
+// isPeriod reports whether a key seldom changes from row to row, as the hour of a log does, and may be too wide for the
+// dense index of the hash table. Its code suits that index, and is looked up once for each run.
+func (g *groupTable) isPeriod(key arrow.Array) bool {
+	const leastRun, leastUnixTime = 64, 1e8
+	t := key.DataType()
+	isWide := t.ID() == arrow.DECIMAL128 || t.ID() == arrow.STRING
+	if numbers, ok := key.(*array.Int64); ok && key.Len() > 0 && key.IsValid(0) {
+		isWide = numbers.Value(0) >= leastUnixTime
+	}
+	if !isWide || datatype.CarriesZone(t) || g.spec.partialInput || g.env.Plain {
+		return false
+	}
+	g.hash.Set([]arrow.Array{key}, key.Len())
+	return g.hash.LongRuns(leastRun) != nil
 }
 
 // encode returns keys in the form in which g stores them; see storedKeys. The result is valid until the next call.

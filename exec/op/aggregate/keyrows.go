@@ -61,6 +61,16 @@ func (k keyRows) isSelected() bool {
 	return slices.ContainsFunc(k.rows, func(rows []int32) bool { return rows != nil })
 }
 
+// othersAreIntegers reports whether all columns but one are integers.
+func (k keyRows) othersAreIntegers(except int) bool {
+	for c, col := range k.cols {
+		if c != except && !arrow.IsInteger(col.DataType().ID()) {
+			return false
+		}
+	}
+	return true
+}
+
 // commonRows returns the rows that all columns select, or nil if they differ.
 func (k keyRows) commonRows() []int32 {
 	if slices.ContainsFunc(k.rows, func(rows []int32) bool { return !sameList(rows, k.rows[0]) }) {

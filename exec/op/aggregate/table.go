@@ -150,6 +150,10 @@ func (g *groupTable) update(i int, c *boundCall, rec arrow.Record) error {
 			defer rec.Release()
 		}
 	}
+	if sel := g.withoutRepeats(c, rec, ids); sel != nil {
+		rec, ids, eval = vec.Select(g.env.Mem, rec, sel), vec.Pick(ids, sel), expr.Eval
+		defer rec.Release()
+	}
 	if len(ids) == 0 {
 		c.batch.Adapt(0, 0, 0)
 	}
