@@ -102,6 +102,8 @@ func takesSelections(n *winnowpb.Node, input int) bool {
 		return true
 	case *winnowpb.Node_Join:
 		return input == 0
+	case *winnowpb.Node_Window:
+		return window.OnlyFilters(n.GetWindow())
 	case *winnowpb.Node_Aggregate:
 		phase := n.GetAggregate().Phase
 		return phase == winnowpb.Aggregate_PARTIAL || phase == winnowpb.Aggregate_COMPLETE

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/op"
@@ -23,8 +24,9 @@ type leaders struct {
 	seen       int64    // rows
 	memory     op.Reservation
 
-	ids  []uint32
-	rows []int32
+	ids   []uint32
+	words []uint64
+	rows  []int32
 }
 
 const (
@@ -51,10 +53,22 @@ func (s *Sorter) startLeaders() bool {
 // unbeaten returns the rows that have not lost, given all their sort keys. Each row must be passed once as new, and may
 // then be tested again. The result is valid until the next call.
 func (l *leaders) unbeaten(cols []arrow.Array, areNew bool) []int32 {
-	n, count := cols[0].Len(), int(l.first.Count)
-	l.ids, l.rows = vec.Sized(l.ids, n), vec.Sized(l.rows, n)
-	l.keys.Set(cols[:l.first.Per], n)
-	l.partitions.Insert(&l.keys, l.ids)
+	l.ids = l.partitionsOf(cols[:l.first.Per], l.ids)
+	return l.unbeatenBy(cols[l.first.Per], areNew)
+}
+
+// partitionsOf returns the number of the partition of each row, in the memory of ids.
+func (l *leaders) partitionsOf(keys []arrow.Array, ids []uint32) []uint32 {
+	ids = vec.Sized(ids, keys[0].Len())
+	l.keys.Set(keys, len(ids))
+	l.partitions.Insert(&l.keys, ids)
+	return ids
+}
+
+// unbeatenBy is unbeaten for the rows whose partitions are in l.ids, given the first key that orders them.
+func (l *leaders) unbeatenBy(key arrow.Array, areNew bool) []int32 {
+	n, count := len(l.ids), int(l.first.Count)
+	l.rows = vec.Sized(l.rows, n)
 	if size := count * l.partitions.Len(); size > cap(l.best) {
 		l.best = append(make([]uint64, 0, 2*size), l.best...)
 	}
@@ -64,25 +78,34 @@ func (l *leaders) unbeaten(cols []arrow.Array, areNew bool) []int32 {
 	if areNew {
 		l.seen += int64(n)
 	}
-	var buf [wordsAtOnce]uint64
-	kept := 0
-	for from := 0; from < n; from += len(buf) {
-		words := buf[:min(len(buf), n-from)]
-		loadWords(words, cols[l.first.Per], from, l.order)
-		rows := l.test(l.rows[kept:], words, from)
-		for i := 0; areNew && i < len(rows); i++ {
-			l.insert(l.best[int(l.ids[rows[i]])*count:][:count], ^words[int(rows[i])-from])
-		}
-		kept += len(rows)
+	l.words = vec.Sized(l.words, n)
+	loadWords(l.words, key, 0, l.order)
+	if areNew {
+		l.insertAll()
 	}
-	return l.rows[:kept]
+	return l.test(l.rows)
 }
 
-// test returns, in out, the rows that have not lost. Their words begin at row from.
-func (l *leaders) test(out []int32, words []uint64, from int) []int32 {
-	best, count, n := l.best, int(l.first.Count), 0
-	for i, id := range l.ids[from:][:len(words)] {
-		out[n] = int32(from + i)
+// insertAll enters the words of a batch. It begins at the end with the better word, since rows are often in order, and
+// the others then lose at once.
+func (l *leaders) insertAll() {
+	ids, words, count := l.ids, l.words, int(l.first.Count)
+	i, step := 0, 1
+	if last := len(words) - 1; last > 0 && words[last] < words[0] {
+		i, step = last, -1
+	}
+	for best := l.best; uint(i) < uint(len(words)); i += step {
+		if end := (int(ids[i]) + 1) * count; ^words[i] > best[end-1] {
+			l.insert(best[end-count:end], ^words[i])
+		}
+	}
+}
+
+// test returns, in out, the rows that have not lost.
+func (l *leaders) test(out []int32) []int32 {
+	best, words, count, n := l.best, l.words, int(l.first.Count), 0
+	for i, id := range l.ids[:len(words)] {
+		out[n] = int32(i)
 		_, lost := bits.Sub64(^words[i], best[int(id)*count+count-1], 0) // a branch would be mispredicted
 		n += 1 - int(lost)
 	}
@@ -101,9 +124,7 @@ func (l *leaders) insert(best []uint64, word uint64) {
 // dropLosers takes new rows with their sort keys, and returns those that have not lost, or nil.
 func (s *Sorter) dropLosers(rec arrow.Record, cols []arrow.Array) (arrow.Record, []arrow.Array) {
 	rows := s.leaders.unbeaten(cols, true)
-	if m := &s.leaders.memory; m.Bytes() > maxLeadersBytes || m.ShouldSpill() {
-		s.dropLeaders()
-	}
+	s.limitLeaders()
 	defer vec.ReleaseAll(cols)
 	if rec = op.KeepRows(s.env, rec, rows); rec == nil {
 		return nil, nil
@@ -118,6 +139,38 @@ func (s *Sorter) dropLosers(rec arrow.Record, cols []arrow.Array) (arrow.Record,
 		}
 	}
 	return rec, kept
+}
+
+// addSelected is addBatch for rows that select their partition from few strings, such as a dictionary. It looks up only
+// these strings, and copies only the rows that have not lost. For other rows it does nothing, and ok is false.
+func (s *Sorter) addSelected(rec arrow.Record) (ok bool, err error) {
+	isComputed := func(e expr.Expr) bool { _, isColumn := e.(*expr.Column); return !isColumn }
+	l := s.leaders
+	if l == nil || s.first.Per != 1 || slices.ContainsFunc(s.keys.Exprs, isComputed) {
+		return false, nil
+	}
+	source, selected := expr.Selected(rec, s.keys.Exprs[0])
+	if _, isText := source.(*array.String); !isText || source.Len() > len(selected) {
+		return false, nil
+	}
+	l.ids = vec.Sized(l.ids, len(selected))
+	ids, ofSource := l.ids, l.partitionsOf([]arrow.Array{source}, nil)
+	for i, row := range selected {
+		ids[i] = ofSource[row]
+	}
+	rows := l.unbeatenBy(rec.Column(s.keys.Exprs[1].(*expr.Column).Index), true)
+	s.limitLeaders()
+	if len(rows) > 0 {
+		_, err = s.keep(vec.Gather(vec.Select(s.env.Mem, rec, rows)), false)
+	}
+	return true, err
+}
+
+// limitLeaders drops the leaders if they take too much memory.
+func (s *Sorter) limitLeaders() {
+	if m := &s.leaders.memory; m.Bytes() > maxLeadersBytes || m.ShouldSpill() {
+		s.dropLeaders()
+	}
 }
 
 func (s *Sorter) dropLeaders() {

@@ -74,7 +74,11 @@ func (f *prefilter) fill(ctx context.Context) error {
 			return err
 		}
 		f.seen += rec.NumRows()
-		err = s.batch.Each(rec, s.addBatch, func() error { return nil })
+		added, err := s.addSelected(rec)
+		if !added {
+			rec = vec.Gather(rec)
+			err = s.batch.Each(rec, s.addBatch, func() error { return nil })
+		}
 		rec.Release()
 		if err != nil {
 			return err

@@ -63,6 +63,9 @@ type boundCall struct {
 	needs       frameNeeds
 }
 
+// OnlyFilters reports whether a Window node has neither calls nor a pattern.
+func OnlyFilters(pb *winnowpb.Window) bool { return len(pb.GetCalls()) == 0 && pb.GetPattern() == nil }
+
 // New returns the operator of a Window node. If the node has neither calls nor a pattern, the operator only filters for the top rows of each partition; see
 // sorting.NewPrefilter.
 func New(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, error) {
@@ -103,7 +106,7 @@ func New(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, error) {
 	if env.Plain {
 		first = vec.First{}
 	}
-	if len(pb.Calls) == 0 && pb.Pattern == nil {
+	if OnlyFilters(pb) {
 		return sorting.NewPrefilter(env, in, all, first), nil
 	}
 	rows := &replay{in: in}
