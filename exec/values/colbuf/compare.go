@@ -24,6 +24,7 @@ type Test struct {
 	keys    []int64          // of In, ascending
 	Texts   [][]byte         // of comparisons of text
 	codes   []uint64         // Texts, if keepCodes can test them
+	marks   *textMarks       // Texts of Equal and In, if there are no codes
 	Pattern textscan.Literal // of Contains
 	among   *KeySet          // of InKeySet
 	asked   int              // of InKeySet: number of values checked
@@ -59,6 +60,9 @@ func NewTest(p Predicate) (Test, bool) {
 		}
 		slices.SortFunc(t.Texts, bytes.Compare)
 		t.codes = codesOf(t.Op, t.Texts)
+		if t.codes == nil && (t.Op == Equal || t.Op == In) {
+			t.marks = marksOf(t.Texts)
+		}
 		if t.Op == Contains {
 			t.Pattern = textscan.NewLiteral(t.Texts[0])
 		}
@@ -208,6 +212,8 @@ func (t *Test) keepTexts(data []byte, offsets []int32, sel []uint32) []uint32 {
 	out := sel[:0]
 	if t.codes != nil {
 		out, sel = t.keepCodes(data, offsets, sel)
+	} else if t.marks != nil {
+		sel = t.marks.keep(data, offsets, sel)
 	}
 	for _, i := range sel {
 		if t.MatchText(data[offsets[i]:offsets[i+1]]) {
