@@ -466,7 +466,7 @@ func TestKeepOfTextsAgreesWithMatchText(t *testing.T) {
 }
 
 func TestBlocksKeepWhatColumnsKeep(t *testing.T) {
-	coded, numeric := 0, 0
+	coded, numeric, verdicts := 0, 0, map[Verdict]int{}
 	for seed := range uint64(scaletest.Count(t, 2000)) {
 		r := rand.New(rand.NewPCG(seed, 7))
 		typ := oneOf[arrow.DataType](r, datatype.String, datatype.Timestamp, primitiveTypes[1+r.IntN(7)])
@@ -477,13 +477,21 @@ func TestBlocksKeepWhatColumnsKeep(t *testing.T) {
 			p := Predicate{Op: oneOf(r, PredicateOp(r.IntN(int(In)+1)), IsNotNull, IsNull, NotEqual, Less), Values: c.View(i, i+1)}
 			if p.OrNull = c.Kind == KindTimestamp && r.IntN(4) == 0; c.Kind == KindString {
 				p = randomTextPredicate(r, c)
+			} else if keys := NewKeySet(nil, c.View(i, min(c.N, i+1+r.IntN(5)))); keys != nil && r.IntN(3) == 0 {
+				p = Predicate{Op: InKeySet, Keys: keys}
 			}
+			p.OrNull = p.OrNull && p.Op < In
 			if test, ok := NewTest(p); ok {
 				cond.Tests = append(cond.Tests, test)
 			}
 		}
 		eachStep(t, r, c, func(f *file, at, n int) {
 			rows := randomRows(r, n)
+			verdict, matches := f.Judge(cond), len(cond.Keep(c, at, slices.Clone(rows)))
+			if (verdict == NoRows && matches > 0) || (verdict == AllRows && matches < len(rows)) {
+				t.Fatalf("seed %d: the verdict is %d, but %d of %d rows match", seed, verdict, matches, len(rows))
+			}
+			verdicts[verdict]++
 			got, ok := f.Keep(cond, slices.Clone(rows))
 			if ok {
 				rows = cond.Keep(c, at, rows)
@@ -497,6 +505,9 @@ func TestBlocksKeepWhatColumnsKeep(t *testing.T) {
 				numeric++
 			}
 		})
+	}
+	if verdicts[NoRows] < 100 || verdicts[AllRows] < 100 {
+		t.Errorf("bounds have decided too few blocks: %v", verdicts)
 	}
 	if coded < 100 || numeric < 100 {
 		t.Errorf("only %d blocks were tested by their dictionary, and %d by their steps", coded, numeric)

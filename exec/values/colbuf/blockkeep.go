@@ -25,6 +25,8 @@ func (b *block) keep(cond *Condition, from int, sel []uint32) (kept []uint32, ok
 		case test.Op == IsNull || test.Op == IsNotNull:
 		case b.kind == KindString:
 			sel = b.texts.keepCoded(test, from, sel)
+		case test.Op == InKeySet:
+			sel = b.numbers.keepAmong(test.among, from, sel)
 		default:
 			sel = b.numbers.keepCompared(test, from, sel)
 		}
@@ -48,17 +50,40 @@ func (b *block) keepField(path []int, cond *Condition, from int, sel []uint32) (
 }
 
 func (b *block) canTest(t *Test) bool {
-	switch b.kind {
-	case KindInt8, KindInt16, KindInt32, KindInt64, KindDate, KindDecimal, KindTimestamp, KindZoned:
-		keepsNulls := t.orNull && b.valid != nil
-		return b.raw == nil && t.Op != In && t.Op != InKeySet && !keepsNulls
+	switch {
+	case !storesKeys(b.kind) || b.raw != nil:
+		return b.kind == KindString
+	case t.Op == InKeySet:
+		return b.numbers.canIndex(t.among)
 	}
-	return b.kind == KindString
+	keepsNulls := t.orNull && b.valid != nil
+	return t.Op != In && !keepsNulls
+}
+
+// canIndex reports whether the positions of the numbers in the bitmap of s can be computed in 32 bits.
+func (p *numbers) canIndex(s *KeySet) bool {
+	const limit = 1 << 30
+	offset := int64(p.base) - s.lo
+	isNear := -limit < offset && offset < limit
+	return s.exact && isNear && p.factor == 1 && p.most < limit && 0 < p.width && p.width <= 4
+}
+
+// keepAmong returns the rows in sel whose numbers are in s, for which canIndex must hold.
+func (p *numbers) keepAmong(s *KeySet, from int, sel []uint32) []uint32 {
+	offset, end := uint32(p.base-uint64(s.lo)), uint32(s.width+1)
+	switch p.width {
+	case 1:
+		return simd.InBitmap(sel, p.steps[from:], s.words, offset, end)
+	case 2:
+		return simd.InBitmap(sel, inBytes[uint16](p.steps)[from:], s.words, offset, end)
+	}
+	return simd.InBitmap(sel, inBytes[uint32](p.steps)[from:], s.words, offset, end)
 }
 
 // keepCompared returns the rows in sel whose numbers pass a comparison.
 func (p *numbers) keepCompared(t *Test, from int, sel []uint32) []uint32 {
-	lo, hi := max(t.lo, int64(p.base)), min(t.lo+int64(t.width), int64(p.base+p.factor*p.most))
+	values := p.bounds()
+	lo, hi := max(t.lo, values.lo), min(t.lo+int64(t.width), values.hi)
 	r := stepRange{first: 1, not: t.not}
 	if lo <= hi {
 		r.first, r.last = (uint64(lo)-p.base)/p.factor, (uint64(hi)-p.base)/p.factor
@@ -144,9 +169,7 @@ func (t *texts) answersTo(test *Test, n int) *answers {
 		return a
 	}
 	t.chosen = resize(t.chosen, size)
-	for i := range t.chosen {
-		t.chosen[i] = uint32(i)
-	}
+	simd.Enumerate(t.chosen)
 	matches := test.keepTexts(d.data, d.offsets, t.chosen)
 	a.passes, a.isRange = make([]byte, size), true
 	for _, code := range matches {

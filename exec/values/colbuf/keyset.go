@@ -159,6 +159,11 @@ func (s *KeySet) Overlaps(least, most arrow.Array) bool {
 	}
 	lo, _ := literalKey(least, 0)
 	hi, _ := literalKey(most, 0)
+	return s.overlaps(lo, hi)
+}
+
+// overlaps is Overlaps for a set of integers.
+func (s *KeySet) overlaps(lo, hi int64) bool {
 	if lo, hi = max(lo, s.lo), min(hi, s.lo+int64(s.width)); lo > hi || !s.exact {
 		return lo <= hi
 	}

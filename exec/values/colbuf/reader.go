@@ -21,7 +21,8 @@ type Reader struct {
 	source       Source
 	like         *Column
 	pieces       []piece
-	current, at  int // the block and the row in it
+	rowBytes     float32 // the mean stored size of a value
+	current, at  int     // the block and the row in it
 	loaded       bool
 	dictionaries int // the piece with those that block has
 	block        block
@@ -32,6 +33,7 @@ type Reader struct {
 type piece struct {
 	from, to    int64
 	rows, flags int
+	values      keyRange // valid with hasBounds
 }
 
 // Open begins a file with this many rows. The stored column must have had the type and the absent fields of like.
@@ -46,10 +48,14 @@ func (r *Reader) Open(source Source, like *Column, rows int64) error {
 	if err != nil {
 		return err
 	}
+	r.rowBytes = float32(end) / float32(max(rows, 1))
 	in := input{rest: directory}
 	for from := int64(0); len(in.rest) > 0; {
 		head, to := in.count(), from+int64(in.uvarint())
 		p := piece{from: from, to: to, rows: head >> flagBits, flags: head & (1<<flagBits - 1)}
+		if p.flags&hasBounds != 0 {
+			p.values = readKeyRange(&in)
+		}
 		in.check(from < to && to <= end)
 		r.pieces = append(r.pieces, p)
 		from, rows = to, rows-int64(p.rows)
@@ -131,8 +137,11 @@ func (r *Reader) loadDictionaries() error {
 	return in.end()
 }
 
-// HasNulls reports whether the loaded block may have any.
-func (r *Reader) HasNulls() bool { return r.block.valid != nil }
+// HasNulls reports whether the current block has any, even before it is loaded.
+func (r *Reader) HasNulls() bool { return r.pieces[r.current].flags&hasNulls != 0 }
+
+// RowBytes returns the mean stored size of a value of the open file, with its share of the dictionaries.
+func (r *Reader) RowBytes() float32 { return r.rowBytes }
 
 // roomFor returns the memory for dictionaries of this size. Large ones get the same amount, so that they can reuse it.
 func roomFor(size int) int {

@@ -10,13 +10,16 @@ import (
 //	blocks        each with the oddities and the values of some rows
 //	dictionaries  one for each string field, which serve the blocks since the previous dictionaries
 //	…             more blocks and dictionaries
-//	directory     two varints for each piece: its rows and flags, which are 0 for dictionaries, and its size
+//	directory     two varints for each piece: its rows and flags, which are 0 for dictionaries, and its size; with
+//	              hasBounds two more: its least value, and the distance to its largest
 //	trailer       the offset of the directory
 //
 // So a reader can pass over the blocks from which it needs no row.
 const (
 	hasOddities = 1 << iota
 	hasCodes
+	hasNulls
+	hasBounds
 	flagBits     = iota
 	trailerBytes = 8
 )
@@ -48,7 +51,9 @@ func (w *Writer) Begin(e *Encoder, sink Sink) {
 func (w *Writer) Add(c *Column, from, to int, oddities []Oddity) {
 	e, head := w.encoder, uint64(to-from)<<flagBits
 	e.dictionaries, e.coded = w.dictionaries[:0], false
-	e.piece = e.appendPart(appendOddities(e.piece[:0], oddities), c, from, to)
+	e.piece = appendOddities(e.piece[:0], oddities)
+	partStart := len(e.piece)
+	e.piece = e.appendPart(e.piece, c, from, to)
 	w.dictionaries = e.dictionaries
 	if len(oddities) > 0 {
 		head |= hasOddities
@@ -56,7 +61,11 @@ func (w *Writer) Add(c *Column, from, to int, oddities []Oddity) {
 	if e.coded {
 		head |= hasCodes
 	}
-	w.write(head, e.piece)
+	flags, values := describePart(e.piece[partStart:], c, to-from)
+	w.write(head|flags, e.piece)
+	if flags&hasBounds != 0 {
+		w.directory = values.appendTo(w.directory)
+	}
 	if slices.ContainsFunc(w.dictionaries, func(d dictionaryBuilder) bool { return d.closed }) {
 		w.writeDictionaries()
 	}
