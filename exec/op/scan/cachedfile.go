@@ -134,10 +134,7 @@ func (s *scan) addCached(n int) bool {
 		}
 		s.summaries.add(s, s.cols.Rows(), s.cols.Rows()+n)
 	}
-	rows, ok := u.matching(s.cols, s.cachedConditions(), n, 0)
-	if ok {
-		rows, ok = s.narrowed(rows)
-	}
+	rows, ok := s.matchingCached(n)
 	for i := 0; ok && len(rows) > 0 && i < len(u.parts); i++ {
 		ok = u.parts[i].load()
 	}
@@ -149,6 +146,17 @@ func (s *scan) addCached(n int) bool {
 		u.parts[i].reader.Skip(n)
 	}
 	return true
+}
+
+// matchingCached returns those of the next n rows that may reach the result. ok is false if a block is damaged.
+func (s *scan) matchingCached(n int) (rows []uint32, ok bool) {
+	if !s.unfiltered.orderForBlocks(s.cachedConditions()) {
+		return nil, true
+	}
+	if rows, ok = s.unfiltered.matching(s.cols, n, 0); !ok {
+		return nil, false
+	}
+	return s.narrowed(rows)
 }
 
 // codedBatch is batch for columns with codes.

@@ -1,6 +1,11 @@
 package scan
 
 import (
+	"math"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 	"github.com/winnowdb/winnow/exec/values/datatype"
@@ -13,7 +18,7 @@ type cachedFilters struct {
 	passed int              // rows of the batch that are known to meet them
 }
 
-// fieldCondition is a condition on a field of a struct or a key of a map.
+// fieldCondition is a condition on a column, a field of a struct or a key of a map.
 type fieldCondition struct {
 	colbuf.Condition
 	path []int // of children, from the decoded column
@@ -22,6 +27,10 @@ type fieldCondition struct {
 // findFieldConditions sets s.early.fields. It stops at the first other filter, which must still see its rows.
 func (s *scan) findFieldConditions() error {
 	for _, f := range s.filters {
+		if whole, ok := s.overIntegers(f); ok {
+			s.early.fields = append(s.early.fields, fieldCondition{Condition: whole})
+			continue
+		}
 		p, operand, err := comparison(f)
 		if operand == nil || p.Op == colbuf.IsNull || f.(*expr.Call).IsIEEE() {
 			return err
@@ -37,6 +46,27 @@ func (s *scan) findFieldConditions() error {
 		s.early.fields = append(s.early.fields, fieldCondition{colbuf.Condition{Output: decoded, Tests: []colbuf.Test{test}}, path})
 	}
 	return nil
+}
+
+// overIntegers returns f as a condition on an integer column, if f compares the column as a double with a whole number.
+// That is the meaning of id = '5'.
+func (s *scan) overIntegers(f expr.Expr) (cond colbuf.Condition, ok bool) {
+	const leastRounded = 1 << 53   // an integer from here on can become the same double as its neighbour
+	p, operand, _ := comparison(f) // the caller gets the same error
+	cast, isCall := operand.(*expr.Call)
+	constant, isDouble := p.Values.(*array.Float64)
+	if !isCall || !isDouble || p.Op >= colbuf.In || constant.IsNull(0) {
+		return cond, false
+	}
+	castsInteger := cast.Name == expr.CastName && cast.T.ID() == arrow.FLOAT64 && datatype.IsInteger(cast.Args[0].Type())
+	x := constant.Value(0)
+	if !castsInteger || expr.MayComplain(f) || x != math.Trunc(x) || math.Abs(x) >= leastRounded {
+		return cond, false
+	}
+	decoded, path := s.pathOf(cast.Args[0])
+	p.Values = expr.BigInt(int64(x)).Value
+	test, ok := colbuf.NewTest(p)
+	return colbuf.Condition{Output: decoded, Tests: []colbuf.Test{test}}, ok && decoded >= 0 && path == nil
 }
 
 // pathOf returns the decoded column that e is a part of, or -1, and the children that lead to that part.
@@ -62,10 +92,12 @@ func (s *scan) narrowed(rows []uint32) (kept []uint32, ok bool) {
 	if len(early.fields) == 0 || u.hasOddities() {
 		return rows, true
 	}
-	u.rows = append(u.rows[:0], rows...)
-	rows = u.rows
+	u.enumerated = 0
 	for i := 0; i < len(early.fields) && len(rows) > 0; i++ {
 		f := &early.fields[i]
+		if f.path == nil && u.parts[f.Output].reader.Judge(&f.Condition) == colbuf.NoRows {
+			return nil, true
+		}
 		if !u.parts[f.Output].load() {
 			return nil, false
 		}

@@ -69,6 +69,21 @@ func newColumnCache(store *diskcache.Cache, spec *winnowpb.Scan, need serde.Need
 	return c
 }
 
+// HasCachedColumns reports whether the scan node n would find all its columns of f in store.
+func HasCachedColumns(store *diskcache.Cache, n *winnowpb.Node, f *winnowpb.FileRange) bool {
+	schema, err := op.SchemaOf(n.Schema)
+	if err != nil {
+		return false // the scan returns this error, and the next
+	}
+	columns, err := newColumnMap(n.GetScan(), schema)
+	if err != nil || len(columns.need.Columns) >= wideColumns { // so many entries would need a budget
+		return false
+	}
+	c := newColumnCache(store, n.GetScan(), columns.need, nil)
+	defer c.close()
+	return c.has(f)
+}
+
 // noticesKeys reports whether a scan checks its records for keys that have no column in the table. Such a scan cannot use cache entries written by scans
 // that do not check.
 func noticesKeys(spec *winnowpb.Scan) bool {

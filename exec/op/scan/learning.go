@@ -93,8 +93,8 @@ func copiesLocal(spec *winnowpb.Scan, f *winnowpb.FileRange) bool {
 // For a compressed or remote file, decoding is a small part of the total time, so its columns and statistics are cached on the first read.
 //
 // For an uncompressed local file, decoding is most of the work, and predicates save much of it. Statistics for such a file are built only once the query
-// has read a file that statistics would have excluded, or when the same columns are read a second time. Its columns are cached only on a second read,
-// and only if that saves enough work. The range of the event times is also recorded whenever all of them are decoded.
+// has read a file that statistics would have excluded, or when the same columns are read a second time. Its columns are cached only on a second read.
+// The range of the event times is also recorded whenever all of them are decoded.
 func (s *scan) beginLearning() error {
 	f, l := s.file, &s.learning
 	if s.caching == nil || s.isSearch() {
@@ -104,7 +104,7 @@ func (s *scan) beginLearning() error {
 	costly = costly && (s.caching.Again || !copiesLocal(s.spec, f.rng))
 	missed := s.missed.Load()
 	// A scan with a limit usually ends before the file does, and must not keep reading just to fill a cache.
-	if limited := s.spec.Limit > 0 || s.env.Task.GetStage().GetLimited(); limited && !missed && f.skip == 0 {
+	if s.isLimited() && !missed && f.skip == 0 && !s.wasReadThrough() {
 		return nil
 	}
 	isRepeated := s.caching.Again || s.caching.Analyze
@@ -112,7 +112,7 @@ func (s *scan) beginLearning() error {
 	decodesAll := len(s.columns.need.Where) == 0 && s.prefilter == nil
 	chosen := func(one *summarizer) bool { return pays || (decodesAll && one.ofTime) }
 	f.summarize = f.skip == 0 && s.summaries.begin(f.rng, chosen)
-	store := f.skip == 0 && (costly || s.caching.Again && s.worthStoring()) && !s.caching.Analyze && s.cache.covers(f.rng) && s.cache.hasRoom()
+	store := f.skip == 0 && (costly || s.caching.Again) && !s.caching.Analyze && s.cache.covers(f.rng) && s.cache.hasRoom()
 	store = store && !(missed && s.isLookup())
 	if store {
 		l.writers = s.cache.begin(f.rng, l.writers[:0])
@@ -139,11 +139,6 @@ func (s *scan) beginLearning() error {
 // isLookup reports whether the open file is read to learn which values it has. If matches are rare, its filter will
 // exclude it from most queries, so its columns are left to a query that reads it all the same.
 func (s *scan) isLookup() bool { return s.file.summarize && s.summaries.filtersValues() }
-
-// worthStoring reports whether the columns of a plain local file are much cheaper to read from the cache, and much smaller than the file.
-func (s *scan) worthStoring() bool {
-	return s.format.Name != "delimited" || 2*len(s.columns.need.Columns) <= len(s.spec.DataColumns)
-}
 
 // useDecoder makes the scan decode without predicates while it fills the caches, and otherwise with them.
 func (s *scan) useDecoder() {
@@ -212,7 +207,8 @@ func (s *scan) settle() {
 	}
 	skip := int(min(f.skip, int64(n)))
 	s.cols.AddRows(-n)
-	rows, _ := s.unfiltered.matching(s.cols, s.unfiltered.conditions, n, skip) // it reads no block
+	s.unfiltered.orderAsDecoder(s.unfiltered.conditions)
+	rows, _ := s.unfiltered.matching(s.cols, n, skip) // it reads no block
 	s.unfiltered.add(s.cols, rows)
 	kept := len(rows)
 	if kept < n {
@@ -238,6 +234,7 @@ func (s *scan) learned() {
 	if f.rng.FilterText {
 		f.stats.Summaries = append(f.stats.Summaries, s.text.finish(s.spec.ScanId, f.rng))
 	}
+	s.noteReadThrough()
 	if f.matches == 0 {
 		s.noteMiss()
 	}

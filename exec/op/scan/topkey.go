@@ -30,7 +30,7 @@ func (s *scan) cachedConditions() []colbuf.Condition {
 		s.setBound(bound)
 	}
 	key := &u.parts[s.columns.from[t.column].decoded]
-	if t.conditions == nil || t.bound.NullsFirst && (!key.load() || key.reader.HasNulls()) {
+	if t.conditions == nil || (t.bound.NullsFirst && key.reader.HasNulls()) {
 		return u.conditions
 	}
 	return t.conditions

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/winnowdb/winnow/exec/values/colbuf"
+	"github.com/winnowdb/winnow/exec/values/simd"
 )
 
 // unfiltered holds rows to which the decoder's predicates have not been applied: rows read from the cache, and rows decoded in order to fill the cache.
@@ -13,18 +14,20 @@ import (
 // still in the cache.
 type unfiltered struct {
 	conditions []colbuf.Condition
-	parts      []columnPart // by decoded column
-	rows       []uint32     // buffer
-	sequence   []uint32     // 0, 1, 2, …
+	parts      []columnPart        // by decoded column
+	order      []*colbuf.Condition // the conditions to test on the next rows
+	rows       []uint32            // buffer
+	enumerated int                 // so many of rows are known to be 0, 1, 2, …
 }
 
 // columnPart holds the next rows of one column.
 type columnPart struct {
 	reader   colbuf.Reader
 	oddities []colbuf.Oddity
-	at       int  // index of the first row in oddities
-	tested   bool // it has a condition
-	damaged  bool // the reader has failed
+	at       int      // index of the first row in oddities
+	tested   bool     // it has a condition
+	damaged  bool     // the reader has failed
+	passing  passRate // the share of recent rows that have met its condition
 }
 
 // load reads the block with the next rows from the cache, and reports whether it is intact.
@@ -46,34 +49,45 @@ func (u *unfiltered) reset(s *scan) {
 	}
 }
 
-// matching returns the indexes of the next rows in [skip, n) that meet all predicates. ok is false if a block is damaged.
-func (u *unfiltered) matching(cols *colbuf.Columns, conditions []colbuf.Condition, n, skip int) (rows []uint32, ok bool) {
-	for u.sequence = slices.Grow(u.sequence, max(0, n-len(u.sequence))); len(u.sequence) < n; {
-		u.sequence = append(u.sequence, uint32(len(u.sequence)))
+// allRows returns the indexes of n rows. A caller that changes them must reset u.enumerated.
+func (u *unfiltered) allRows(n int) []uint32 {
+	if u.enumerated < n {
+		u.rows = slices.Grow(u.rows[:0], n)[:n]
+		simd.Enumerate(u.rows)
+		u.enumerated = n
 	}
-	if len(conditions) == 0 {
-		return u.sequence[skip:n], true
-	}
-	u.rows = append(u.rows[:0], u.sequence[skip:n]...)
-	rows, start := u.rows, cols.Rows()
-	for i := 0; i < len(conditions) && len(rows) > 0; i++ {
-		cond := &conditions[i]
+	return u.rows[:n]
+}
+
+// matching returns the indexes of the next rows in [skip, n) that meet the conditions in u.order. ok is false if a block
+// is damaged.
+func (u *unfiltered) matching(cols *colbuf.Columns, n, skip int) (rows []uint32, ok bool) {
+	rows, start := u.allRows(n)[skip:], cols.Rows()
+	for i := 0; i < len(u.order) && len(rows) > 0; i++ {
+		u.enumerated = 0
+		cond := u.order[i]
 		p, c := &u.parts[cond.Output], cols.Cols[cond.Output]
 		inCache := c.N == start
 		if inCache && !p.load() {
 			return nil, false
 		}
 		cols.CountValues(cond.Output, p.oddities, p.at, rows)
-		if inCache {
-			if kept, ok := p.reader.Keep(cond, rows); ok {
-				rows = kept
-				continue
-			}
-			p.reader.AppendValues(c, n)
-		}
-		rows = cond.Keep(c, start, rows)
+		tested := len(rows)
+		rows = p.keep(cond, c, start, n, rows)
+		p.passing.note(tested, len(rows))
 	}
 	return rows, true
+}
+
+// keep filters some of the next n rows in place. Their values are in c after start, or else in the loaded block.
+func (p *columnPart) keep(cond *colbuf.Condition, c *colbuf.Column, start, n int, rows []uint32) []uint32 {
+	if inCache := c.N == start; inCache {
+		if kept, ok := p.reader.Keep(cond, rows); ok {
+			return kept
+		}
+		p.reader.AppendValues(c, n)
+	}
+	return cond.Keep(c, start, rows)
 }
 
 // add adds some of the next rows to cols. Unless there are none, the blocks that have their values must be loaded.
