@@ -65,6 +65,7 @@ type Scan struct {
 	first   []*firstRows // one for each order; nil: all rows that pass the filters are needed
 	trusted trust
 
+	identity     scan.Identity
 	definition   uint64    // a hash of the whole table
 	texts        []*column // the kinds of word filters of the text that serve the table, if it needs any
 	verbatim     *column   // the first of them, if that serves other tables too
@@ -163,7 +164,8 @@ func (s *Scan) hasStatistics() bool { return s.cache != nil || s.index != nil }
 
 // identify computes the keys of the summaries that the scan uses.
 func (s *Scan) identify() {
-	id := scan.IdentityOf(s.spec).OfValues()
+	s.identity = scan.IdentityOf(s.spec)
+	id := s.identity.OfValues()
 	whole := id.Whole()
 	s.definition = binary.LittleEndian.Uint64(whole[:])
 	usesWords := s.analyzesText

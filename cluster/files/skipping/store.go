@@ -3,6 +3,7 @@ package skipping
 import (
 	"crypto/sha256"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/zeebo/xxh3"
@@ -93,7 +94,7 @@ func (s *Scan) memberFor(f *winnowpb.FileRange, sum *winnowpb.FileSummary) diskc
 // searchedBefore reports whether an earlier query has searched the table for words.
 func (s *Scan) searchedBefore() bool {
 	if s.searched == nil {
-		s.searched = new(s.mark(fmt.Append(nil, "searched ", s.texts[0].sums[bounds.Words])))
+		s.searched = new(s.mark(fmt.Append(nil, "searched ", s.texts[0].sums[bounds.Words]), 0))
 	}
 	return *s.searched
 }
@@ -103,32 +104,38 @@ func (s *Scan) searchedBefore() bool {
 func (s *Scan) readBefore(files []*winnowpb.FileRange) bool {
 	defers := func(f *winnowpb.FileRange) bool { return f.Pack != 0 && scan.MayDeferCaching(s.spec, f) }
 	if s.again == nil && slices.ContainsFunc(files, defers) {
-		records := scan.IdentityOf(s.spec).UpTo(0)
-		again, columns := true, false
+		records := s.identity.UpTo(0)
+		var columns []uint64
 		for _, c := range s.spec.Columns {
 			if c.Source == winnowpb.ScanColumn_DATA {
-				again, columns = s.mark(fmt.Append(records[:], "read ", c.Index)) && again, true
+				columns = append(columns, uint64(c.Index))
 			}
 		}
-		if !columns {
-			again = s.mark(fmt.Append(records[:], "counted"))
+		if onlyCounts := columns == nil; onlyCounts {
+			columns = []uint64{math.MaxUint64}
 		}
-		s.again = &again
+		s.again = new(s.mark(append(records[:], "read"...), columns...))
 	}
 	return s.again != nil && *s.again
 }
 
-// mark ensures that the cache has an empty marker entry for the given key, and reports whether another query created it.
-func (s *Scan) mark(what []byte) bool {
+// mark ensures that the cache entry for what has an empty member with each name, and reports whether other queries have
+// added them all. The version of a member identifies its query.
+func (s *Scan) mark(what []byte, names ...uint64) (byOthers bool) {
 	key := diskcache.Key{Table: scan.CacheName(s.spec), Kind: diskcache.Statistics, Sum: sha256.Sum256(what)}
-	own := diskcache.Member{Version: xxh3.HashString(s.queryID)}
-	if e := s.cache.Entry(key); e != nil {
-		defer e.Close()
-		return !e.Has(own)
+	own := xxh3.HashString(s.queryID)
+	markers := s.cache.Entry(key)
+	missing := slices.DeleteFunc(slices.Clone(names), markers.HasName)
+	hasOwn := slices.ContainsFunc(names, func(name uint64) bool { return markers.Has(diskcache.Member{Name: name, Version: own}) })
+	markers.Close()
+	if len(missing) == 0 {
+		return !hasOwn
 	}
-	w := s.cache.Update(key)
-	w.Begin(own)
-	w.End()
-	w.Commit()
+	s.cache.Revise(key, func(_ *diskcache.Entry, w *diskcache.Writer) {
+		for _, name := range missing {
+			w.Begin(diskcache.Member{Name: name, Version: own})
+			w.End()
+		}
+	})
 	return false
 }

@@ -201,6 +201,11 @@ func (e *Entry) Has(m Member) bool {
 	return ok
 }
 
+// HasName reports whether the entry has any version of a member.
+func (e *Entry) HasName(name uint64) bool {
+	return e != nil && slices.ContainsFunc(e.extents, func(p extent) bool { return p.Name == name })
+}
+
 // Blocks returns the blocks of a member, or nil if the entry does not have this version of it.
 func (e *Entry) Blocks(m Member) *Blocks {
 	p, ok := e.find(m)
