@@ -3,12 +3,9 @@ package dispatch
 import (
 	"context"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/winnowdb/winnow/cluster/node/worker"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/proto/budget"
-	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -30,16 +27,12 @@ type Local struct {
 	Refusal func() error // see op.Env
 }
 
-// InProcess is the Runner that an engine uses for tasks in its own process. It marshals and unmarshals each task message, so that a single node
-// exercises the same code as a cluster.
+// InProcess is the Runner that an engine uses for tasks in its own process. The tasks read the messages of the plan
+// itself, and must not change them.
 type InProcess struct{ Base op.Env }
 
 // Run implements Runner.
-func (r InProcess) Run(ctx context.Context, t *winnowpb.Task, l *Local, emit worker.Emit) error {
-	task, err := received(t, l.Shared)
-	if err != nil {
-		return err
-	}
+func (r InProcess) Run(ctx context.Context, task *winnowpb.Task, l *Local, emit worker.Emit) error {
 	pool := r.Base.Slots
 	if l.Root {
 		r.Base.Slots = nil
@@ -55,37 +48,4 @@ func (r InProcess) Run(ctx context.Context, t *winnowpb.Task, l *Local, emit wor
 		env.Refusal = l.Refusal
 	}
 	return worker.Run(ctx, env, l.Cache, emit)
-}
-
-// stageKey is the key in op.Shared of the decoded copy of a stage.
-type stageKey struct{ *winnowpb.Stage }
-
-// received returns t as a worker would get it. As on a worker, the tasks of a stage share one copy of its plan.
-func received(t *winnowpb.Task, shared *op.Shared) (*winnowpb.Task, error) {
-	stage, err := shared.Do(nil, stageKey{t.Stage}, func() (any, error) {
-		stage := &winnowpb.Stage{}
-		return stage, transmit(stage, t.Stage)
-	})
-	if err != nil {
-		return nil, err
-	}
-	rest, task := &winnowpb.Task{}, &winnowpb.Task{}
-	for field, value := range t.ProtoReflect().Range {
-		rest.ProtoReflect().Set(field, value)
-	}
-	rest.Stage = nil
-	err = transmit(task, rest)
-	task.Stage = stage.(*winnowpb.Stage)
-	return task, err
-}
-
-func transmit(to, from proto.Message) error {
-	b, err := proto.Marshal(from)
-	if err != nil {
-		return diag.Errorf(diag.Internal, "encode task: %w", err)
-	}
-	if err := proto.Unmarshal(b, to); err != nil {
-		return diag.Errorf(diag.Internal, "decode task: %w", err)
-	}
-	return nil
 }
