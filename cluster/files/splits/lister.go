@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/listing"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -104,6 +105,7 @@ func (l *lister) confirming(ctx context.Context, each eachPart) eachPart {
 
 // work lists partitions until none is left.
 func (l *lister) work(ctx context.Context) error {
+	slots.GrowStack()
 	for {
 		j, err := l.take(ctx)
 		if j == nil || err != nil {

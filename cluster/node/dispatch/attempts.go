@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/op/scan"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -87,7 +88,7 @@ func (q *Query) holder() *winnowpb.Holder {
 // runHere runs an attempt in this process. Its output is not encoded unless another node fetches it.
 func (q *Query) runHere(ctx context.Context, a *attempt) {
 	defer a.cancel()
-	growStack(0)
+	slots.GrowStack()
 	if a.HoldUploads {
 		ctx = connectors.HoldUploads(ctx, func(u *winnowpb.Upload) { q.uploads.add(a, u) })
 	}
@@ -96,6 +97,9 @@ func (q *Query) runHere(ctx context.Context, a *attempt) {
 		inputs.Service, inputs.Coordinator, inputs.Node = r.exchange, q.holder(), a.taker.Name
 	}
 	out, local := q.store.NewOutput(), &Local{Inputs: inputs, Shared: q.shared, Budget: q.budget, Counters: a.counters}
+	if n := a.task.partitions; n > 1 {
+		local.Inputs = coalescedInputs{inputs, q.plan, n}
+	}
 	local.Top = a.task.boundShare()
 	if a.cached.HaveRoom() {
 		local.Cache = localFragments{a, local.Top}
@@ -111,15 +115,6 @@ func (q *Query) runHere(ctx context.Context, a *attempt) {
 		stats.Summaries = nil // it has stored them
 	}
 	q.ended(a, result{out: out, stats: stats, err: err, elsewhere: op.IsSpillError(err)})
-}
-
-// growStack gives a new goroutine the stack that a task needs. The runtime would double it several times, and each
-// time adjust all frames, of which there are few only now.
-//
-//go:noinline
-func growStack(i int) byte {
-	var frame [12 << 10]byte
-	return frame[i]
 }
 
 // result is the outcome of an attempt.

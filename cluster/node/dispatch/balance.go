@@ -17,6 +17,8 @@ const (
 	leastWork = 8 << 20
 	// leastWriteWork replaces leastWork in a stage that writes, because each task starts its own files.
 	leastWriteWork = 48 << 20
+	// leastCachedWork replaces leastWork for files whose columns are cached, once each slot has a task.
+	leastCachedWork = 64 << 20
 	// A task below 1/tailPart of a slot's share of the scan does not delay the end of the scan noticeably.
 	tailPart = 8
 )
@@ -33,6 +35,9 @@ type balance struct {
 	total  int64 // the work that has been listed
 	left   int64 // the part of total that has no task yet
 
+	// seesTasks forbids both halving and growth. It walks the whole stage, so a small scan does not ask.
+	seesTasks func() bool
+
 	grows    bool // see growth
 	long     bool // the listing has had to wait, so total says little until it is complete
 	complete bool
@@ -41,26 +46,35 @@ type balance struct {
 // newBalance returns what the balances of the scans of the stage s have in common.
 func (q *Query) newBalance(s *stageState) balance {
 	b := balance{slots: 1, least: leastWork}
-	seesTasks := false // the rows depend on where tasks begin, as those of rand(1) do
-	wire.EachMessage(s.Root, func(m proto.Message) bool {
-		switch m := m.(type) {
-		case *winnowpb.Write:
+	b.seesTasks = sync.OnceValue(func() bool { return seesTasks(s.Root) })
+	wire.EachNode(s.Root, func(n *winnowpb.Node) {
+		if n.GetWrite() != nil {
 			b.least = leastWriteWork
-			seesTasks = seesTasks || m.Concatenate
-		case *winnowpb.Sample, *winnowpb.Transform:
-			seesTasks = true
-		case *winnowpb.Call:
-			f := funcs.FindScalar(m.Name)
-			seesTasks = seesTasks || f != nil && f.Volatile && len(m.Args) > 0 // one may be a seed
 		}
-		return true
 	})
 	joinsSplits := q.leastTaskBytes(s) > 0
-	b.grows = q.cfg.Splits.Balanced && !seesTasks
+	b.grows = q.cfg.Splits.Balanced
 	if b.grows && !s.Limited && !joinsSplits {
 		b.slots = int64(max(1, q.q.slots()))
 	}
 	return b
+}
+
+// seesTasks reports whether the rows of a stage depend on where its tasks begin, as those of rand(1) do.
+func seesTasks(root *winnowpb.Node) (sees bool) {
+	wire.EachMessage(root, func(m proto.Message) bool {
+		switch m := m.(type) {
+		case *winnowpb.Write:
+			sees = m.Concatenate
+		case *winnowpb.Sample, *winnowpb.Transform:
+			sees = true
+		case *winnowpb.Call:
+			f := funcs.FindScalar(m.Name)
+			sees = f != nil && f.Volatile && len(m.Args) > 0 // one may be a seed
+		}
+		return !sees
+	})
+	return sees
 }
 
 // forScan returns the balance for one scan of the stage.
@@ -96,7 +110,14 @@ func (b *balance) tooLarge(read []*winnowpb.Split) bool {
 		return false
 	}
 	share := max(b.left, b.total/tailPart) / b.slots
-	return len(read) == 1 && splits.Work(read[0].Files...) > max(share, b.least)
+	return len(read) == 1 && splits.Work(read[0].Files...) > max(share, b.least) && !b.seesTasks()
+}
+
+// isSmallIfCached reports whether a split that is tooLarge as text had better stay whole if its columns are cached.
+func (b *balance) isSmallIfCached(split *winnowpb.Split) bool {
+	const leeway = 1.25 // halves are seldom equal
+	work := splits.Work(split.Files...)
+	return b.least == leastWork && work <= leastCachedWork && float64(work*b.slots) <= leeway*float64(b.total)
 }
 
 // sequence passes on the outputs of the parts of one split in the order of their files. The order of the rows of a

@@ -25,6 +25,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/text/textorder"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -138,6 +139,7 @@ func New(plan *winnowpb.Plan, cfg Config) *Query {
 
 // Run runs plan and passes the root's batches to emit, from one goroutine. It returns when all work of the query in this process has ended.
 func (q *Query) Run(ctx context.Context, emit worker.Emit) (err error) {
+	slots.GrowStack()
 	defer func() {
 		if err == nil {
 			err = q.damage.err()

@@ -7,6 +7,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/files/skipping"
 	"github.com/winnowdb/winnow/cluster/files/splits"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -31,6 +32,7 @@ func (f *feed) run(ctx context.Context, out chan<- *winnowpb.Split) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
 		defer close(listed)
+		slots.GrowStack()
 		return f.list(ctx, listed)
 	})
 	g.Go(func() error { return f.forward(ctx, listed, out) })

@@ -164,7 +164,7 @@ func (m *taskMaker) add(ctx context.Context, l load, order *sequence) error {
 		if !m.stage.revocable {
 			return m.q.shelf.put(it, false)
 		}
-	case m.balance.grows && m.index > growAfter && !l.half:
+	case m.balance.grows && m.index > growAfter && !l.half && !m.balance.seesTasks():
 		m.growth.add(it)
 	default:
 		m.growth.closeOlder(0) // one slot reads the files in their order
@@ -180,7 +180,7 @@ func (m *taskMaker) halves(it *taskState) []*winnowpb.Split {
 		return nil
 	}
 	before := it.cached.WasHalved()
-	if !before && !m.balance.tooLarge(it.splits) {
+	if !before && (!m.balance.tooLarge(it.splits) || m.isQuickFromCache(it.splits[0])) {
 		return nil
 	}
 	halves := m.balance.groups.Halves(it.splits[0])
@@ -188,6 +188,15 @@ func (m *taskMaker) halves(it *taskState) []*winnowpb.Split {
 		it.cached.NoteHalved()
 	}
 	return halves
+}
+
+// isQuickFromCache reports whether further tasks for split would cost more than its end delays the scan. It looks at the
+// last file, which is usually the newest.
+func (m *taskMaker) isQuickFromCache(split *winnowpb.Split) bool {
+	if m.q.cfg.Remote != nil || split.Caching == nil || len(split.Files) < 2 || !m.balance.isSmallIfCached(split) {
+		return false
+	}
+	return scan.HasCachedColumns(m.q.cfg.Cache, wire.ScanNode(m.stage.Stage, m.src), split.Files[len(split.Files)-1])
 }
 
 func (m *taskMaker) queue(ctx context.Context, it *taskState) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/cluster/wire"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -50,8 +51,10 @@ func (q *Query) runTasks(ctx, listing context.Context, s *stageState) error {
 			return err
 		}
 	}
-	for i, share := range q.writerShares(s) {
-		q.q.add(&taskState{stage: s, index: uint32(i), order: &sequence{first: uint32(i)}, share: share})
+	each := q.partitionsPerTask(s)
+	shares := q.writerShares(s)
+	for i := uint32(0); int(i) < len(shares); i += each {
+		q.q.add(&taskState{stage: s, index: i, order: &sequence{first: i}, share: shares[i], partitions: each})
 	}
 	q.q.seal(s)
 	return s.wait(ctx)
@@ -59,6 +62,7 @@ func (q *Query) runTasks(ctx, listing context.Context, s *stageState) error {
 
 // scanTasks creates tasks from the splits while the listing continues.
 func (q *Query) scanTasks(ctx context.Context, s *stageState) error {
+	slots.GrowStack()
 	var index uint32
 	common := q.newBalance(s)
 	for _, src := range s.Scans {
@@ -77,7 +81,10 @@ func (q *Query) scanTasks(ctx context.Context, s *stageState) error {
 		g, gctx := errgroup.WithContext(ctx)
 		files := &feed{q: q, src: src, scan: spec, skip: skip, listing: &splits.Listing{}}
 		g.Go(func() error { return files.run(gctx, out) })
-		g.Go(func() error { return m.run(ctx, gctx.Done(), out) })
+		g.Go(func() error {
+			slots.GrowStack()
+			return m.run(ctx, gctx.Done(), out)
+		})
 		if err := g.Wait(); err != nil {
 			if !m.balance.complete { // with enough rows, the query goes on
 				q.note(m.forecast.end)

@@ -141,6 +141,7 @@ type taskState struct {
 	endExpecting context.CancelFunc // withdraws the announcement of its files; nil: there is none
 	share        writerShare
 	index        uint32
+	partitions   uint32    // how many it reads, from index on; see partitionsPerTask
 	order        *sequence // of the outputs for the root
 	work         int64     // see splits.Work
 	joined       int       // the number of tasks that it has taken in; see growth
