@@ -6,6 +6,7 @@ package estimator
 
 import (
 	"context"
+	"sync"
 
 	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/cluster/files/splits"
@@ -23,6 +24,7 @@ type Lister struct {
 	config  func() splits.Config
 	found   map[uint32]*splits.Found        // by the ID of the scan
 	sizes   map[sizeKey]*filesource.Size    // nil: the scan cannot be listed
+	folders sync.Map                        // filesource.Size by foldersKey
 	text    map[uint32]*optimize.Statistics // of joined scans of text, by ID
 	planned map[uint32]filesource.Request   // of the scans of the finished plan
 	footers map[string]columnar.File        // by path; nil: the file has none
@@ -40,6 +42,7 @@ func New(stores *connectors.Set, config func() splits.Config) *Lister {
 func (l *Lister) Reset() {
 	clear(l.found)
 	clear(l.sizes)
+	l.folders.Clear()
 	clear(l.text)
 }
 

@@ -41,7 +41,7 @@ func (l *Lister) sizeOf(ctx context.Context, scan *logical.Scan) *filesource.Siz
 		parts = len(scan.Pruned.Partitions)
 	}
 	for n := sizeProbe; ; n *= sizeProbe {
-		size, err := l.source(scan).Size(ctx, probed(scan, n))
+		size, err := l.sizeOfFolders(ctx, l.source(scan), probed(scan, n))
 		if err != nil {
 			return nil
 		}

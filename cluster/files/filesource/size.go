@@ -10,12 +10,20 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/keyspace"
 	"github.com/winnowdb/winnow/connectors/stores/listing"
+	"github.com/winnowdb/winnow/exec/slots"
 )
 
 // Size describes the files of some partitions.
 type Size struct {
 	Bytes   int64
 	Largest connectors.Object // of those that were listed
+}
+
+// AddFiles counts more files.
+func (s *Size) AddFiles(files []connectors.Object) {
+	for _, o := range files {
+		s.add(Size{o.Size, o})
+	}
 }
 
 func (s *Size) add(more Size) {
@@ -30,14 +38,18 @@ func (s *Source) Size(ctx context.Context, locations []string) (total Size, _ er
 	if err := s.Expect(ctx, locations); err != nil {
 		return total, err
 	}
+	var listed atomic.Int64
+	if len(locations) == 1 {
+		return s.sizeOf(ctx, locations[0], &listed)
+	}
 	g, ctx := errgroup.WithContext(ctx)
 	if s.Sequential() {
 		g.SetLimit(1)
 	}
-	var listed atomic.Int64
 	sizes := make([]Size, len(locations))
 	for i, location := range locations {
 		g.Go(func() (err error) {
+			slots.GrowStack()
 			sizes[i], err = s.sizeOf(ctx, location, &listed)
 			return err
 		})
@@ -53,9 +65,7 @@ func (s *Source) sizeOf(ctx context.Context, location string, listed *atomic.Int
 	_, isListed := s.origin.(folders)
 	mayEstimate := isListed && !s.Links && s.times == nil && s.paths() == nil
 	err = s.List(ctx, location, func(files []connectors.Object) error {
-		for _, o := range files {
-			size.add(Size{o.Size, o})
-		}
+		size.AddFiles(files)
 		count := listed.Add(int64(len(files)))
 		if count <= listing.KeptFiles || !mayEstimate {
 			return nil

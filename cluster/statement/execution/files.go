@@ -8,7 +8,6 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/cluster/files/filesource"
-	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -76,36 +75,9 @@ func (l lazyFiles) Deferred(t *catalog.Table) bool {
 	return t.PathPartitioned() && l.s.archives[archiveKey(t)].large
 }
 
-// Peek implements optimize.Files. The scan itself reports the errors and warnings of the listing.
-func (l lazyFiles) Peek(ctx context.Context, scan *logical.Scan) (found optimize.Peek) {
-	const mostFiles = 256
-	locations := []string{scan.Table.Location}
-	if scan.Pruned != nil {
-		locations = nil
-		for _, p := range scan.Pruned.Partitions {
-			locations = append(locations, p.Location)
-		}
-	}
-	source := filesource.New(l.s.stores, l.s.Splits().Unconfirmed().Visible, filesource.RequestOf(scan), warning.Discard)
-	if len(locations) > mostFiles || (len(locations) > 1 && source.Expect(ctx, locations) != nil) {
-		return found
-	}
-	count := func(files []connectors.Object) error {
-		for _, o := range files {
-			found.Bytes += o.Size
-		}
-		if found.Files += len(files); found.Files > mostFiles {
-			return filesource.ErrStop
-		}
-		return nil
-	}
-	for _, location := range locations {
-		if source.List(ctx, location, count) != nil {
-			return found
-		}
-	}
-	found.Complete = true
-	return found
+// Peek implements optimize.Files.
+func (l lazyFiles) Peek(ctx context.Context, scan *logical.Scan) optimize.Peek {
+	return l.s.files.Peek(ctx, scan)
 }
 
 // KeepsStatistics implements optimize.Files.
