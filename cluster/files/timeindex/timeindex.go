@@ -105,8 +105,9 @@ func (x Index) Find(wanted timecolumn.Wanted) (files []timecolumn.File, err erro
 	}
 	entry := x.cache.Entry(x.key)
 	defer entry.Close()
+	var members memberReader
 	var days []timecolumn.Extent
-	for _, group := range read(entry, directory) {
+	for _, group := range members.read(entry, directory) {
 		days = append(days, group.Extent)
 	}
 	verdicts, err := wanted(days)
@@ -114,7 +115,7 @@ func (x Index) Find(wanted timecolumn.Wanted) (files []timecolumn.File, err erro
 		if !isWanted {
 			continue
 		}
-		for _, r := range read(entry, groupOf(days[i])) {
+		for _, r := range members.read(entry, groupOf(days[i])) {
 			files = append(files, r.File)
 		}
 	}
@@ -132,13 +133,14 @@ func (x Index) Add(records []Record) (fresh []Record) {
 		added[groupOf(r.Extent)] = append(added[groupOf(r.Extent)], r)
 	}
 	x.cache.Revise(x.key, func(old *diskcache.Entry, w *diskcache.Writer) {
+		var members memberReader
 		groups := map[uint64]Record{}
-		for _, group := range read(old, directory) {
+		for _, group := range members.read(old, directory) {
 			groups[groupOf(group.Extent)] = group
 		}
 		changed := false
 		for name, records := range added {
-			before := read(old, name)
+			before := members.read(old, name)
 			added[name] = merge(before, records)
 			fresh = append(fresh, added[name][len(before):]...)
 			_, isListed := groups[name]
