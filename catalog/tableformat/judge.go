@@ -21,6 +21,9 @@ import (
 type Judge struct {
 	mu       sync.Mutex
 	verdicts map[string]*verdict // by folder
+
+	resolving sync.Mutex
+	resolver  catalog.Resolver // the tables of a statement share most of their parent folders
 }
 
 type verdict struct {
@@ -72,15 +75,17 @@ func (j *Judge) Around(ctx context.Context, set *connectors.Set, folder string) 
 	if found := acidAt(folder + "/"); found != nil {
 		return found, nil
 	}
-	return j.among(ctx, set, slices.Concat(around(folder), behindLinks(folder), owners(folder)))
+	return j.among(ctx, set, slices.Concat(around(folder), j.behindLinks(folder), owners(folder)))
 }
 
 // behindLinks returns the candidates for a local folder that is reached through a symbolic link.
-func behindLinks(folder string) []candidate {
+func (j *Judge) behindLinks(folder string) []candidate {
 	if !isLocal(folder) {
 		return nil
 	}
-	if target := new(catalog.Resolver).Folder(folder); target != folder {
+	j.resolving.Lock()
+	defer j.resolving.Unlock()
+	if target := j.resolver.Folder(folder); target != folder {
 		return around(target)
 	}
 	return nil
@@ -113,7 +118,7 @@ func (j *Judge) search(
 	if err != nil {
 		return nil, err
 	}
-	roots := slices.Concat(around(folder)[1:], behindLinks(folder), owners(folder))
+	roots := slices.Concat(around(folder)[1:], j.behindLinks(folder), owners(folder))
 	var named []candidate
 	for o, err := range store.List(ctx, folder+"/") {
 		if tolerate(err) != nil {

@@ -38,7 +38,7 @@ const mostAsked = 16
 func (g *Guard) begin(ctx context.Context) {
 	g.once.Do(func() {
 		g.judge, g.asked = FromContext(ctx), map[string]bool{}
-		g.roots = append(around(g.Folder), behindLinks(g.Folder)...)
+		g.roots = append(around(g.Folder), g.judge.behindLinks(g.Folder)...)
 	})
 }
 

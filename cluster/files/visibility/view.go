@@ -1,6 +1,7 @@
 package visibility
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -65,10 +66,15 @@ func (v *View) Prolong(ctx context.Context) error {
 func (v *View) each(ctx context.Context, do func(*watch, context.Context) error) error {
 	var g errgroup.Group
 	g.SetLimit(marksAtOnce)
+	var localErr error
 	for _, w := range v.all() {
-		g.Go(func() error { return do(w, ctx) })
+		if w.local { // most have nothing to do, and a goroutine costs more than a look
+			localErr = cmp.Or(localErr, do(w, ctx))
+		} else {
+			g.Go(func() error { return do(w, ctx) })
+		}
 	}
-	return g.Wait()
+	return cmp.Or(localErr, g.Wait())
 }
 
 func (v *View) all() []*watch {
