@@ -50,8 +50,17 @@ func (d *Declaration) Keys() []string {
 	return []string{d.Key, d.Older}
 }
 
+// beginDifferently is a quick test that rules out most declarations: both keys begin with a small letter, but not the same.
+func beginDifferently(a, b string) bool {
+	isSmall := func(key string) bool { return key != "" && 'a' <= key[0] && key[0] <= 'z' }
+	return isSmall(a) && isSmall(b) && a[0] != b[0]
+}
+
 // Names reports whether key is one of the keys of d, in any letter case.
 func (d *Declaration) Names(key string) bool {
+	if beginDifferently(key, d.Key) && (d.Older == "" || beginDifferently(key, d.Older)) {
+		return false
+	}
 	if before, after, ok := strings.Cut(d.Key, "*"); ok {
 		key = strings.ToLower(key)
 		return len(key) > len(before)+len(after) && strings.HasPrefix(key, before) && strings.HasSuffix(key, after)
