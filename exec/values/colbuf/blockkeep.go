@@ -2,6 +2,7 @@ package colbuf
 
 import (
 	"slices"
+	"sort"
 
 	"github.com/winnowdb/winnow/exec/values/simd"
 )
@@ -28,7 +29,12 @@ func (b *block) keep(cond *Condition, from int, sel []uint32) (kept []uint32, ok
 		case test.Op == InKeySet:
 			sel = b.numbers.keepAmong(test.among, from, sel)
 		default:
-			sel = b.numbers.keepCompared(test, from, sel)
+			r := b.numbers.stepsOf(test)
+			for ; test.isRange() && i+1 < len(cond.Tests) && cond.Tests[i+1].isRange(); i++ { // one pass tests both ends
+				next := b.numbers.stepsOf(&cond.Tests[i+1])
+				r.first, r.last = max(r.first, next.first), min(r.last, next.last)
+			}
+			sel = b.numbers.keepRange(r, from, sel)
 		}
 		sel = keepNull(b.valid, test.Op == IsNull, from, sel)
 		test.Note(n, len(sel))
@@ -65,23 +71,32 @@ func (p *numbers) canIndex(s *KeySet) bool {
 	const limit = 1 << 30
 	offset := int64(p.base) - s.lo
 	isNear := -limit < offset && offset < limit
-	return s.exact && isNear && p.factor == 1 && p.most < limit && 0 < p.width && p.width <= 4
+	return s.exact && isNear && p.factor == 1 && p.most < limit && p.width <= 4
 }
 
 // keepAmong returns the rows in sel whose numbers are in s, for which canIndex must hold.
 func (p *numbers) keepAmong(s *KeySet, from int, sel []uint32) []uint32 {
-	offset, end := uint32(p.base-uint64(s.lo)), uint32(s.width+1)
-	switch p.width {
-	case 1:
-		return simd.InBitmap(sel, p.steps[from:], s.words, offset, end)
-	case 2:
-		return simd.InBitmap(sel, inBytes[uint16](p.steps)[from:], s.words, offset, end)
-	}
-	return simd.InBitmap(sel, inBytes[uint32](p.steps)[from:], s.words, offset, end)
+	return p.keepInBitmap(s.words, uint32(p.base-uint64(s.lo)), uint32(s.width+1), from, sel)
 }
 
-// keepCompared returns the rows in sel whose numbers pass a comparison.
-func (p *numbers) keepCompared(t *Test, from int, sel []uint32) []uint32 {
+// keepInBitmap is simd.InBitmap for steps of at most four bytes.
+func (p *numbers) keepInBitmap(words []uint64, offset, end uint32, from int, sel []uint32) []uint32 {
+	switch p.width {
+	case 0:
+		return sel[:len(sel)*bitAt(words, uint64(offset), uint64(end))]
+	case 1:
+		return simd.InBitmap(sel, p.steps[from:], words, offset, end)
+	case 2:
+		return simd.InBitmap(sel, inBytes[uint16](p.steps)[from:], words, offset, end)
+	}
+	return simd.InBitmap(sel, inBytes[uint32](p.steps)[from:], words, offset, end)
+}
+
+// isRange reports whether the numbers that pass t have no gap.
+func (t *Test) isRange() bool { return t.Op < In && !t.not }
+
+// stepsOf returns the steps whose numbers pass a comparison.
+func (p *numbers) stepsOf(t *Test) stepRange {
 	values := p.bounds()
 	lo, hi := max(t.lo, values.lo), min(t.lo+int64(t.width), values.hi)
 	r := stepRange{first: 1, not: t.not}
@@ -91,7 +106,7 @@ func (p *numbers) keepCompared(t *Test, from int, sel []uint32) []uint32 {
 			r.first++
 		}
 	}
-	return p.keepRange(r, from, sel)
+	return r
 }
 
 // stepRange is the steps from first to last, or all others.
@@ -147,9 +162,9 @@ func keepSteps[U unsigned](steps []U, lo, width uint64, sel []uint32) []uint32 {
 // answers has the outcome of a test for the entries of a dictionary.
 type answers struct {
 	test    *Test
-	asked   int    // rows
-	passes  []byte // by entry: 1 or 0; nil: they have not been tested
-	isRange bool   // those that pass are the entries in codes
+	asked   int      // rows
+	passes  []uint64 // a bit for each entry; nil: they have not been tested
+	isRange bool     // those that pass are the entries in codes
 	codes   stepRange
 }
 
@@ -171,9 +186,9 @@ func (t *texts) answersTo(test *Test, n int) *answers {
 	t.chosen = resize(t.chosen, size)
 	simd.Enumerate(t.chosen)
 	matches := test.keepTexts(d.data, d.offsets, t.chosen)
-	a.passes, a.isRange = make([]byte, size), true
+	a.passes, a.isRange = make([]uint64, size/64+1), true
 	for _, code := range matches {
-		a.passes[code] = 1
+		a.passes[code/64] |= 1 << (code % 64)
 	}
 	switch {
 	case len(matches) == 0:
@@ -181,7 +196,7 @@ func (t *texts) answersTo(test *Test, n int) *answers {
 	case isRun(matches):
 		a.codes = stepRange{first: uint64(matches[0]), last: uint64(matches[len(matches)-1])}
 	case len(matches) == size-1:
-		other := uint64(slices.Index(a.passes, 0))
+		other := uint64(sort.Search(len(matches), func(i int) bool { return int(matches[i]) > i }))
 		a.codes = stepRange{first: other, last: other, not: true}
 	default:
 		a.isRange = false
@@ -195,18 +210,14 @@ func (t *texts) keepCoded(test *Test, from int, sel []uint32) []uint32 {
 	if a.isRange {
 		return t.codes.keepRange(a.codes, from, sel)
 	}
-	codes, passes, n := t.codesOf(selectRows(from, sel))[:len(sel)], a.passes, 0
-	if passes == nil {
-		for i, code := range codes {
-			if sel[n] = sel[i]; test.MatchText(d.data[d.offsets[code]:d.offsets[code+1]]) {
-				n++
-			}
-		}
-		return sel[:n]
+	if a.passes != nil {
+		return t.codes.keepInBitmap(a.passes, 0, uint32(d.len()), from, sel)
 	}
-	for i, code := range codes {
-		sel[n] = sel[i]
-		n += int(passes[code])
+	n := 0
+	for i, code := range t.codesOf(selectRows(from, sel)) {
+		if sel[n] = sel[i]; test.MatchText(d.data[d.offsets[code]:d.offsets[code+1]]) {
+			n++
+		}
 	}
 	return sel[:n]
 }

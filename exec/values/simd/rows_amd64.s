@@ -2,7 +2,13 @@
 
 #include "textflag.h"
 
-// Each lane gathers the 32 bits around its own, and shifts that one into the sign.
+// LANE loads one lane of Y8 by its index on the stack. VPGATHERDD is several times slower on many processors.
+#define LANE(i) \
+	MOVL         (4*i)(SP), BX  \
+	VPBROADCASTD (R9)(BX*4), Y7 \
+	VPBLENDD     $(1<<i), Y7, Y8, Y8
+
+// Each lane loads the 32 bits around its own, and shifts that one into the sign.
 #define BITMAP(size, LOAD, loop, next) \
 	CMPQ       DX, $size          \
 	JNE        next               \
@@ -11,9 +17,16 @@ loop:                             \
 	VPADDD     Y2, Y0, Y0         \
 	VPMINUD    Y3, Y0, Y0         \
 	VPSRLD     $5, Y0, Y6         \
-	VPCMPEQD   Y7, Y7, Y7         \
-	VPXOR      Y8, Y8, Y8         \
-	VPGATHERDD Y7, (R9)(Y6*4), Y8 \
+	VMOVDQU    Y6, (SP)           \
+	MOVL       (SP), BX           \
+	VMOVD      (R9)(BX*4), X8     \
+	LANE(1)                       \
+	LANE(2)                       \
+	LANE(3)                       \
+	LANE(4)                       \
+	LANE(5)                       \
+	LANE(6)                       \
+	LANE(7)                       \
 	VPANDN     Y5, Y0, Y0         \
 	VPSLLVD    Y0, Y8, Y0         \
 	VMOVMSKPS  Y0, BX             \
@@ -30,7 +43,7 @@ loop:                             \
 next:
 
 // func bitmapAVX2(rows *uint32, v unsafe.Pointer, n, size int, table *[256]uint64, words *uint64, offset, end uint32) (kept int)
-TEXT ·bitmapAVX2(SB), NOSPLIT, $0-64
+TEXT ·bitmapAVX2(SB), NOSPLIT, $32-64
 	MOVQ         rows+0(FP), DI
 	MOVQ         v+8(FP), SI
 	MOVQ         n+16(FP), CX
