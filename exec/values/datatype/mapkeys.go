@@ -20,16 +20,12 @@ func ParseStored(s string) (arrow.DataType, error) {
 
 // CheckMapKeys returns an error if t contains a map with nested keys. Queries can compute such maps, but files and
 // catalogs cannot hold them.
-func CheckMapKeys(t arrow.DataType) error {
-	if m, ok := t.(*arrow.MapType); ok && IsNested(m.KeyType()) {
-		return diag.Errorf(diag.Type, "a map's key must be a primitive type, not %s", Name(m.KeyType()))
-	}
-	if nested, ok := t.(arrow.NestedType); ok {
-		for _, f := range nested.Fields() {
-			if err := CheckMapKeys(f.Type); err != nil {
-				return err
-			}
+func CheckMapKeys(t arrow.DataType) (err error) {
+	Contains(t, func(part arrow.DataType) bool {
+		if m, ok := part.(*arrow.MapType); ok && IsNested(m.KeyType()) {
+			err = diag.Errorf(diag.Type, "a map's key must be a primitive type, not %s", Name(m.KeyType()))
 		}
-	}
-	return nil
+		return err != nil
+	})
+	return err
 }

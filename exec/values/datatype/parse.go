@@ -27,6 +27,8 @@ func Parse(s string) (arrow.DataType, error) {
 }
 
 type typeParser struct {
+	fields []arrow.Field // the fields so far of all structs that are open, the innermost last
+
 	s string
 	i int
 }
@@ -58,8 +60,10 @@ func (p *typeParser) expect(c byte) error {
 func (p *typeParser) until(stops string) string {
 	p.skip()
 	start := p.i
-	for p.i < len(p.s) && strings.IndexByte(stops, p.s[p.i]) < 0 {
-		p.i++
+	if n := strings.IndexAny(p.s[start:], stops); n >= 0 {
+		p.i += n
+	} else {
+		p.i = len(p.s)
 	}
 	return strings.TrimSpace(p.s[start:p.i])
 }
@@ -88,7 +92,10 @@ func (p *typeParser) parse(depth int) (arrow.DataType, error) {
 	if depth > MaxDepth {
 		return nil, diag.Errorf(diag.Limit, "the type is nested more than %d levels deep", MaxDepth)
 	}
-	name := strings.Join(strings.Fields(strings.ToLower(p.until("<>(),:"))), " ")
+	name := p.until("<>(),:")
+	if byName[name] == nil {
+		name = strings.Join(strings.Fields(strings.ToLower(name)), " ")
+	}
 	switch hiveName(byName, name) {
 	case "array":
 		return p.array(depth)
@@ -152,7 +159,7 @@ func (p *typeParser) structType(depth int) (arrow.DataType, error) {
 	if err := p.expect('<'); err != nil {
 		return nil, err
 	}
-	var fields []arrow.Field
+	first := len(p.fields)
 	if p.accept('>') { // struct() has no fields
 		return Struct(), nil
 	}
@@ -165,8 +172,10 @@ func (p *typeParser) structType(depth int) (arrow.DataType, error) {
 		if err != nil {
 			return nil, err
 		}
-		fields = append(fields, arrow.Field{Name: name, Type: t})
+		p.fields = append(p.fields, arrow.Field{Name: name, Type: t})
 		if !p.accept(',') {
+			fields := p.fields[first:] // Struct copies them
+			p.fields = p.fields[:first]
 			return Struct(fields...), p.expect('>')
 		}
 	}

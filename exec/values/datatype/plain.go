@@ -30,10 +30,9 @@ func MapLeaves(t arrow.DataType, f func(arrow.DataType) arrow.DataType) arrow.Da
 	case *arrow.ListType:
 		return arrow.ListOf(MapLeaves(t.Elem(), f))
 	case *arrow.StructType:
-		fields := make([]arrow.Field, len(t.Fields()))
-		for i, field := range t.Fields() {
-			field.Type = MapLeaves(field.Type, f)
-			fields[i] = field
+		fields := t.Fields() // a copy
+		for i := range fields {
+			fields[i].Type = MapLeaves(fields[i].Type, f)
 		}
 		return arrow.StructOf(fields...)
 	}
@@ -65,8 +64,9 @@ func relabelData(d arrow.ArrayData, t arrow.DataType) *array.Data {
 	case *arrow.ListType:
 		kinds = []arrow.DataType{t.Elem()}
 	case *arrow.StructType:
-		for _, f := range t.Fields() {
-			kinds = append(kinds, f.Type)
+		kinds = make([]arrow.DataType, t.NumFields())
+		for i := range kinds {
+			kinds[i] = t.Field(i).Type
 		}
 	}
 	children := make([]arrow.ArrayData, len(kinds))

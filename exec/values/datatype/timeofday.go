@@ -1,8 +1,6 @@
 package datatype
 
 import (
-	"slices"
-
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 )
@@ -42,12 +40,7 @@ func IsTimeOfDay(t arrow.DataType) bool {
 }
 
 // HasTimeOfDay reports whether t is or contains a time.
-func HasTimeOfDay(t arrow.DataType) bool {
-	if nested, ok := t.(arrow.NestedType); ok {
-		return slices.ContainsFunc(nested.Fields(), func(f arrow.Field) bool { return HasTimeOfDay(f.Type) })
-	}
-	return IsTimeOfDay(t)
-}
+func HasTimeOfDay(t arrow.DataType) bool { return Contains(t, IsTimeOfDay) }
 
 // TimeOf returns the time of day of a timestamp, or of any other number of nanoseconds since a midnight, as Time stores it.
 func TimeOf(v decimal128.Num) decimal128.Num {

@@ -130,7 +130,22 @@ func Struct(fields ...arrow.Field) arrow.DataType {
 }
 
 // Equal reports whether a and b are the same SQL type. Names of struct fields are compared case-insensitively.
-func Equal(a, b arrow.DataType) bool { return Name(a) == Name(b) }
+func Equal(a, b arrow.DataType) bool {
+	// The name of an inferred struct can have many kilobytes.
+	if isContainer(a) != isContainer(b) {
+		return false
+	}
+	return (isContainer(a) && a == b) || Name(a) == Name(b)
+}
+
+// isContainer reports whether the name of t includes the names of its parts.
+func isContainer(t arrow.DataType) bool {
+	switch t.(type) {
+	case *arrow.MapType, *arrow.ListType, *arrow.StructType:
+		return true
+	}
+	return false
+}
 
 // IsDecimal reports whether t is decimal(p,s), and not a timestamp or interval stored as one.
 func IsDecimal(t arrow.DataType) bool { _, ok := t.(*arrow.Decimal128Type); return ok }
@@ -178,6 +193,14 @@ func Contains(t arrow.DataType, is func(arrow.DataType) bool) bool {
 	if is(t) {
 		return true
 	}
+	if s, ok := t.(*arrow.StructType); ok { // Fields would copy them
+		for i := range s.NumFields() {
+			if Contains(s.Field(i).Type, is) {
+				return true
+			}
+		}
+		return false
+	}
 	nested, ok := t.(arrow.NestedType)
 	return ok && slices.ContainsFunc(nested.Fields(), func(f arrow.Field) bool { return Contains(f.Type, is) })
 }
@@ -224,33 +247,40 @@ func Name(t arrow.DataType) string {
 		return "interval_year_month"
 	case *arrow.Decimal128Type:
 		return fmt.Sprintf("decimal(%d,%d)", t.Precision, t.Scale)
-	case *arrow.MapType:
-		return "map<" + Name(t.KeyType()) + "," + Name(t.ItemType()) + ">"
-	case *arrow.ListType:
-		return "array<" + Name(t.Elem()) + ">"
-	case *arrow.StructType:
-		var b strings.Builder
-		if members, ok := UnionMembers(t); ok {
-			b.WriteString(unionMark + "<")
-			for i, f := range members {
-				if i > 0 {
-					b.WriteByte(',')
-				}
-				b.WriteString(Name(f.Type))
-			}
-			return b.String() + ">"
-		}
-		b.WriteString("struct<")
-		for i, f := range t.Fields() {
-			if i > 0 {
-				b.WriteByte(',')
-			}
-			b.WriteString(fieldName(strings.ToLower(f.Name)) + ":" + Name(f.Type))
-		}
-		return b.String() + ">"
-	default:
-		return t.String()
 	}
+	if isContainer(t) {
+		return string(appendName(make([]byte, 0, 64), t))
+	}
+	return t.String()
+}
+
+// appendName appends Name(t) to b, without a string for each level.
+func appendName(b []byte, t arrow.DataType) []byte {
+	switch t := t.(type) {
+	case *arrow.MapType:
+		b = appendName(append(b, "map<"...), t.KeyType())
+		b = appendName(append(b, ','), t.ItemType())
+	case *arrow.ListType:
+		b = appendName(append(b, "array<"...), t.Elem())
+	case *arrow.StructType:
+		opening, first, isUnion := "struct<", 0, IsUnion(t)
+		if isUnion {
+			opening, first = unionMark+"<", 1 // the members follow the tag
+		}
+		b = append(b, opening...)
+		for i := first; i < t.NumFields(); i++ {
+			if i > first {
+				b = append(b, ',')
+			}
+			if !isUnion {
+				b = append(append(b, fieldName(strings.ToLower(t.Field(i).Name))...), ':')
+			}
+			b = appendName(b, t.Field(i).Type)
+		}
+	default:
+		return append(b, Name(t)...)
+	}
+	return append(b, '>')
 }
 
 // nanosPerSecond is the number of nanoseconds in a second. Timestamps and day-time intervals are stored in nanoseconds.
