@@ -196,11 +196,12 @@ type binder struct {
 	parts       int             // number of tables and subqueries so far
 	views       []string        // the views that are being bound, outermost first
 	paths       int             // number of paths that were read so far
-	macros      int             // number of macros that are being expanded
-	innerMacros int             // calls of macros by macros so far
-	closed      int             // tables read so far that the user may not read as they are stored
-	timed       bool            // the statement names the event time, so tables get that column
-	meanings    bool            // a column may have a meaning, which the plan must lose
+	shapes      meaning.Shapes
+	macros      int  // number of macros that are being expanded
+	innerMacros int  // calls of macros by macros so far
+	closed      int  // tables read so far that the user may not read as they are stored
+	timed       bool // the statement names the event time, so tables get that column
+	meanings    bool // a column may have a meaning, which the plan must lose
 	// session is that of the statement, also while env is that of a view or rule.
 	session   *funcs.Session
 	fractions fractions

@@ -27,7 +27,7 @@ import (
 // place is a column of an inferred table, or a part of one.
 type place struct {
 	table *sampledTable
-	steps []string // as for meaning.ShapeAt
+	steps []string // as for meaning.Shapes.At
 
 	restoredAt reference // where the value last got its declared type back
 	staysText  bool      // the declared type does not describe the value
@@ -277,11 +277,11 @@ func (b *binder) traceParams(args []expr.Expr, lambdas []expr.LambdaSource) []ex
 func (b *binder) seekKeys(places []place) (seeks bool) {
 	for _, p := range places {
 		known := len(p.steps)
-		for p.table.Guessed && known > 1 && meaning.ShapeAt(p.table.Table, p.steps[:known]).ID() == arrow.NULL {
+		for p.table.Guessed && known > 1 && b.shapes.At(p.table.Table, p.steps[:known]).ID() == arrow.NULL {
 			known--
 		}
 		lacksKey := known < len(p.steps) && p.steps[known] != meaning.AnyKey && p.steps[known] != datatype.ItemStep
-		if lacksKey && meaning.ShapeAt(p.table.Table, p.steps[:known]).ID() == arrow.MAP {
+		if lacksKey && b.shapes.At(p.table.Table, p.steps[:known]).ID() == arrow.MAP {
 			b.env.Guesses.Unseen(p.steps[known])
 			seeks = true
 		}

@@ -41,8 +41,8 @@ func (b *binder) textAt(x expr.Expr) (expr.Expr, error) {
 
 // shapeAt returns the shape that all places have.
 func (b *binder) shapeAt(places []place) arrow.DataType {
-	shape := meaning.ShapeAt(places[0].table.Table, places[0].steps)
-	differs := func(p place) bool { return !datatype.Equal(shape, meaning.ShapeAt(p.table.Table, p.steps)) }
+	shape := b.shapes.At(places[0].table.Table, places[0].steps)
+	differs := func(p place) bool { return !datatype.Equal(shape, b.shapes.At(p.table.Table, p.steps)) }
 	if slices.ContainsFunc(places[1:], differs) {
 		return datatype.Void
 	}

@@ -97,14 +97,20 @@ func Type(t *ast.Type) (arrow.DataType, error) {
 		d.Span = t.Span()
 		return nil, d
 	}
-	if !datatype.Equal(typ, datatype.WithoutSketches(typ)) {
+	if datatype.Contains(typ, datatype.IsSketch) {
 		return nil, diag.At(t.Span(), diag.Unsupported, "a table cannot store the type %s", datatype.Name(typ)).
 			WithHint("declare varbinary, and cast the column when you read it")
 	}
 	if datatype.HasTimeOfDay(typ) {
 		return nil, diag.At(t.Span(), diag.Unsupported, "a table cannot store the type time").WithHint("declare a string, and read it with CAST(x AS time)")
 	}
-	return datatype.MapLeaves(typ, datatype.WithoutDigits), nil // tables store all nine fractional digits
+	hasDigits := func(part arrow.DataType) bool {
+		return !datatype.IsNested(part) && datatype.WithoutDigits(part) != part
+	}
+	if datatype.Contains(typ, hasDigits) { // tables store all nine fractional digits
+		typ = datatype.MapLeaves(typ, datatype.WithoutDigits)
+	}
+	return typ, nil
 }
 
 // maxColumns is the maximum number of columns in a table, and maxName the maximum length of a name in bytes.
@@ -173,12 +179,19 @@ func props(into map[string]string, list []ast.Property, lower bool) map[string]s
 	if into == nil {
 		into = map[string]string{}
 	}
+	known := map[string]bool{} // the keys in lower case; forget is too slow for each of many new keys
+	for key := range into {
+		known[strings.ToLower(key)] = true
+	}
 	for _, p := range list {
 		key := p.Key
 		if lower {
 			key = strings.ToLower(key)
 		}
-		forget(into, key)
+		if known[strings.ToLower(key)] {
+			forget(into, key)
+		}
+		known[strings.ToLower(key)] = true
 		into[key] = p.Value
 	}
 	return into

@@ -8,7 +8,7 @@ import (
 )
 
 // All keys of a map share one shape. That misleads if the map is a payload whose keys hold different kinds of values,
-// so its column gets a second shape, in which such maps are structs. meaning.ShapeAt combines the two.
+// so its column gets a second shape, in which such maps are structs. meaning.Shapes.At combines the two.
 
 // maxKeyShapeBytes limits the text of that shape, which tables store.
 const maxKeyShapeBytes = 32 << 10

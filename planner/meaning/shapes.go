@@ -22,13 +22,48 @@ import (
 // AnyKey is the step to the values of a map whose keys are not known.
 const AnyKey = "*"
 
-// ShapeAt returns the shape of the values of t to which steps lead; see datatype.Below. The first step names a column.
-// All keys of a map share one shape, unless the table has their own shapes too; see serde.ByKey.
-func ShapeAt(t *catalog.Table, steps []string) arrow.DataType {
+// Shapes keeps the parsed shapes of columns while a statement is bound. The zero value is empty.
+type Shapes struct{ byColumn map[tableColumn]columnShapes }
+
+type tableColumn struct {
+	table *catalog.Table
+	name  string
+}
+
+// columnShapes holds the shape that the keys of maps share, and the one in which each has its own, which may be nil.
+type columnShapes struct{ shared, own arrow.DataType }
+
+func (s *Shapes) ofColumn(t *catalog.Table, name string) columnShapes {
+	shapes, isKnown := s.byColumn[tableColumn{t, name}]
+	if isKnown {
+		return shapes
+	}
 	props := t.Properties()
-	shared := shapeOf(props, t.Columns[t.ColumnIndex(steps[0])].Type, steps[0])
-	own, err := datatype.Parse(property.Shape.For(steps[0] + serde.ByKey).Get(props))
-	hasOwn, isInMap := err == nil, false
+	shapes.shared = shapeOf(props, t.Columns[t.ColumnIndex(name)].Type, name)
+	shapes.own = parsedShape(props, name+serde.ByKey)
+	if s.byColumn == nil {
+		s.byColumn = map[tableColumn]columnShapes{}
+	}
+	s.byColumn[tableColumn{t, name}] = shapes
+	return shapes
+}
+
+// parsedShape returns the property.Shape of path, or nil if it has no valid one.
+func parsedShape(props map[string]string, path string) arrow.DataType {
+	text := property.Shape.For(path).Get(props)
+	if text == "" { // the error of Parse would search for a similar name
+		return nil
+	}
+	shape, _ := datatype.Parse(text)
+	return shape
+}
+
+// At returns the shape of the values of t to which steps lead; see datatype.Below. The first step names a column.
+// All keys of a map share one shape, unless the table has their own shapes too; see serde.ByKey.
+func (s *Shapes) At(t *catalog.Table, steps []string) arrow.DataType {
+	column := s.ofColumn(t, steps[0])
+	shared, own := column.shared, column.own
+	hasOwn, isInMap := own != nil, false
 	for _, step := range steps[1:] {
 		hasOwn = hasOwn && step != AnyKey && own.ID() != arrow.MAP
 		isInMap = isInMap || shared.ID() == arrow.MAP
@@ -82,7 +117,7 @@ func shapeOf(props map[string]string, t arrow.DataType, path string) arrow.DataT
 		if !datatype.IsText(leaf) || strings.HasSuffix(path, keyPath) {
 			return leaf
 		}
-		if shape, err := datatype.Parse(property.Shape.For(path).Get(props)); err == nil { // else it has none
+		if shape := parsedShape(props, path); shape != nil {
 			return shape
 		}
 		if property.Mostly.For(path).Get(props) != "" {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
@@ -66,12 +67,18 @@ func isLog(props map[string]string) bool {
 
 // declared returns t, the type of the column or field at path, with the meaning that the table's properties give it.
 func declared(props map[string]string, t arrow.DataType, path string) arrow.DataType {
-	value := valueTypes[property.Mostly.For(path).Get(props)]
-	own := property.Notation.For(path).Get(props)
+	get := func(s settings.Setting[string]) string {
+		if props[s.Key] == "" { // Get would search all keys for another spelling, but they are in lower case
+			return ""
+		}
+		return s.Get(props)
+	}
+	mostly, own := get(property.Mostly.For(path)), get(property.Notation.For(path))
+	value := valueTypes[mostly]
 	switch {
 	case own == logNotation && datatype.Equal(t, datatype.String):
 		return logTime(props, path)
-	case property.Mostly.For(path).Get(props) == property.AnyType && datatype.Equal(t, datatype.String):
+	case mostly == property.AnyType && datatype.Equal(t, datatype.String):
 		return datatype.Untyped(path)
 	case own == property.BoolNotation && datatype.Equal(t, datatype.String):
 		return datatype.Untyped(path)

@@ -57,13 +57,15 @@ func beginDifferently(a, b string) bool {
 }
 
 // Names reports whether key is one of the keys of d, in any letter case.
-func (d *Declaration) Names(key string) bool {
+func (d *Declaration) Names(key string) bool { return d.names(key, strings.ToLower(key)) }
+
+// names is Names for a caller that has the key in lower case too.
+func (d *Declaration) names(key, lower string) bool {
 	if beginDifferently(key, d.Key) && (d.Older == "" || beginDifferently(key, d.Older)) {
 		return false
 	}
-	if before, after, ok := strings.Cut(d.Key, "*"); ok {
-		key = strings.ToLower(key)
-		return len(key) > len(before)+len(after) && strings.HasPrefix(key, before) && strings.HasSuffix(key, after)
+	if star := strings.IndexByte(d.Key, '*'); star >= 0 {
+		return len(lower) >= len(d.Key) && strings.HasPrefix(lower, d.Key[:star]) && strings.HasSuffix(lower, d.Key[star+1:])
 	}
 	return strings.EqualFold(key, d.Key) || d.Older != "" && strings.EqualFold(key, d.Older)
 }
@@ -182,7 +184,8 @@ func ListOf(all ...Declared) List {
 
 // Find returns the declaration of a key in any letter case, or nil.
 func (l List) Find(key string) *Declaration {
-	if i := slices.IndexFunc(l, func(d *Declaration) bool { return d.Names(key) }); i >= 0 {
+	lower := strings.ToLower(key)
+	if i := slices.IndexFunc(l, func(d *Declaration) bool { return d.names(key, lower) }); i >= 0 {
 		return l[i]
 	}
 	return nil

@@ -20,10 +20,12 @@ const ByKey = ".$by_key"
 
 // AffectsReading reports whether a property can change the values that are read, or the warnings about them.
 func AffectsReading(key string) bool {
-	isDeclared := property.Tables.Find(key) != nil || strings.HasPrefix(key, property.ClosedShape(""))
 	onlyPrunes := strings.HasPrefix(key, property.TimePrefix) || strings.HasPrefix(key, "projection.")
-	onlyBinds := property.Shape.Names(key) && strings.HasSuffix(key, ByKey)
-	return isDeclared && !onlyPrunes && !onlyBinds && notOfReaders.Find(key) == nil
+	onlyBinds := strings.HasSuffix(key, ByKey) && property.Shape.Names(key)
+	if onlyPrunes || onlyBinds || notOfReaders.Find(key) != nil {
+		return false
+	}
+	return property.Tables.Find(key) != nil || strings.HasPrefix(key, property.ClosedShape(""))
 }
 
 // onlyOfValues lists properties that apply once the records are found.
@@ -44,8 +46,9 @@ func IgnoresLaterColumns(format string, properties map[string]string, has func(n
 	if err != nil || property.Strict.Get(p) || property.BadRows.Get(p) == "error" {
 		return false
 	}
+	mapping := property.Mapping.For("").Key
 	for key, value := range p {
-		column, isMapping := strings.CutPrefix(key, property.Mapping.For("").Key)
+		column, isMapping := strings.CutPrefix(key, mapping)
 		if isMapping && !strings.EqualFold(column, value) && has(value) { // two columns compete for a key
 			return false
 		}
