@@ -38,10 +38,15 @@ type Field struct {
 	Column string
 	Path   []string
 	Type   arrow.DataType
+
+	dotted string // the result of Name, if it is known
 }
 
 // Name returns the dotted name of f.
 func (f Field) Name() string {
+	if f.dotted != "" {
+		return f.dotted
+	}
 	if len(f.Path) == 0 {
 		return f.Column
 	}
@@ -57,7 +62,7 @@ func Of(t *catalog.Table) *Time {
 	if f, ok := find(t, strings.TrimSpace(property.TimeColumn.Get(t.Props))); ok && canHoldTime(f.Type) {
 		return declaredColumn(t, f)
 	}
-	return byDefault(t)
+	return byDefault(t, candidates(t))
 }
 
 // Recorded returns the time whose range scans record for each file of t, or nil. That is the event time, unless the
@@ -95,7 +100,7 @@ func find(t *catalog.Table, name string) (Field, bool) {
 	if name == "" {
 		return Field{}, false
 	}
-	all := fieldsOf(t)
+	all := fieldsOf(t, func(f Field) bool { return leadsTo(f.Name(), name) })
 	if i := slices.IndexFunc(all, func(f Field) bool { return strings.EqualFold(f.Name(), name) }); i >= 0 {
 		return all[i], true
 	}
@@ -108,35 +113,49 @@ func find(t *catalog.Table, name string) (Field, bool) {
 	return Field{}, false
 }
 
-func (f Field) child(name string, t arrow.DataType) Field {
-	return Field{f.Column, append(slices.Clip(f.Path), name), t}
+// leadsTo reports whether the dotted name is that of field, in any case, or of something below it.
+func leadsTo(field, name string) bool {
+	for end := len(name); end >= 0; end = strings.LastIndexByte(name[:end], '.') {
+		if strings.EqualFold(field, name[:end]) {
+			return true
+		}
+	}
+	return false
 }
 
-// fieldsOf returns the columns of t, followed by the fields of its structs, level by level.
-func fieldsOf(t *catalog.Table) (all []Field) {
-	all = make([]Field, 0, len(t.Columns)+len(t.Partition))
-	hasShapes := false
-	for key := range t.Props {
-		hasShapes = hasShapes || property.Shape.Names(key)
+func (f Field) child(name string, t arrow.DataType) Field {
+	return Field{f.Column, append(slices.Clip(f.Path), name), t, f.Name() + "." + name}
+}
+
+// fieldsOf returns the columns of t, followed by the fields of its structs, level by level. It leaves out those
+// that are not wanted, and all below them.
+func fieldsOf(t *catalog.Table, wanted func(Field) bool) (all []Field) {
+	add := func(f Field) {
+		if wanted(f) {
+			all = append(all, f)
+		}
 	}
+	shapePrefix := property.Shape.For("").Key
 	for _, c := range t.AllColumns() {
-		all = append(all, Field{Column: c.Name, Type: c.Type})
+		add(Field{Column: c.Name, Type: c.Type})
 	}
 	for i := 0; i < len(all); i++ {
 		typ := all[i].Type
-		if hasShapes && datatype.IsText(typ) {
-			if shape, ok := t.Props[property.Shape.For(all[i].Name()).Key]; ok {
+		if datatype.IsText(typ) {
+			if shape, ok := t.Props[shapePrefix+strings.ToLower(all[i].Name())]; ok {
 				typ, _ = datatype.Parse(shape) // the definition of the table has checked it
 			}
 		}
 		if s, ok := typ.(*arrow.StructType); ok && !datatype.HasUnion(s) {
-			for _, f := range s.Fields() {
-				all = append(all, all[i].child(strings.ToLower(f.Name), f.Type))
+			for k := range s.NumFields() {
+				add(all[i].child(strings.ToLower(s.Field(k).Name), s.Field(k).Type))
 			}
 		}
 	}
 	return all
 }
+
+func everyField(Field) bool { return true }
 
 func isInstant(t arrow.DataType) bool {
 	return datatype.IsTimestampTZ(t) || datatype.Equal(t, datatype.TimestampLTZ)

@@ -54,9 +54,13 @@ func (c candidate) needsSample() bool {
 
 // candidates returns the possible sources of the event time of t, the best first.
 func candidates(t *catalog.Table) (all []candidate) {
-	fields := fieldsOf(t)
+	fields := fieldsOf(t, everyField)
+	hasTimeWord := make([]bool, len(fields))
 	for i, f := range fields {
-		all = append(all, composed(fields, i)...)
+		hasTimeWord[i] = canBeClock(f) && logtime.HasTimeWord(f.Name())
+	}
+	for i, f := range fields {
+		all = append(all, composed(fields, i, hasTimeWord)...)
 		if r := rank(t, f, i); r != unlikely {
 			all = append(all, candidate{Source{f}, r})
 		}
@@ -114,23 +118,26 @@ func rankAsOwnTime(t *catalog.Table, f Field, position int) int {
 	return unlikely
 }
 
-// composed returns the sources of two fields that begin with fields[i].
-func composed(fields []Field, i int) (all []candidate) {
+func canBeClock(f Field) bool { return datatype.IsText(f.Type) || datatype.IsTimeOfDay(f.Type) }
+
+// composed returns the sources of two fields that begin with fields[i]. hasTimeWord marks the possible clocks that are
+// named like a time.
+func composed(fields []Field, i int, hasTimeWord []bool) (all []candidate) {
 	f := fields[i]
-	isClock := func(g Field) bool { return datatype.IsText(g.Type) || datatype.IsTimeOfDay(g.Type) }
 	for _, ends := range logtime.SecondParts {
 		stem, ok := strings.CutSuffix(f.Name(), ends[0])
 		if !ok || logtime.IsOtherTime(stem) {
 			continue
 		}
-		at := slices.IndexFunc(fields, func(g Field) bool { return g.Name() == stem+ends[1] })
+		second := stem + ends[1]
+		at := slices.IndexFunc(fields, func(g Field) bool { return g.Name() == second })
 		if at < 0 {
 			continue
 		}
 		s, named := Source{f, fields[at]}, fields[at]
 		if strings.HasPrefix(ends[1], "nano") && s.isSecondsAndNanos() {
 			named = f
-		} else if isDay := canHoldTime(f.Type) && !isTimestamp(f.Type); !isDay || !isClock(s[1]) {
+		} else if isDay := canHoldTime(f.Type) && !isTimestamp(f.Type); !isDay || !canBeClock(s[1]) {
 			continue
 		}
 		if usual := slices.Index(logtime.UsualNames, named.key()); usual >= 0 {
@@ -142,12 +149,17 @@ func composed(fields []Field, i int) (all []candidate) {
 	if !mayBeDate || logtime.IsOtherTime(f.Name()) {
 		return nil
 	}
-	for j, g := range fields {
-		switch {
-		case !isClock(g) || j == i:
-		case isDate(f.Type) && (g.Name() == "time" || g.Name() == "clock" || datatype.IsTimeOfDay(g.Type)):
+	isTyped := isDate(f.Type)
+	for j := range fields {
+		isLikely := j == i+1 || j == i-1 || hasTimeWord[j]
+		if !isLikely && !isTyped {
+			continue
+		}
+		switch g := fields[j]; {
+		case !canBeClock(g) || j == i:
+		case isTyped && (g.Name() == "time" || g.Name() == "clock" || datatype.IsTimeOfDay(g.Type)):
 			all = append(all, candidate{Source{f, g}, dateAndClock})
-		case j == i+1 || j == i-1 || logtime.HasTimeWord(g.Name()):
+		case isLikely:
 			all = append(all, candidate{Source{f, g}, besideDate})
 		}
 	}
@@ -206,10 +218,10 @@ func declaredColumn(t *catalog.Table, f Field) *Time {
 
 // byDefault returns the time of a table that declares none. A string or number called time may be a duration, which
 // yields no time, so the next candidates follow it, up to the first whose type is a time.
-func byDefault(t *catalog.Table) *Time {
+func byDefault(t *catalog.Table, all []candidate) *Time {
 	var sources []Source
 	inferred, certain := property.Exact.Get(t.Props), false
-	for _, c := range candidates(t) {
+	for _, c := range all {
 		switch {
 		case c.needsSample() && c.rank != namedLikeStamp && c.rank != dateOnly:
 			continue

@@ -32,7 +32,7 @@ func (e *Time) OwnKeys(t *catalog.Table) []string {
 	isUnion := property.OtherFormats.Get(t.Props) != "" // a key that is no time in one format may be that of another
 	if isChosen := (Declared(t) && !isUnion) || property.TimeColumn.Get(t.Props) != ""; isChosen {
 		chosen := e.Fields()
-		for _, f := range fieldsOf(t) {
+		for _, f := range fieldsOf(t, everyField) {
 			if name := f.Name(); logtime.Rank(name) != logtime.NoRank && !slices.Contains(chosen, name) {
 				refused = append(refused, name)
 			}

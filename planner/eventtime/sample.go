@@ -23,7 +23,8 @@ type Sample struct {
 // Declaration returns the value of the property that gives t the event time that the sample shows. It returns "" if t
 // has that time without the property.
 func (s Sample) Declaration(t *catalog.Table) string {
-	found, usual := s.choose(t), byDefault(t)
+	all := candidates(t)
+	found, usual := s.choose(t, all), byDefault(t, all)
 	if found != nil && usual != nil { // further sources apply only to records that the sample lacks
 		usual.Sources = usual.Sources[:min(len(usual.Sources), len(found.Sources))]
 	}
@@ -33,9 +34,9 @@ func (s Sample) Declaration(t *catalog.Table) string {
 	return found.String()
 }
 
-func (s Sample) choose(t *catalog.Table) *Time {
+func (s Sample) choose(t *catalog.Table, all []candidate) *Time {
 	var sources []Source
-	all, covered := candidates(t), 0
+	covered := 0
 	for _, c := range all {
 		fillsGap := 2*covered < s.Records && c.rank < dateOnly || covered < s.Records && c.isUsual()
 		if covered > 0 && !fillsGap || c.rank == mentioned && all[0].isUsual() {
