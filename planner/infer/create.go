@@ -3,7 +3,6 @@ package infer
 import (
 	"slices"
 
-	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -27,7 +26,7 @@ func (g *Guess) Create(name, location string) (*ast.CreateTable, error) {
 
 func columnDefs(columns []Column) (defs []ast.ColumnDef, _ error) {
 	for _, c := range columns {
-		t, err := datatype.Parse(c.Type)
+		t, err := c.dataType()
 		if err != nil {
 			return nil, err
 		}

@@ -6,7 +6,6 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/format/csvform"
-	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -42,7 +41,7 @@ func (g *Guess) asTable() *catalog.Table {
 		t.Props[p.Key] = p.Value
 	}
 	for _, c := range g.Columns {
-		if typ, err := datatype.Parse(c.Type); err == nil { // else CREATE TABLE reports it
+		if typ, err := c.dataType(); err == nil { // else CREATE TABLE reports it
 			t.Columns = append(t.Columns, catalog.Column{Name: c.Name, Type: typ})
 		}
 	}
@@ -71,6 +70,10 @@ func (c *Column) examples(path []string) (texts []string, count int) {
 		return texts, len(c.values) * len(texts) / max(n, 1)
 	}
 	for _, name := range path {
+		if f := p.byKey[name]; f != nil && f.name == name {
+			p = &f.first.jsonPlace
+			continue
+		}
 		i := slices.IndexFunc(p.fields, func(f *jsonField) bool { return f.name == name })
 		if i < 0 { // making names is costly, and this runs for each field
 			trimmed := strings.Trim(name, "_")

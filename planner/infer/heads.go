@@ -78,18 +78,18 @@ const maxElements = 12
 // elementOrder lists the kinds of elementPatterns in the order in which they are tried.
 const elementOrder = string(bracketsKind) + string(parensKind) + string(numberKind) + string(channelKind) + string(loggerKind) + string(wordKind)
 
-// headPatterns returns the compiled patterns that match one leading element of a log line, such as a time or a level, at the start of a string.
-var headPatterns = sync.OnceValue(func() map[string]*javaregex.Regexp {
+// headPatterns returns the lazily compiled patterns that match one leading element of a log line, such as a time or a level, at the start of a string.
+var headPatterns = sync.OnceValue(func() map[string]func() *javaregex.Regexp {
 	var others []string
 	for _, kind := range []byte(elementOrder) {
 		others = append(others, elementPatterns[kind])
 	}
-	all := map[string]*javaregex.Regexp{
-		"time":  compile(`^` + between + `[\[(<]?(?:(` + strings.Join(stamps, ")|(") + `))[\])>]?`),
-		"other": compile(`^` + between + `(?:` + strings.Join(others, "|") + `)`),
+	all := map[string]func() *javaregex.Regexp{
+		"time":  compileOnce(`^` + between + `[\[(<]?(?:(` + strings.Join(stamps, ")|(") + `))[\])>]?`),
+		"other": compileOnce(`^` + between + `(?:` + strings.Join(others, "|") + `)`),
 	}
 	for _, words := range []string{upperLevels, anyLevels, letterLevels} {
-		all[words] = compile(`^` + between + levelPattern(words) + wholeWord)
+		all[words] = compileOnce(`^` + between + levelPattern(words) + wholeWord)
 	}
 	return all
 })
@@ -100,7 +100,7 @@ func (s Sample) headsOf(lines []line, words string) []head {
 		return nil
 	}
 	p := headPatterns()
-	time, level, other := p["time"].Searcher(), p[words].Searcher(), p["other"].Searcher()
+	time, level, other := p["time"]().Searcher(), p[words]().Searcher(), p["other"]().Searcher()
 	heads := make([]head, len(lines))
 	for i, l := range lines {
 		const longest = 400

@@ -7,12 +7,15 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"github.com/winnowdb/winnow/exec/format/columnar"
 	"github.com/winnowdb/winnow/exec/format/csvform"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
+	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -86,6 +89,21 @@ type Column struct {
 	mostly     *Column    // for a string column: the column inferred from most of its values
 	meant      string     // the name that a field of a layout would have if it were not rare
 	patterned  bool       // Formats begins with a pattern that the user has stated
+	built      builtType  // spares parsing Type, which can be long for JSON
+}
+
+// builtType is a type with the text that was written for it.
+type builtType struct {
+	text string
+	typ  arrow.DataType
+}
+
+// dataType returns the parsed Type.
+func (c *Column) dataType() (arrow.DataType, error) {
+	if c.built.typ != nil && c.built.text == c.Type {
+		return c.built.typ, nil
+	}
+	return datatype.Parse(c.Type)
 }
 
 // Misfit is a value or line that does not fit the guess.
@@ -178,6 +196,10 @@ const kindBytes = 16 << 10
 func commonKind(samples []Sample, o Options) (alike []Sample, note string) {
 	mayDiffer := func(s Sample) bool { return !s.familiar }
 	if !slices.ContainsFunc(samples[1:], mayDiffer) || !slices.ContainsFunc(samples, mayBeOther) && showTables(samples, o) {
+		return samples, ""
+	}
+	triesJSON := o.Format != FormatCSV && o.Format != FormatLog
+	if triesJSON && !slices.ContainsFunc(samples, func(s Sample) bool { return !hasJSONKind(s.beginning()) }) {
 		return samples, ""
 	}
 	groups, kinds, first := map[string][]Sample{}, []string{}, map[string]*Guess{}

@@ -41,6 +41,25 @@ func jsonTable(samples []Sample, stated bool) *Guess {
 	return g
 }
 
+// hasJSONKind reports whether jsonTable is certain to give s the JSONKind, without the cost of finding its columns.
+func hasJSONKind(s Sample) (isCertain bool) {
+	if !mayBeJSON(s) {
+		return false
+	}
+	f := readJSONFile(s)
+	if !f.isJSON() || len(f.good) == 0 {
+		return false
+	}
+	var w serde.JSONWalker
+	if w.Reset(f.good[0].text); w.Peek() == '{' {
+		w.Members(func(firstKey []byte) bool {
+			isCertain = string(firstKey) != "Records" // CloudTrail's only key
+			return false
+		})
+	}
+	return isCertain
+}
+
 // malformedJSON returns a table with one row per line if the file's name and first byte suggest JSON. Otherwise it returns nil.
 func malformedJSON(s Sample) *Guess {
 	if text := bytes.TrimSpace(s.Text); !hasJSONName(s.Path) || text[0] != '{' && text[0] != '[' {
@@ -201,6 +220,7 @@ func (t *jsonTyper) column(name string, p *jsonPlace) Column {
 	t.unseen, t.mostly, t.shapes = nil, nil, nil
 	typ, note := t.typeOf(p, "")
 	c.Type, c.Note = ast.TypeOf(typ).String(), note
+	c.built = builtType{c.Type, typ}
 	c.unseen, c.Mostly, c.Shapes = t.unseen, t.mostly, t.shapes
 	if shape := t.keyShapes(p); shape != "" {
 		c.Shapes = append(c.Shapes, Prop{serde.ByKey, shape})
@@ -400,6 +420,7 @@ func keysAreData(p *jsonPlace, fields []*jsonField) bool {
 // distinct merges the fields whose keys differ only in case, and returns the resulting list. Such keys stay separate if a single object contains more
 // than one of the spellings.
 func distinct(fields []*jsonField) (out []*jsonField) {
+	out = make([]*jsonField, 0, len(fields))
 	at := make([]int, len(fields))
 	for i, f := range fields {
 		if f.first == f || f.first.clash {

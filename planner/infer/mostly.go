@@ -17,8 +17,12 @@ func mostlyTyped(name string, parts []part, values []cell) *Column {
 	for _, fits := range []func(text string, point byte) bool{isTrueOrFalse, isWrittenNumber, isOtherTime} {
 		misfits := 0
 		for _, p := range parts {
+			isFit := false
 			for i := 0; i < len(p.cells) && 2*misfits < len(values); i++ {
-				if !fits(p.cells[i].text, p.point) {
+				if !repeats(p.cells, i) {
+					isFit = fits(p.cells[i].text, p.point)
+				}
+				if !isFit {
 					misfits++
 				}
 			}

@@ -39,7 +39,8 @@ func numberColumn(name string, parts []part, values []cell) (c Column, ok bool) 
 	var written []cell // with thousands separators, a decimal comma or a currency
 	var parser textvalue.Parser
 	var text []byte
-	places, longer := map[int]bool{}, false // longer: a double would be shown with fewer digits than a value has
+	places, placesVary := 0, false
+	longer := false // a double would be shown with fewer digits than a value has
 	for _, p := range parts {
 		for i, v := range p.cells {
 			if repeats(p.cells, i) {
@@ -53,13 +54,16 @@ func numberColumn(name string, parts []part, values []cell) (c Column, ok bool) 
 				}
 			}
 			n, ok := textvalue.ScanNumber(plain)
-			double, isDouble := textvalue.ExactDouble(plain)
-			if !ok && !isDouble {
-				return c, false
+			if !ok {
+				if _, isDouble := textvalue.ExactDouble(plain); !isDouble {
+					return c, false
+				}
 			}
-			if point := bytes.IndexByte(plain, '.'); point >= 0 && !bytes.ContainsAny(plain, "eE") {
-				places[len(plain)-point] = true
-				longer = longer || n.Significant > textvalue.SafeDigits && n.After <= amountPlaces && !textvalue.IsShortest(plain, double)
+			hasExponent := bytes.IndexByte(plain, 'e') >= 0 || bytes.IndexByte(plain, 'E') >= 0
+			if point := bytes.IndexByte(plain, '.'); point >= 0 && !hasExponent {
+				placesVary = placesVary || (places != 0 && places != len(plain)-point)
+				places = len(plain) - point
+				longer = longer || (!placesVary && n.After <= amountPlaces && losesDigits(plain, n))
 			}
 			widest = textvalue.Number{Whole: widest.Whole && n.Whole && ok, Before: max(widest.Before, n.Before), After: max(widest.After, n.After)}
 		}
@@ -75,11 +79,22 @@ func numberColumn(name string, parts []part, values []cell) (c Column, ok bool) 
 	for i := range parts {
 		parts[i].currency = currency
 	}
-	c, ok = narrowestNumbers(name, parts, values, widest, longer && len(places) == 1)
+	c, ok = narrowestNumbers(name, parts, values, widest, longer && !placesVary)
 	if c.Type != "string" {
 		c.Currency = currency
 	}
 	return c, ok
+}
+
+// losesDigits reports whether a double is shown with other digits than number, which has no exponent.
+func losesDigits(number []byte, n textvalue.Number) bool {
+	// Doubles are denser than integers below 2^52, which is 4.5e15. That covers Unix times with microseconds.
+	isBelow52Bits := n.Before+n.After == textvalue.SafeDigits+1 && number[0] >= '1' && number[0] <= '3'
+	if n.Significant <= textvalue.SafeDigits || isBelow52Bits {
+		return false
+	}
+	double, _ := textvalue.ExactDouble(number)
+	return !textvalue.IsShortest(number, double)
 }
 
 // isCounter reports whether text is a bigint that has only digits and no leading zero.

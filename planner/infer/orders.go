@@ -10,6 +10,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/text/logtime"
 	"github.com/winnowdb/winnow/exec/text/textorder"
+	"github.com/winnowdb/winnow/exec/values/colbuf"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
@@ -46,7 +47,7 @@ func (t *textTally) add(text []byte) {
 	switch {
 	case !slices.ContainsFunc(text, func(c byte) bool { return c-'0' <= 9 }):
 		t.words++
-		if len(t.someWords) < manyWords && !slices.Contains(t.someWords, string(text)) {
+		if len(t.someWords) < manyWords && !slices.Contains(t.someWords, colbuf.String(text)) {
 			t.someWords = append(t.someWords, string(text))
 		}
 	case isAmount(text):
@@ -75,13 +76,19 @@ func (t *textTally) merge(o textTally) {
 
 // isAmount reports whether text is a number, unlike 007 and long IDs.
 func isAmount(text []byte) bool {
-	digits := len(text) - len(bytes.TrimLeft(text, "0123456789"))
+	digits := 0
+	for digits < len(text) && text[digits]-'0' <= 9 {
+		digits++
+	}
 	isPadded := digits > 1 && text[0] == '0'
 	return !isPadded && digits <= safeDigits && textorder.IsNumber(text)
 }
 
 // isListOfNumbers reports whether text is like "0.5, 1.2" or "30 : 45", which nginx writes for several attempts.
 func isListOfNumbers(text []byte) bool {
+	if bytes.IndexByte(text, ' ') < 0 {
+		return false
+	}
 	first, _, isList := bytes.Cut(text, []byte(", "))
 	if !isList {
 		first, _, isList = bytes.Cut(text, []byte(" : "))
@@ -92,16 +99,21 @@ func isListOfNumbers(text []byte) bool {
 // hasPartsOfTime is a quick test that times pass, and most addresses, hashes and messages do not.
 func hasPartsOfTime(text []byte) bool {
 	const maxWords = 4 // as in Mon, 1 May 2024 10:00 PM GMT
+	if text[0] == '/' || !isOtherTime(colbuf.String(text), 0) {
+		return false
+	}
 	words, inWord := 0, false
 	for _, c := range text {
 		isLetter := c|0x20-'a' < 26
 		if isLetter && !inWord {
-			words++
+			if words++; words > maxWords {
+				return false
+			}
 		}
 		inWord = isLetter
 	}
 	isAddress := bytes.Count(text, []byte(".")) == 3 && bytes.IndexByte(text, ' ') < 0
-	return words <= maxWords && !isAddress && text[0] != '/' && isOtherTime(string(text), 0)
+	return !isAddress
 }
 
 // idName matches the names of IDs, codes and versions by their last word, also if they were written like userId.
@@ -200,7 +212,7 @@ const maxOrders, maxOrderPath = 500, 200
 func (g *Guess) declareOrders() {
 	for i := range g.Columns {
 		c := &g.Columns[i]
-		t, err := datatype.Parse(c.Type)
+		t, err := c.dataType()
 		c.Orders = nil
 		switch {
 		case err != nil: // CREATE TABLE reports it

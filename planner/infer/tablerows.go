@@ -64,15 +64,14 @@ func newDelimitedTable(usual delimitedFile, files []delimitedFile, o Options) *d
 		above := usual.rows[:t.detector.Skip]
 		t.detector.Skip = len(slices.DeleteFunc(slices.Clone(above), beginsWithHash))
 	}
-	var data []csvform.Row
+	var data [][]csvform.Row
 	for _, f := range files {
 		if f.found.Sep == usual.found.Sep {
-			rows := t.rowsOf(f, f.found.Dialect, f.layout.Skip())
-			data = append(data, slices.Concat(rows...)...)
+			data = append(data, t.rowsOf(f, f.found.Dialect, f.layout.Skip())...)
 		}
 	}
 	if o.Point == 0 {
-		t.detector.Point = csvform.DecimalMark(data, usual.found.Sep)
+		t.detector.Point = csvform.DecimalMark(slices.Concat(data...), usual.found.Sep)
 	}
 	if usual.layout.Header == nil {
 		t.extend(0, usual.rows[min(len(usual.rows), usual.layout.Skip()):])

@@ -176,8 +176,13 @@ func thin(files []connectors.Object) (kept []connectors.Object) {
 // ByShape groups items whose paths differ only in regions and in words with digits.
 func ByShape[T any](items []T, pathOf func(T) string) (groups [][]T) {
 	index := map[string]int{}
+	lastFolder, folderShape := "", shapeOf("") // neighbours mostly share their folder
 	for _, item := range items {
-		shape := shapeOf(pathOf(item))
+		folder, name := path.Split(pathOf(item))
+		if folder != lastFolder {
+			lastFolder, folderShape = folder, shapeOf(folder)
+		}
+		shape := folderShape + shapeOf(name)
 		if _, ok := index[shape]; !ok {
 			index[shape] = len(groups)
 			groups = append(groups, nil)

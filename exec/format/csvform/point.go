@@ -15,6 +15,35 @@ type notation struct {
 }
 
 func notationOf(p *textvalue.Parser, s string) notation {
+	if n, ok := plainNotation(s); ok {
+		return n
+	}
+	return anyNotation(p, s)
+}
+
+// plainNotation is a fast notationOf for integers and for fractions whose point cannot separate thousands.
+func plainNotation(s string) (_ notation, ok bool) {
+	s = strings.TrimPrefix(s, "-")
+	whole := leadingDigits(s)
+	if isPadded := whole > 1 && s[0] == '0'; whole == 0 || isPadded {
+		return notation{}, false
+	}
+	if whole == len(s) {
+		return notation{point: true, comma: true}, true
+	}
+	fraction := s[whole+1:]
+	ok = s[whole] == '.' && len(fraction) != 3 && leadingDigits(fraction) == len(fraction)
+	return notation{point: true, marked: true}, ok
+}
+
+func leadingDigits(s string) (n int) {
+	for n < len(s) && s[n]-'0' <= 9 {
+		n++
+	}
+	return n
+}
+
+func anyNotation(p *textvalue.Parser, s string) notation {
 	if isAddress(s) || s[0] == '+' && !strings.ContainsAny(s, ".,") { // 192.168.100.200 has no thousands
 		return notation{}
 	}

@@ -91,6 +91,9 @@ func (r Row) isComment() bool {
 // UsualWidth returns the most common number of fields per row. In a tie, the greater number wins. Comment rows count only if there are no other rows.
 // Title rows do not count if a table of uniform width follows them.
 func UsualWidth(rows []Row) (width int) {
+	if len(rows) > 0 && !slices.ContainsFunc(rows, func(r Row) bool { return len(r.Fields) != len(rows[0].Fields) }) {
+		return len(rows[0].Fields)
+	}
 	if slices.ContainsFunc(rows, func(r Row) bool { return !r.isComment() }) && slices.ContainsFunc(rows, Row.isComment) {
 		rows = slices.DeleteFunc(slices.Clone(rows), Row.isComment)
 	}

@@ -117,7 +117,7 @@ func HoldLines(text []byte) bool {
 			holding++
 		}
 		records++
-		if records == tried {
+		if isHopeless := 2*(records-holding) > tried; records == tried || isHopeless {
 			break
 		}
 	}
