@@ -32,9 +32,23 @@ func (s *scan) addTextChecks() {
 	s.textChecks = make([]*textCheck, len(s.columns.names))
 	for i, column := range s.columns.need.Columns {
 		if s.spec.Guessed || s.awaitsValues(column) {
-			s.textChecks[i] = newTextCheck(s.spec.Properties, s.table.Types[column], s.columns.names[i])
+			wanted := s.columns.need.Fields[i]
+			s.textChecks[i] = newTextCheck(s.spec.Properties, s.table.Types[column], s.columns.names[i], wanted)
 		}
 	}
+}
+
+// restricts reports whether shape demands a number or a boolean on the way to path, or below it.
+func restricts(shape arrow.DataType, path string) bool {
+	if path == "" || !datatype.IsNested(shape) {
+		return datatype.Contains(shape, func(t arrow.DataType) bool { return t.ID() == arrow.BOOL || datatype.IsNumeric(t) })
+	}
+	step, rest, _ := strings.Cut(path, ".")
+	key := strings.ToLower(colbuf.KeyOfStep(step))
+	if key != datatype.ItemStep && restricts(datatype.Below(shape, datatype.ItemStep), "") {
+		return true // an array in the place of an object is read whole
+	}
+	return restricts(datatype.Below(shape, key), rest)
 }
 
 // awaitsValues reports whether the scan must notice values in a needed column that was empty in the sample.
@@ -47,25 +61,34 @@ func (s *scan) awaitsValues(column int) bool {
 	return isWatched && property.Mostly.For(name).Get(props) == property.AnyType
 }
 
-// newTextCheck returns the check for the column or field at path, or nil if it needs none.
-func newTextCheck(props map[string]string, t arrow.DataType, path string) *textCheck {
+// newTextCheck returns the check for the column or field at path, or nil if it needs none. wanted has the paths
+// below it that the scan reads; without any, it reads all.
+func newTextCheck(props map[string]string, t arrow.DataType, path string, wanted []string) *textCheck {
 	var parts []*textCheck
 	switch t := t.(type) {
 	case *arrow.StringType:
 		if name := property.Shape.For(path).Get(props); name != "" {
 			shape, _ := datatype.Parse(name) // inference has written it
-			return &textCheck{shape: shape, closed: props[property.ClosedShape(path)] != "", renamed: renamedKeys(props)}
+			closed := props[property.ClosedShape(path)] != ""
+			readsParts := shape != nil && !closed && len(wanted) > 0
+			if readsParts && !slices.ContainsFunc(wanted, func(part string) bool { return restricts(shape, part) }) {
+				return nil
+			}
+			return &textCheck{shape: shape, closed: closed, renamed: renamedKeys(props)}
 		}
 		if property.Mostly.For(path).Get(props) == property.AnyType {
 			return &textCheck{}
 		}
 	case *arrow.MapType:
-		parts = append(parts, nil, newTextCheck(props, t.ItemType(), path))
+		parts = append(parts, nil, newTextCheck(props, t.ItemType(), path, nil))
 	case *arrow.ListType:
-		parts = append(parts, newTextCheck(props, t.Elem(), path))
+		parts = append(parts, newTextCheck(props, t.Elem(), path, wanted))
 	case *arrow.StructType:
-		for _, f := range t.Fields() {
-			parts = append(parts, newTextCheck(props, f.Type, path+"."+strings.ToLower(f.Name)))
+		parts = make([]*textCheck, t.NumFields())
+		for i, f := range t.Fields() {
+			if below, isWanted := colbuf.FieldsBelow(wanted, f.Name); isWanted {
+				parts[i] = newTextCheck(props, f.Type, path+"."+strings.ToLower(f.Name), below)
+			}
 		}
 	}
 	if !slices.ContainsFunc(parts, func(part *textCheck) bool { return part != nil }) {
@@ -75,8 +98,9 @@ func newTextCheck(props map[string]string, t arrow.DataType, path string) *textC
 }
 
 func renamedKeys(props map[string]string) (keys []string) {
+	mapping := property.Mapping.For("").Key
 	for name, key := range props {
-		if strings.HasPrefix(name, property.Mapping.For("").Key) {
+		if strings.HasPrefix(name, mapping) {
 			keys = append(keys, strings.ToLower(key))
 		}
 	}
