@@ -44,7 +44,10 @@ type cacheUse struct {
 type usedKey struct{}
 
 // newColumnCache returns the column cache for a scan. If the scan cannot use the cache, the store field of the result is nil.
-func newColumnCache(store *diskcache.Cache, spec *winnowpb.Scan, need serde.Need, memory *budget.Buffers) columnCache {
+func newColumnCache(
+	store *diskcache.Cache, spec *winnowpb.Scan, need serde.Need, memory *budget.Buffers,
+	identityOf func(*winnowpb.Scan) Identity,
+) columnCache {
 	if store == nil || serde.Columnar(spec.Format) != nil || slices.ContainsFunc(spec.Columns, isRecordColumn) {
 		return columnCache{}
 	}
@@ -53,7 +56,7 @@ func newColumnCache(store *diskcache.Cache, spec *winnowpb.Scan, need serde.Need
 		return columnCache{}
 	}
 	c := columnCache{store: store, table: CacheName(spec), onlyCounts: serde.CountsOnly(spec.Format, spec.Properties, need)}
-	c.identity = IdentityOf(spec)
+	c.identity = identityOf(spec)
 	upTo := c.identity.UpTo
 	if noticesKeys(spec) {
 		all := sha256.Sum256(fmt.Appendf(nil, "%s all", c.identity.Whole()))
@@ -79,7 +82,7 @@ func HasCachedColumns(store *diskcache.Cache, n *winnowpb.Node, f *winnowpb.File
 	if err != nil || len(columns.need.Columns) >= wideColumns { // so many entries would need a budget
 		return false
 	}
-	c := newColumnCache(store, n.GetScan(), columns.need, nil)
+	c := newColumnCache(store, n.GetScan(), columns.need, nil, IdentityOf)
 	defer c.close()
 	return c.has(f)
 }

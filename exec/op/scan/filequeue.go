@@ -87,6 +87,9 @@ func Expect(ctx context.Context, set *connectors.Set, store *diskcache.Cache, n 
 	if spec := n.GetScan(); isListed(spec) || serde.Columnar(spec.Format) != nil {
 		return // see PlansReads
 	}
+	if len(split.Files) == 0 || connectors.Scheme(split.Files[0].Path) == "" {
+		return // local files are not prefetched, and the keys of a wide table are costly
+	}
 	schema, err := op.SchemaOf(n.Schema)
 	if err != nil {
 		return // the scan returns this error
@@ -95,7 +98,7 @@ func Expect(ctx context.Context, set *connectors.Set, store *diskcache.Cache, n 
 	defer memory.Release()
 	var cached columnCache
 	if columns, err := newColumnMap(n.GetScan(), schema); err == nil && split.Caching != nil {
-		cached = newColumnCache(store, n.GetScan(), columns.need, memory)
+		cached = newColumnCache(store, n.GetScan(), columns.need, memory, IdentityOf)
 	}
 	expect(ctx, set, &cached, split.Files, false)
 }

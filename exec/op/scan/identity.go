@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/zeebo/xxh3"
 	"google.golang.org/protobuf/proto"
@@ -27,6 +28,13 @@ type Identity struct {
 	guessed bool // such a scan keeps only files that fit
 	// extensible says that a column has the same values whichever columns follow it.
 	extensible bool
+	sums       *sync.Map // the results of sum by their sumKey; nil: they are not kept
+}
+
+// sumKey holds what differs between the digests of one definition.
+type sumKey struct {
+	columns         int
+	strict, guessed bool
 }
 
 // IdentityOf returns the identity of a scan.
@@ -99,6 +107,19 @@ func (id Identity) ByName() bool {
 
 // sum returns the digest with the first columns.
 func (id Identity) sum(columns int) [sha256.Size]byte {
+	if id.sums == nil {
+		return id.computeSum(columns)
+	}
+	key := sumKey{columns, id.strict, id.guessed}
+	sum, isKnown := id.sums.Load(key)
+	if !isKnown {
+		sum = id.computeSum(columns)
+		id.sums.Store(key, sum)
+	}
+	return sum.([sha256.Size]byte)
+}
+
+func (id Identity) computeSum(columns int) [sha256.Size]byte {
 	b := appendTexts(make([]byte, 0, 4<<10), string(id.reading))
 	b = strconv.AppendBool(strconv.AppendBool(b, id.strict), id.guessed)
 	b = strconv.AppendBool(b, id.extensible)

@@ -50,7 +50,7 @@ func (s *scan) openCaches() error {
 		return err
 	}
 	s.missed = missed.(*atomic.Bool)
-	s.cache = newColumnCache(s.env.Cache, s.spec, s.columns.need, s.memory)
+	s.cache = newColumnCache(s.env.Cache, s.spec, s.columns.need, s.memory, s.sharedIdentity)
 	s.unfiltered.reset(s)
 	if err := s.summaries.open(s); err != nil {
 		return err

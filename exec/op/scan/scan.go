@@ -92,7 +92,7 @@ const (
 
 // New returns the operator of a Scan node. It reads the task's splits for the node.
 func New(env *op.Env, n *winnowpb.Node) (op.Operator, error) {
-	schema, err := op.SchemaOf(n.Schema)
+	schema, err := sharedSchema(env, n)
 	if err != nil {
 		return nil, err
 	}
