@@ -13,6 +13,8 @@
 //     objects belong to the table, but this step and the last open one only if there is no other to choose.
 //  4. infer.Infer makes the definition.
 //
+// From a remote store, the bytes for steps 2 and 3 are requested at once (see preload.go).
+//
 // If a file changes between steps 1 and 3, inference starts again, within maxListings. An outage is an error, because a
 // table that is inferred without the file would depend on chance.
 //

@@ -216,8 +216,11 @@ func groupsOf(files []connectors.Object, key func(path string) string) (groups [
 	return groups
 }
 
-var noDataName = lazyregexp.New(`(?i)^(readme|license|licence|copying|changelog|makefile)(\.(txt|rst))?$|^~\$|^(thumbs\.db|desktop\.ini)$|` +
-	`\.(md|png|jpe?g|gif|svg|ico|webp|bmp|tiff?|pdf|docx?|pptx?|html?|css|js|py|ipynb|sh|sql|mp[34])$`)
+var noDataName = lazyregexp.New(`(?i)^((readme|license|licence|copying|changelog|makefile)(\.(txt|rst))?$|` +
+	`~\$|(thumbs\.db|desktop\.ini)$)`)
+
+// noDataExtension is apart from noDataName, since a search at each position of each name is slow.
+var noDataExtension = lazyregexp.New(`(?i)^\.(md|png|jpe?g|gif|svg|ico|webp|bmp|tiff?|pdf|docx?|pptx?|html?|css|js|py|ipynb|sh|sql|mp[34])$`)
 
 // probeName matches the files with which services test that they may write to a bucket.
 var probeName = lazyregexp.New(`^(ELB\w+LogTestFile|ConfigWritabilityCheckFile|aws-logs-write-test|` +
@@ -227,7 +230,8 @@ func namedAsProbe(o connectors.Object) bool { return probeName().MatchString(pat
 
 func namedAsNoData(o connectors.Object) bool {
 	name := path.Base(o.Path)
-	return !textfile.HasCompressedName(name) && (noDataName().MatchString(name) || namedAsProbe(o))
+	return !textfile.HasCompressedName(name) &&
+		(noDataName().MatchString(name) || noDataExtension().MatchString(path.Ext(name)) || namedAsProbe(o))
 }
 
 // divide turns a group of files into a single kind, or into several kinds if all files have been inspected and their formats differ. Rotated copies of a
@@ -467,6 +471,7 @@ func (s *sorter) lookAt(ctx context.Context, o connectors.Object) look {
 	if namedAsWorkbook(o) || strings.EqualFold(path.Ext(o.Path), ".xls") {
 		return look{class: workbookFile, what: "a workbook"}
 	}
+	preload(s.store, o, extent{start: lookedBytes})
 	head, err := headOf(ctx, s.store, []connectors.Object{o})
 	if err != nil {
 		return look{err: err}

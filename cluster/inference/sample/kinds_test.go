@@ -47,6 +47,8 @@ func TestKindsOfFiles(t *testing.T) {
 		{name: "no data", files: files{"a.csv": orders, "b.csv": orders, "README": "Read me\n", "core": program},
 			tables: "logs= without README, core skipped, because they are not data files: README, core",
 			read:   " without README, core", note: "README, core (no data)"},
+		{name: "documents", files: files{"a.csv": orders, "b.csv": orders, "notes.md": "Read me\n"},
+			tables: "logs= without **/*.md skipped, because they are not data files: notes.md", read: " without **/*.md"},
 		{name: "a workbook", files: files{"a.csv": orders, "b.xlsx": strings.Repeat(zipMagic, 100)},
 			tables: "b=/b.xlsx a= without b.xlsx", read: " without b.xlsx", note: "'/b.xlsx' (a workbook)"},
 		{name: "families", files: files{"orders-2024-01.csv": orders, "orders-2024-02.csv": "item,id,price,tax\ntea,1,2,3\n", "rates.csv": rates},

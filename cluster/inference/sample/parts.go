@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"unicode/utf8"
 
 	"github.com/winnowdb/winnow/connectors"
@@ -23,11 +24,19 @@ type extent struct {
 	reach int64 // how far a compressed file is read to get these
 }
 
+// firstBytes returns how much of the text is read first. The last byte shows that a file is not sampled whole.
+func (e extent) firstBytes() int64 { return e.start + 2*e.later + 1 }
+
+// laterOffsets returns where the parts from the middle and the end of an uncompressed file begin.
+func (e extent) laterOffsets(size int64) []int64 {
+	return []int64{max(size/2, e.firstBytes()), size - e.later}
+}
+
 // sampleFile reads a sample of the file o. The argument e specifies which parts of the file to read.
 func sampleFile(ctx context.Context, store connectors.Store, o connectors.Object, encoding string, e extent) (infer.Sample, error) {
 	s := infer.Sample{Path: o.Path}
 	charset, _ := textfile.LookupCharset(encoding) // the table is refused for an unknown one
-	raw := connectors.ReadInSteps(ctx, store, o, e.start+2*e.later+1)
+	raw := connectors.ReadInSteps(ctx, store, o, e.firstBytes())
 	defer raw.Close()
 	memory := budget.NewBuffers(ctx, budget.Reading)
 	defer memory.Release()
@@ -37,8 +46,8 @@ func sampleFile(ctx context.Context, store connectors.Store, o connectors.Object
 		return s, err
 	}
 	defer in.Close()
-	start := bytes.NewBuffer(make([]byte, 0, min(e.start+2*e.later+1, compression*o.Size)+bytes.MinRead))
-	_, err = start.ReadFrom(io.LimitReader(in, e.start+2*e.later+1))
+	start := bytes.NewBuffer(make([]byte, 0, min(e.firstBytes(), compression*o.Size)+bytes.MinRead))
+	_, err = start.ReadFrom(io.LimitReader(in, e.firstBytes()))
 	if s.Text = start.Bytes(); err != nil && len(s.Text) == 0 { // the scan reports damage further on
 		if errors.As(err, new(*textfile.DamagedError)) {
 			return s, diag.Errorf(diag.BadFile, "%s: %w", o.Path, err)
@@ -55,7 +64,7 @@ func sampleFile(ctx context.Context, store connectors.Store, o connectors.Object
 		s.More = streamedParts(io.LimitReader(in, e.reach), e.later)
 		return s, nil
 	}
-	for _, from := range []int64{max(o.Size/2, int64(len(s.Text))), o.Size - e.later} {
+	for _, from := range e.laterOffsets(o.Size) {
 		text := make([]byte, min(e.later, o.Size-from))
 		if _, err := (&objectAt{ctx, store, o}).ReadAt(text, from); err != nil {
 			return s, fmt.Errorf("read %s: %w", o.Path, err)
@@ -82,9 +91,10 @@ func streamedParts(text io.Reader, size int64) [][]byte {
 		if err != nil { // the end, or damage that the scan reports
 			return [][]byte{wholeLines(middle, false), wholeLines(append(last, buf[:read]...), false)}
 		}
-		if last = append(last[:0], buf...); n&(n-1) == 0 { // at each power of two, so that the previous one is near the middle
+		if n&(n-1) == 0 { // at each power of two, so that the previous one is near the middle
 			middle, next = next, bytes.Clone(buf)
 		}
+		last, buf = buf, slices.Grow(last[:0], len(buf))[:size]
 	}
 }
 

@@ -36,6 +36,17 @@ type effort struct {
 	wide                bool // the table is then extended by many more files
 }
 
+// extentOf returns how much is sampled of o, which is one of files.
+func (e effort) extentOf(o connectors.Object, files []connectors.Object) extent {
+	switch {
+	case len(files) == 1:
+		return e.alone
+	case o.Path == newestOf(files).Path:
+		return e.newest
+	}
+	return e.each
+}
+
 var (
 	// brief is for a search of text in much data. Its samples are abridged.
 	brief = effort{
@@ -146,6 +157,14 @@ func (c Cache) inferOnce(
 	if t := entry.load(); t != nil {
 		t.Name = baseName(location)
 		return t, nil
+	}
+	if _, isRemote := store.(connectors.Expecter); isRemote {
+		preloaded := newPreloader(ctx, store)
+		defer preloaded.close()
+		store = preloaded
+		if areNamedAsOneText(found.files) { // the sorter then rarely changes the choice, and finds its bytes in the samples
+			preloadSamples(store, spread(found.files), e)
+		}
 	}
 	s := &sorter{store: store, options: o, most: 32, few: 6}
 	if (e == thorough || e == wide) && o.DetectsFormats() { // each format adds columns to *
@@ -356,14 +375,9 @@ func (t *Table) sampleFiles(
 	ctx context.Context, files []connectors.Object, e effort,
 ) (read []infer.Sample, refused error) {
 	samples, errs := make([]infer.Sample, len(files)), make([]error, len(files))
+	preloadSamples(t.store, files, e)
 	slots.Parallel(len(files), func(i int) {
-		size := e.each
-		if len(files) == 1 {
-			size = e.alone
-		} else if files[i].Path == newestOf(files).Path {
-			size = e.newest
-		}
-		samples[i], errs[i] = sampleFile(ctx, t.store, files[i], t.options.Encoding, size)
+		samples[i], errs[i] = sampleFile(ctx, t.store, files[i], t.options.Encoding, e.extentOf(files[i], files))
 	})
 	for i, err := range errs {
 		if isPassing(err) {
