@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -23,6 +22,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/diag/redact"
 	"github.com/winnowdb/winnow/proto/hmspb"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
 // Scheme is the prefix of a Glue catalog's address.
@@ -79,8 +79,8 @@ func (s *Service) Address() string {
 }
 
 var (
-	accountForm = regexp.MustCompile(`^[0-9]{12}$`)
-	regionForm  = regexp.MustCompile(`^([a-z]+(-[a-z]+)+-[0-9]+)?$`)
+	accountForm = lazyregexp.New(`^[0-9]{12}$`)
+	regionForm  = lazyregexp.New(`^([a-z]+(-[a-z]+)+-[0-9]+)?$`)
 )
 
 func parse(address string) (account, region string, err error) {
@@ -91,7 +91,7 @@ func parse(address string) (account, region string, err error) {
 	if err == nil {
 		account, region = u.User.Username(), u.Host
 	}
-	if err != nil || u.Path != "" || u.RawQuery != "" || !regionForm.MatchString(region) || u.User != nil && !accountForm.MatchString(u.User.String()) {
+	if err != nil || u.Path != "" || u.RawQuery != "" || !regionForm().MatchString(region) || u.User != nil && !accountForm().MatchString(u.User.String()) {
 		return "", "", diag.Errorf(diag.Config, "%q is not the address of a Glue Data Catalog", redact.Text(address)).
 			WithHint("write %sREGION; for another AWS account, put its 12-digit ID and @ before the region", Scheme)
 	}

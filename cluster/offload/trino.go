@@ -3,7 +3,6 @@ package offload
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -13,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/planner/deparse"
 	"github.com/winnowdb/winnow/planner/export"
 	"github.com/winnowdb/winnow/planner/parse"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
 // Trino wraps e, a Trino or PrestoSQL server that uses the Hive connector, as an Engine to which queries can be offloaded.
@@ -65,7 +65,7 @@ var trinoDefaults = map[string]string{
 }
 
 // timePrecision matches the precision of a timestamp, which comes from a setting of the engine and not from the table.
-var timePrecision = regexp.MustCompile(`timestamp\(\d+\)`)
+var timePrecision = lazyregexp.New(`timestamp\(\d+\)`)
 
 // readTrino reads CREATE TABLE name (columns) WITH (properties).
 func readTrino(text string) (*Definition, error) {
@@ -93,7 +93,7 @@ func readTrino(text string) (*Definition, error) {
 			}
 			line += strings.ToLower(w.Text)
 		}
-		line = timePrecision.ReplaceAllString(line, "timestamp")
+		line = timePrecision().ReplaceAllString(line, "timestamp")
 		d.Columns = append(d.Columns, line)
 	}
 	for name, value := range trinoDefaults {

@@ -50,7 +50,7 @@ func run(ctx context.Context, args []string) int {
 
 // execute runs the command that args name.
 func execute(ctx context.Context, args []string) error {
-	root := rootCommand()
+	root := rootFor(args)
 	args, err := spelledOut(root, impliedSQL(root, args))
 	if err != nil {
 		return &usageError{err}
@@ -112,7 +112,28 @@ func exitCode(err error) int {
 	return 1
 }
 
+// rootFor returns a root that can run args. Scripts start sql and grep often, so these spare the flags of all others.
+func rootFor(args []string) *cobra.Command {
+	switch {
+	case len(args) > 0 && args[0] == "sql":
+		return rootWith(sqlCommand())
+	case len(args) > 0 && args[0] == "grep":
+		return rootWith(grepCommand())
+	}
+	return rootCommand()
+}
+
+// rootCommand returns the root with all commands.
 func rootCommand() *cobra.Command {
+	root := rootWith(sqlCommand(), hiveCommand(), grepCommand(), tailCommand(), inferCommand(), doctorCommand(),
+		exportCommand(), serveCommand(), uiCommand(), checkCommand(), nodesCommand(), demoCommand(), reportCommand(),
+		userCommand(), keyCommand(), vacuumCommand(), backupCommand(), restoreCommand(), versionCommand())
+	root.AddCommand(cachecmd.Command(func(err error) error { return &usageError{err} }))
+	root.AddCommand(manCommand(root), privateCommand())
+	return root
+}
+
+func rootWith(commands ...*cobra.Command) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "winnow",
 		Short: "run SQL on logs and other files where they are: in folders, S3 or HDFS",
@@ -126,9 +147,7 @@ func rootCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return &usageError{err} })
-	root.AddCommand(sqlCommand(), hiveCommand(), grepCommand(), tailCommand(), inferCommand(), doctorCommand(), exportCommand(), serveCommand(), uiCommand(), checkCommand(), nodesCommand(), demoCommand(), reportCommand(), userCommand(), keyCommand(), vacuumCommand(), backupCommand(), restoreCommand(), versionCommand())
-	root.AddCommand(cachecmd.Command(func(err error) error { return &usageError{err} }))
-	root.AddCommand(manCommand(root), privateCommand())
+	root.AddCommand(commands...)
 	installHelp(root)
 	return root
 }

@@ -51,7 +51,7 @@ var sparkReserved = words(`all and anti any array as between both case cast chec
 	using values when where window with within`)
 
 func sparkIdentifier(name string) string {
-	if plainName.MatchString(name) && !sparkReserved[name] {
+	if plainName().MatchString(name) && !sparkReserved[name] {
 		return name
 	}
 	return ast.HiveName(name)

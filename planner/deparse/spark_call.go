@@ -1,7 +1,6 @@
 package deparse
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 
@@ -9,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
 // sparkDates lists the functions that parse string arguments as dates, and sparkTimes those that parse them as timestamps. Each map value is the number
@@ -22,7 +22,7 @@ var (
 )
 
 // sparkPattern matches the time format patterns that have no zone field and give the same output in Spark as in Java.
-var sparkPattern = regexp.MustCompile(`^(?:yyyy|yy|MMMM|MMM|MM|M|dd|d|HH|H|hh|h|mm|m|ss|s|SSS|a|EEEE|EEE|[^A-Za-z'\[\]{}#]|'[^']*')*$`)
+var sparkPattern = lazyregexp.New(`^(?:yyyy|yy|MMMM|MMM|MM|M|dd|d|HH|H|hh|h|mm|m|ss|s|SSS|a|EEEE|EEE|[^A-Za-z'\[\]{}#]|'[^']*')*$`)
 
 // sparkInts lists, by function, the zero-based positions of arguments that are int in Spark but bigint in winnow.
 var sparkInts = map[string][]int{
@@ -43,7 +43,7 @@ func isInt(e expr.Expr) bool {
 // unfit returns the reason why the arguments of c prevent its translation for Spark and Hive, or "" if they do not.
 func unfit(c *expr.Call) string {
 	if (c.Name == "date_format" || c.Name == "from_unixtime") && len(c.Args) == 2 {
-		if l, ok := c.Args[1].(*expr.Literal); ok && !expr.IsNull(l) && !sparkPattern.MatchString(datatype.Text(l.Value, 0)) {
+		if l, ok := c.Args[1].(*expr.Literal); ok && !expr.IsNull(l) && !sparkPattern().MatchString(datatype.Text(l.Value, 0)) {
 			return "the engine may interpret the pattern differently"
 		}
 	}

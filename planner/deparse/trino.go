@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 	"sync"
@@ -16,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
 //go:embed trino.tsv
@@ -61,7 +61,7 @@ func athenaAnswer(t arrow.DataType) string {
 	return "$1"
 }
 
-var plainName = regexp.MustCompile(`^[a-z_][a-z0-9_]*$`)
+var plainName = lazyregexp.New(`^[a-z_][a-z0-9_]*$`)
 
 // trinoReserved are the words that must be quoted to be used as names.
 var trinoReserved = words(`alter and as between by case cast constraint create cross cube current_catalog current_date current_path current_role
@@ -79,7 +79,7 @@ func words(text string) map[string]bool {
 }
 
 func trinoIdentifier(name string) string {
-	if plainName.MatchString(name) && !trinoReserved[name] {
+	if plainName().MatchString(name) && !trinoReserved[name] {
 		return name
 	}
 	return ast.StandardName(name)

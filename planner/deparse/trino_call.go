@@ -2,7 +2,6 @@ package deparse
 
 import (
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
 // trinoCall returns the Trino template for an operator or call whose translation depends on precisions or on whether a value can be NaN.
@@ -87,11 +87,11 @@ func trinoCall(c *expr.Call) how {
 		}
 		return trinoMap(len(c.Args))
 	case "get_json_object", "json_extract", "json_extract_scalar":
-		if l, ok := c.Args[1].(*expr.Literal); ok && !expr.IsNull(l) && !jsonPath.MatchString(datatype.Text(l.Value, 0)) {
+		if l, ok := c.Args[1].(*expr.Literal); ok && !expr.IsNull(l) && !jsonPath().MatchString(datatype.Text(l.Value, 0)) {
 			return how{refuse: "the path must have names and numbers only, as in $.a[0].b"}
 		}
 	case "from_utc_timestamp", "to_utc_timestamp", "at_timezone", "with_timezone":
-		if l, ok := c.Args[1].(*expr.Literal); ok && !expr.IsNull(l) && !region.MatchString(datatype.Text(l.Value, 0)) {
+		if l, ok := c.Args[1].(*expr.Literal); ok && !expr.IsNull(l) && !region().MatchString(datatype.Text(l.Value, 0)) {
 			return how{refuse: "the zone must be UTC or a region such as Europe/Berlin"}
 		}
 	case "sequence":
@@ -136,18 +136,18 @@ func isDivisor(e expr.Expr) bool {
 }
 
 // joda matches the patterns that mean the same in Joda-Time, which Trino uses, and in java.time.
-var joda = regexp.MustCompile(`^(?:yyyy|yy|M{1,4}|dd?|HH?|hh?|mm?|ss?|S{1,3}|a|E{3,4}|'[^']*'|[^A-Za-z'])+$`)
+var joda = lazyregexp.New(`^(?:yyyy|yy|M{1,4}|dd?|HH?|hh?|mm?|ss?|S{1,3}|a|E{3,4}|'[^']*'|[^A-Za-z'])+$`)
 
 // jsonPath matches the JSON paths that select the same values in winnow and Trino.
-var jsonPath = regexp.MustCompile(`^\$(\.[A-Za-z_][A-Za-z0-9_]*|\[[0-9]+\])*$`)
+var jsonPath = lazyregexp.New(`^\$(\.[A-Za-z_][A-Za-z0-9_]*|\[[0-9]+\])*$`)
 
 // region matches the time zone names that both winnow and Trino know.
-var region = regexp.MustCompile(`^(UTC|[A-Z][A-Za-z]+/[A-Za-z_/]+)$`)
+var region = lazyregexp.New(`^(UTC|[A-Z][A-Za-z]+/[A-Za-z_/]+)$`)
 
 // sameFormat reports whether e is a time pattern that means the same in winnow and Trino.
 func sameFormat(e expr.Expr) bool {
 	l, ok := e.(*expr.Literal)
-	return ok && datatype.IsText(l.Type()) && !expr.IsNull(l) && joda.MatchString(datatype.Text(l.Value, 0))
+	return ok && datatype.IsText(l.Type()) && !expr.IsNull(l) && joda().MatchString(datatype.Text(l.Value, 0))
 }
 
 // everySecond returns the placeholder list "$2, $4, …" for n arguments. If the arguments alternate between names and values, it selects the values.

@@ -25,6 +25,8 @@ import (
 
 // logTables is the set of tables that grep or tail reads. The files at a path are read through temporary tables, which the close method drops.
 type logTables struct {
+	inferred *logsearch.Table // the table that infer has just created and opened, for openMade; or nil
+
 	shell       *Shell
 	tables      []*logsearch.Table
 	temporary   []*logsearch.Table // the tables that were created for a path
@@ -224,9 +226,12 @@ func (src *logTables) kinds(ctx context.Context, paths []string) ([]sample.Named
 }
 
 // openMade opens the temporary table of a path.
-func (src *logTables) openMade(ctx context.Context, name string) (*logsearch.Table, error) {
+func (src *logTables) openMade(ctx context.Context, name string) (t *logsearch.Table, err error) {
 	c := src.shell.opts.Client
-	t, err := logsearch.Open(ctx, c, "", name)
+	t, src.inferred = src.inferred, nil
+	if t == nil || t.Name != name {
+		t, err = logsearch.Open(ctx, c, "", name)
+	}
 	if onServer := src.shell.opts.Stores == nil; err == nil && onServer && t.Excluded() != "" {
 		src.warn(warning.NotSearched.New("skipped, because they are not data files: " + t.Excluded()))
 	}
@@ -321,6 +326,7 @@ func (src *logTables) infer(ctx context.Context, kind sample.Named) (made bool, 
 	} else if src.needsFormat {
 		return true, nil
 	} else if t, err := logsearch.Open(ctx, src.shell.opts.Client, "", kind.Name); err != nil || !t.MayHideText() {
+		src.inferred = t
 		return true, err
 	}
 	_, err = src.shell.do(ctx, "drop table "+ast.QuoteName(kind.Name))

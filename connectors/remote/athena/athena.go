@@ -7,7 +7,6 @@ import (
 	"context"
 	"crypto/rand"
 	"net/url"
-	"regexp"
 	"strings"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/diag/redact"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
 // Scheme is the URL prefix of the address of an Athena workgroup.
@@ -33,8 +33,8 @@ type Engine struct {
 }
 
 var (
-	regionForm = regexp.MustCompile(`^([a-z]+(-[a-z]+)+-[0-9]+)?$`)
-	groupForm  = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,128}$`)
+	regionForm = lazyregexp.New(`^([a-z]+(-[a-z]+)+-[0-9]+)?$`)
+	groupForm  = lazyregexp.New(`^[a-zA-Z0-9._-]{1,128}$`)
 )
 
 // New returns the Engine for the workgroup at an address such as athena://eu-central-1/primary?output=s3://bucket/results. The region may be omitted if
@@ -42,7 +42,7 @@ var (
 // request.
 func New(address string, m *sys.Machine) (*Engine, error) {
 	u, err := url.Parse(address)
-	if err != nil || u.Scheme+"://" != Scheme || u.User != nil || !regionForm.MatchString(u.Host) {
+	if err != nil || u.Scheme+"://" != Scheme || u.User != nil || !regionForm().MatchString(u.Host) {
 		return nil, malformed(address)
 	}
 	e := &Engine{workgroup: strings.Trim(u.Path, "/")}
@@ -50,7 +50,7 @@ func New(address string, m *sys.Machine) (*Engine, error) {
 		e.workgroup = "primary"
 	}
 	options, err := url.ParseQuery(u.RawQuery)
-	if err != nil || !groupForm.MatchString(e.workgroup) {
+	if err != nil || !groupForm().MatchString(e.workgroup) {
 		return nil, malformed(address)
 	}
 	for key, value := range options {
