@@ -7,10 +7,13 @@ import (
 	"weak"
 )
 
-// interned maps a source to a weak pointer to its Regexp, for the patterns with lists that are in use. Each task binds
-// its expressions anew, and compiling a list can take longer than the rest of the task. Like package unique, the map
-// keeps nothing alive and changes no result.
+// interned maps a source to a weak pointer to its Regexp, for the long patterns that are in use. Each task binds its
+// expressions anew, a statement compiles the pattern of a log a dozen times, and that can take longer than the rest.
+// Like package unique, the map keeps nothing alive and changes no result.
 var interned sync.Map
+
+// leastInterned is the length of a pattern from which an entry costs little beside compiling it.
+const leastInterned = 100
 
 type source struct {
 	pattern string
@@ -26,7 +29,7 @@ func compileOnce(key source) (*Regexp, error) {
 	if re == nil {
 		key.pattern = strings.Clone(key.pattern) // it may be a part of a batch
 		var err error
-		if re, err = compile(key.pattern, key.flags); err != nil || !re.HasList() {
+		if re, err = compile(key.pattern, key.flags); err != nil {
 			return re, err
 		}
 		pointer := weak.Make(re)

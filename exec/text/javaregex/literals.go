@@ -188,33 +188,42 @@ func isSlowList(l textsearch.Literal) bool {
 	return isList(l) && (l.Len() < 4 || l.List.Folding == textsearch.FoldUnicode)
 }
 
-// findLiterals extracts from the pattern the literals that searches use to skip text that cannot match, and stores them in re.
-func (re *Regexp) findLiterals() {
+// literalSets holds the literals that searches use to skip text that cannot match.
+type literalSets struct {
+	prefixes     *textsearch.Set // every match begins with one of them; nil: not known
+	required     *textsearch.Set // every text with a match has one of them; nil: not known
+	onlyLiterals bool            // the pattern matches the prefixes and nothing else
+}
+
+func (re *Regexp) findLiterals() *literalSets {
+	sets := &literalSets{}
 	if size(re.root) > maxAnalysed {
-		return
+		return sets
 	}
 	f := literalFinder{}
 	first, required := f.beginnings(re.root), f.required(re.root)
 	if slices.ContainsFunc(required, isSlowList) && !re.root.any(isApproximated) {
-		return
+		return sets
 	}
 	if !re.anchored && shortest(first.literals) > 0 {
-		re.prefixes = textsearch.NewSet(first.literals)
-		re.onlyLiterals = first.complete && !re.root.any(func(n *node) bool {
+		sets.prefixes = textsearch.NewSet(first.literals)
+		sets.onlyLiterals = first.complete && !re.root.any(func(n *node) bool {
 			return n.op == opAssert || n.op == opLook || n.op == opAtomic || n.greed == possessive
 		})
 	}
 	switch {
-	case re.prefixes != nil && (re.onlyLiterals || rarity(required) <= rarity(first.literals)):
-		re.required = re.prefixes
+	case sets.prefixes != nil && (sets.onlyLiterals || rarity(required) <= rarity(first.literals)):
+		sets.required = sets.prefixes
 	case re.anchored && (shortest(required) < 3 || rarity(required) <= rarity(first.literals)): // a match at the start fails sooner than a search
 	case shortest(required) > 0:
-		re.required = textsearch.NewSet(required)
+		sets.required = textsearch.NewSet(required)
 	}
+	return sets
 }
 
 // Required returns a set of literals such that every matching string contains one of them, or nil. If sufficient is true, every string that contains one
 // of them matches.
 func (re *Regexp) Required() (literals *textsearch.Set, sufficient bool) {
-	return re.required, re.onlyLiterals
+	sets := re.literalSets()
+	return sets.required, sets.onlyLiterals
 }

@@ -144,26 +144,26 @@ func (a *nfa) classify() {
 	slices.Sort(a.bounds)
 	a.bounds = slices.Compact(a.bounds)
 	a.classes = make([]int32, len(a.bounds))
-	last, split := int32(0), map[int32]int32{}
+	successors := []int32{0} // by class: the latest class that was split from it
 	for _, s := range sets { // the members of s leave their classes for new ones
-		clear(split)
+		firstNew := int32(len(successors))
 		for i := 0; i < len(s); i += 2 {
 			for k, _ := slices.BinarySearch(a.bounds, s[i]); a.bounds[k] <= s[i+1]; k++ {
-				if split[a.classes[k]] == 0 {
-					last++
-					split[a.classes[k]] = last
+				if successors[a.classes[k]] < firstNew {
+					successors[a.classes[k]] = int32(len(successors))
+					successors = append(successors, 0)
 				}
-				a.classes[k] = split[a.classes[k]]
+				a.classes[k] = successors[a.classes[k]]
 			}
 		}
 	}
-	numbers := map[int32]int32{}
+	numbers := make([]int32, len(successors)) // by class: 1 + its final number
 	for k, class := range a.classes {
-		if _, ok := numbers[class]; !ok {
-			numbers[class] = int32(len(a.samples))
+		if numbers[class] == 0 {
 			a.samples = append(a.samples, a.bounds[k])
+			numbers[class] = int32(len(a.samples))
 		}
-		a.classes[k] = numbers[class]
+		a.classes[k] = numbers[class] - 1
 	}
 }
 

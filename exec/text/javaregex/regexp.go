@@ -6,7 +6,6 @@ import (
 	"sync"
 	"unicode/utf8"
 
-	"github.com/winnowdb/winnow/exec/text/textsearch"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -36,9 +35,7 @@ type Regexp struct {
 	anchored bool   // matches only at the start of a string
 	looping  bool   // a repetition of something nullable, which ends after an empty round
 
-	prefixes     *textsearch.Set // every match begins with one of them; nil: not known
-	required     *textsearch.Set // every text with a match has one of them; nil: not known
-	onlyLiterals bool            // the pattern matches the prefixes and nothing else
+	literalSets func() *literalSets // found on first use, since whole matches need none
 
 	// The engines are built on first use. nfa returns nil if the pattern is too large.
 	nfa                       func() *nfa
@@ -48,7 +45,7 @@ type Regexp struct {
 // Compile parses pattern, a regular expression in Java's syntax. The error is a *diag.Error with the code Syntax (including the position in the
 // pattern), Unsupported, or Limit for a pattern that is too large.
 func Compile(pattern string, flags Flags) (*Regexp, error) {
-	if len(pattern) > maxSpelledOut {
+	if len(pattern) >= leastInterned {
 		return compileOnce(source{pattern, flags})
 	}
 	return compile(pattern, flags)
@@ -65,7 +62,7 @@ func compile(pattern string, flags Flags) (*Regexp, error) {
 	re.literal, _ = literal(root)
 	re.looping = root.any(mayLoopEmpty)
 	re.size, re.anchored = size(root), anchored(root)
-	re.findLiterals()
+	re.literalSets = sync.OnceValue(re.findLiterals)
 	re.nfa = sync.OnceValue(func() *nfa { return newNFA(root) })
 	re.partProgram = sync.OnceValue(func() *program { return re.compile(false, everyGroup) })
 	re.wholeProgram = sync.OnceValue(func() *program { return re.compile(true, everyGroup) })

@@ -14,6 +14,7 @@ type Searcher struct {
 
 	part, whole *Matcher // built on first use, like dfa
 	dfa         *dfa
+	sets        *literalSets
 	dfaFirst    bool   // the last text had no match, and the matcher was slow to find that out
 	place       [2]int // of a literal
 }
@@ -75,21 +76,28 @@ func (s *Searcher) decider(text string) *dfa {
 	return s.dfa
 }
 
+func (s *Searcher) literals() *literalSets {
+	if s.sets == nil {
+		s.sets = s.literalSets()
+	}
+	return s.sets
+}
+
 // lacksLiterals reports whether text lacks the literals that a match needs.
 func (s *Searcher) lacksLiterals(text string) bool {
-	if s.required == nil {
+	if s.literals().required == nil {
 		return false
 	}
-	at, _ := s.required.Index(bytesIn(text), 0)
+	at, _ := s.literals().required.Index(bytesIn(text), 0)
 	return at < 0
 }
 
 // Match reports whether the pattern matches a part of text (Java's Matcher.find).
 func (s *Searcher) Match(text string) (bool, error) {
-	if s.onlyLiterals {
+	if s.literals().onlyLiterals {
 		return !s.lacksLiterals(text), nil
 	}
-	if s.prefixes == nil { // else the matcher has few places to try
+	if s.literals().prefixes == nil { // else the matcher has few places to try
 		if d := s.decider(text); d != nil && d.exact {
 			_, found := d.search(bytesIn(text), 0)
 			return found, nil
@@ -114,7 +122,7 @@ func (s *Searcher) Find(text string) ([]int, error) {
 		s.place = [2]int{at, at + len(s.literal)}
 		return s.place[:], nil
 	}
-	if s.required != s.prefixes && s.lacksLiterals(text) {
+	if s.literals().required != s.literals().prefixes && s.lacksLiterals(text) {
 		return nil, nil
 	}
 	s.begin(text)
@@ -158,7 +166,7 @@ func (s *Searcher) Each(text string, f func(m []int) bool) error { return s.Each
 
 // EachFrom is like Each, but begins the search at a byte offset.
 func (s *Searcher) EachFrom(text string, at int, f func(m []int) bool) error {
-	if s.required != s.prefixes && s.lacksLiterals(text) {
+	if s.literals().required != s.literals().prefixes && s.lacksLiterals(text) {
 		return nil
 	}
 	s.begin(text)
@@ -276,8 +284,8 @@ func (s *Searcher) candidate(b []byte, at int) int {
 		if at > 0 {
 			return -1
 		}
-	case s.prefixes != nil:
-		at, _ = s.prefixes.Index(b, at)
+	case s.literals().prefixes != nil:
+		at, _ = s.literals().prefixes.Index(b, at)
 	case first != nil:
 		for at < len(b) && (!first[b[at]] || insideRune(b, at)) {
 			at++
