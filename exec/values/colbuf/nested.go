@@ -112,9 +112,10 @@ func (c *Column) finishAbsent() *array.Data {
 		a := array.MakeArrayOfNull(memory.DefaultAllocator, c.typ, c.N)
 		c.absent = a.Data()
 	}
-	d := array.NewSliceData(c.absent, 0, int64(c.N))
+	d := array.NewSliceData(c.absent, 0, int64(c.N)).(*array.Data)
+	d.SetNullN(c.N)
 	c.N = 0
-	return d.(*array.Data)
+	return d
 }
 
 // ManyKeys is the minimum number of map keys for which a hash table is used to find duplicates.

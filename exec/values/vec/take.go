@@ -345,6 +345,11 @@ func takeStruct(mem memory.Allocator, d arrow.ArrayData, idx []int32) []arrow.Ar
 	}
 	children := make([]arrow.ArrayData, len(d.Children()))
 	for c, child := range d.Children() {
+		// The fields that a scan does not read are all NULL, so any of their rows will do.
+		if child.NullN() == child.Len() && len(idx) <= child.Len() {
+			children[c] = array.NewData(child.DataType(), len(idx), child.Buffers(), child.Children(), len(idx), child.Offset())
+			continue
+		}
 		children[c] = takeData(mem, child, inner)
 	}
 	return children
