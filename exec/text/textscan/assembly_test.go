@@ -18,7 +18,7 @@ func BenchmarkAssembly(b *testing.B) {
 	kerneltest.Compare(b, "classify", len(text),
 		func() { classes.classify(blocks, text) }, func() { classifyGo(blocks, text, classes) })
 	kerneltest.CompareAVX2(b, "countPairs", len(text), func() { CountPairs(text, '\r', '\n') })
-	kerneltest.CompareAVX2(b, "lineBegins", len(text), func() { LineBeginsWith(text, '#', '#') })
+	kerneltest.CompareAVX2(b, "blankLines", len(text), func() { HasBlankOrComment(text, '#', '#') })
 	places := make([]uint32, 2*len(text))
 	kerneltest.Compare(b, "newlines", len(text),
 		func() { newlines(places[:0], text) }, func() { portable.fields(places, text, needles{'\n', '\n', '\r'}, every, 0) })

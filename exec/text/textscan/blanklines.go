@@ -8,27 +8,19 @@ func HasBlankOrComment(b []byte, separator, comment byte) bool {
 	if beginsBlankOrComment(b, separator, comment) {
 		return true
 	}
-	if !LineBeginsWith(b, separator, comment) {
-		return false
+	found, done := blankOrCommentWide(b, separator, comment)
+	if found {
+		return true
 	}
-	// Some lines are indented, or have an empty first field. Only the pieces that have such lines are split.
-	const pieceSize = 2 << 10
-	for ; len(b) > 0; b = b[min(pieceSize, len(b)):] {
-		piece := b[:min(pieceSize+1, len(b))]
-		if !LineBeginsWith(piece, separator, comment) {
-			continue
-		}
-		for _, end := range []byte("\n\r") {
-			for at := 0; ; {
-				n := bytes.IndexByte(piece[at:len(piece)-1], end)
-				if n < 0 {
-					break
-				}
-				at += n + 1
-				withinCRLF := end == '\r' && b[at] == '\n'
-				if !withinCRLF && beginsBlankOrComment(b[at:], separator, comment) {
-					return true
-				}
+	for _, end := range []byte("\n\r") {
+		for at := done; ; {
+			n := bytes.IndexByte(b[at:], end)
+			if at += n + 1; n < 0 || at == len(b) {
+				break
+			}
+			withinCRLF := end == '\r' && b[at] == '\n'
+			if !withinCRLF && beginsBlankOrComment(b[at:], separator, comment) {
+				return true
 			}
 		}
 	}

@@ -14,7 +14,7 @@ func TestHasBlankOrComment(t *testing.T) {
 	for range 5000 {
 		var b []byte
 		for range r.IntN(4) {
-			b = append(b, bytes.Repeat([]byte("a"), r.IntN(3)*(1020+r.IntN(6)))...) // up to the borders of pieces
+			b = append(b, bytes.Repeat([]byte("a"), r.IntN(3)*(1020+r.IntN(6)))...) // up to the borders of groups
 			for range r.IntN(4) {
 				b = append(b, parts[r.IntN(len(parts))]...)
 			}

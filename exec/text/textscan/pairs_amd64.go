@@ -4,20 +4,18 @@ package textscan
 
 import "golang.org/x/sys/cpu"
 
-// These functions read 32*blocks+1 bytes.
-
+// countPairsAVX2 reads pairBlock*blocks+1 bytes.
+//
 //go:noescape
 func countPairsAVX2(b *byte, blocks int, first, second uint64) int
 
-//go:noescape
-func lineBeginsAVX2(b *byte, blocks int, one, other uint64) bool
-
-// lineBeginsAVX512 reads 256*blocks+1 bytes.
+// usualLinesAVX2 returns the number of bytes before a line end that is followed by one of the two given bytes, a space
+// or a control character. Without one, it returns lineGroup*groups, and has read one byte more.
 //
 //go:noescape
-func lineBeginsAVX512(b *byte, blocks int, one, other uint64) bool
+func usualLinesAVX2(b *byte, groups int, one, other uint64) int
 
-const pairBlock, widePairBlock = 32, 256
+const pairBlock, lineGroup = 32, 256
 
 // countPairsWide is the vectorized part of CountPairs. It counts only the pairs that begin before the returned offset done.
 func countPairsWide(b []byte, first, second byte) (n, done int) {
@@ -28,16 +26,18 @@ func countPairsWide(b []byte, first, second byte) (n, done int) {
 	return countPairsAVX2(&b[0], blocks, uint64(first), uint64(second)), blocks * pairBlock
 }
 
-// lineBeginsWide is the vectorized part of LineBeginsWith. It checks only the line breaks before the returned offset done.
-func lineBeginsWide(b []byte, one, other byte) (found bool, done int) {
-	if !cpu.X86.HasAVX2 {
-		return lineBeginsPortable(b, one, other)
+// blankOrCommentWide is the vectorized part of HasBlankOrComment. It checks only the lines after the line ends in
+// b[:done].
+func blankOrCommentWide(b []byte, separator, comment byte) (found bool, done int) {
+	for cpu.X86.HasAVX2 && len(b)-done > lineGroup {
+		groups := (len(b) - done - 1) / lineGroup
+		usual := usualLinesAVX2(&b[done], groups, uint64(separator), uint64(comment))
+		if done += usual; usual == groups*lineGroup {
+			break
+		}
+		if done++; beginsBlankOrComment(b[done:], separator, comment) {
+			return true, done
+		}
 	}
-	if blocks := (len(b) - 1) / widePairBlock; blocks > 0 && hasFastAVX512() {
-		found, done = lineBeginsAVX512(&b[0], blocks, uint64(one), uint64(other)), blocks*widePairBlock
-	}
-	if blocks := (len(b) - 1 - done) / pairBlock; blocks > 0 && !found {
-		found, done = lineBeginsAVX2(&b[done], blocks, uint64(one), uint64(other)), done+blocks*pairBlock
-	}
-	return found, done
+	return false, done
 }

@@ -1,5 +1,6 @@
 //go:build !purego
 
+#include "go_asm.h"
 #include "textflag.h"
 
 // EACH sets all bytes of y to the low byte of AX.
@@ -31,92 +32,80 @@ pairsBlock:
 	VZEROUPPER
 	RET
 
-// func lineBeginsAVX2(b *byte, blocks int, one, other uint64) bool
-TEXT ·lineBeginsAVX2(SB), NOSPLIT, $0-33
-	MOVQ  b+0(FP), SI
-	MOVQ  blocks+8(FP), CX
-	MOVQ  one+16(FP), AX
+// BEGINS marks those of the 32 bytes at SI+at that end a line before one that is sought.
+#define BEGINS(at, to) \
+	VMOVDQU  (at+1)(SI), Y7; \
+	VPCMPEQB at(SI), Y4, Y8; \
+	VPCMPEQB Y7, Y3, Y9;     \
+	VPANDN   Y8, Y9, Y8;     \
+	VPCMPEQB at(SI), Y3, Y9; \
+	VPOR     Y8, Y9, Y8;     \
+	VPMINUB  Y7, Y5, Y9;     \
+	VPCMPEQB Y7, Y9, Y9;     \
+	VPCMPEQB Y7, Y1, Y10;    \
+	VPCMPEQB Y7, Y2, Y11;    \
+	VPOR     Y10, Y9, Y9;    \
+	VPOR     Y11, Y9, Y9;    \
+	VPAND    Y8, Y9, Y9;     \
+	VPMOVMSKB Y9, to
+
+// func usualLinesAVX2(b *byte, groups int, one, other uint64) int
+TEXT ·usualLinesAVX2(SB), NOSPLIT, $0-40
+	MOVQ b+0(FP), SI
+	MOVQ groups+8(FP), CX
+	MOVQ one+16(FP), AX
 	EACH(X1, Y1)
-	MOVQ  other+24(FP), AX
+	MOVQ other+24(FP), AX
 	EACH(X2, Y2)
-	MOVL  $10, AX
+	MOVL $10, AX
 	EACH(X3, Y3)
-	MOVL  $13, AX
+	MOVL $13, AX
 	EACH(X4, Y4)
-	MOVL  $32, AX
+	MOVL $32, AX
 	EACH(X5, Y5)
-	VPXOR Y0, Y0, Y0
+	PCALIGN $32
 
-beginsBlock:
-	VMOVDQU  1(SI), Y7    // the next bytes
-	VPCMPEQB (SI), Y4, Y8
-	VPCMPEQB Y7, Y3, Y9
-	VPANDN   Y8, Y9, Y8   // CR without LF
-	VPCMPEQB (SI), Y3, Y9
-	VPOR     Y8, Y9, Y8   // line ends
-	VPMINUB  Y7, Y5, Y9
-	VPCMPEQB Y7, Y9, Y9   // at most a blank
-	VPCMPEQB Y7, Y1, Y10
-	VPCMPEQB Y7, Y2, Y11
-	VPOR     Y10, Y9, Y9
-	VPOR     Y11, Y9, Y9
-	VPAND    Y8, Y9, Y9
-	VPOR     Y9, Y0, Y0
-	ADDQ     $32, SI
-	DECQ     CX
-	JNE      beginsBlock
-	VPTEST   Y0, Y0
-	SETNE    ret+32(FP)
+group:
+	// Most groups of long lines have no line end, and nearly all groups of short lines have one.
+	PREFETCHT0 2048(SI)
+	PREFETCHT0 2176(SI)
+	LEAQ      const_lineGroup(SI), DX
+	VMOVDQU   (SI), Y0
+	VPMINUB   32(SI), Y0, Y0
+	VPMINUB   64(SI), Y0, Y0
+	VPMINUB   96(SI), Y0, Y0
+	VPMINUB   128(SI), Y0, Y0
+	VPMINUB   160(SI), Y0, Y0
+	VPMINUB   192(SI), Y0, Y0
+	VPMINUB   224(SI), Y0, Y0
+	VPMINUB   Y0, Y4, Y6
+	VPCMPEQB  Y0, Y6, Y0
+	VPMOVMSKB Y0, AX
+	TESTL     AX, AX
+	JEQ       nextGroup
+
+block:
+	BEGINS(0, AX)
+	BEGINS(32, BX)
+	SHLQ $32, BX
+	ORQ  BX, AX
+	JNE  found
+	ADDQ $64, SI
+	CMPQ SI, DX
+	JNE  block
+
+nextGroup:
+	MOVQ DX, SI
+	DECQ CX
+	JNE  group
+
+done:
+	SUBQ b+0(FP), SI
+	MOVQ SI, ret+32(FP)
 	VZEROUPPER
 	RET
 
-// BEGINS adds to K7 the lines that begin in the 64 bytes at next, which are those at at, one further.
-#define BEGINS(at, next) \
-	VMOVDQU64 at, Z6;           \
-	VMOVDQU64 next, Z7;         \
-	VPCMPEQB  Z6, Z4, K1;       \
-	VPCMPB    $4, Z7, Z3, K1, K1; \
-	VPCMPEQB  Z6, Z3, K2;       \
-	KORQ      K1, K2, K1;       \
-	VPXORD    Z7, Z1, Z8;       \
-	VPXORD    Z7, Z2, Z9;       \
-	VPSUBUSB  Z5, Z7, Z7;       \
-	VPMINUB   Z8, Z9, Z8;       \
-	VPMINUB   Z7, Z8, Z8;       \
-	VPTESTNMB Z8, Z8, K1, K1;   \
-	KORQ      K1, K7, K7
-
-// func lineBeginsAVX512(b *byte, blocks int, one, other uint64) bool
-// It reads four parts of blocks times 64 bytes side by side, which is faster if they are not in the cache yet.
-TEXT ·lineBeginsAVX512(SB), NOSPLIT, $0-33
-	MOVQ         b+0(FP), SI
-	MOVQ         blocks+8(FP), CX
-	MOVQ         one+16(FP), AX
-	VPBROADCASTB AX, Z1
-	MOVQ         other+24(FP), AX
-	VPBROADCASTB AX, Z2
-	MOVL         $10, AX
-	VPBROADCASTB AX, Z3
-	MOVL         $13, AX
-	VPBROADCASTB AX, Z4
-	MOVL         $32, AX
-	VPBROADCASTB AX, Z5
-	KXORQ        K7, K7, K7
-	IMUL3Q       $64, CX, R8
-	LEAQ         (R8)(R8*2), R9
-
-beginsFour:
-	BEGINS((SI), 1(SI))
-	BEGINS((SI)(R8*1), 1(SI)(R8*1))
-	BEGINS((SI)(R8*2), 1(SI)(R8*2))
-	BEGINS((SI)(R9*1), 1(SI)(R9*1))
-	KORTESTQ K7, K7
-	JNE      beginsDone
-	ADDQ     $64, SI
-	DECQ     CX
-	JNE      beginsFour
-
-beginsDone:
-	SETNE    ret+32(FP)
-	VZEROUPPER
-	RET
+found:
+	BSFQ AX, AX
+	ADDQ AX, SI
+	JMP  done

@@ -6,6 +6,4 @@ func countPairsWide(b []byte, first, second byte) (n, done int) {
 	return countPairsPortable(b, first, second)
 }
 
-func lineBeginsWide(b []byte, one, other byte) (found bool, done int) {
-	return lineBeginsPortable(b, one, other)
-}
+func blankOrCommentWide([]byte, byte, byte) (found bool, done int) { return false, 0 }

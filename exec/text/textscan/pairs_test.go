@@ -3,12 +3,10 @@ package textscan
 import (
 	"bytes"
 	"math/rand/v2"
-	"regexp"
 	"testing"
 )
 
 func TestPairs(t *testing.T) {
-	begins := regexp.MustCompile(`\n[\x00-\x20,#]|\r[\x00-\x09\x0b-\x20,#]`)
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 2000 {
 		b := bytes.Repeat([]byte("a"), r.IntN(700))
@@ -17,9 +15,6 @@ func TestPairs(t *testing.T) {
 		}
 		if got, want := CountPairs(b, ',', '\n'), bytes.Count(b, []byte(",\n")); got != want {
 			t.Fatalf("%q has %d pairs, not %d", b, want, got)
-		}
-		if got := LineBeginsWith(b, ',', '#'); got != begins.Match(b) {
-			t.Fatalf("%q: got %v", b, got)
 		}
 	}
 }

@@ -52,6 +52,7 @@ next:
 	VPOR      16(SI), Y0, Y0
 	VPOR      32(SI), Y0, Y0
 	VPMOVMSKB Y0, AX
+	PCALIGN $16
 	TESTL     AX, AX
 	JEQ       checked
 	CHECK(0)
