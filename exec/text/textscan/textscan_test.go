@@ -297,7 +297,7 @@ func BenchmarkAssemblyOfFields(b *testing.B) {
 			"fields": func(c []byte) { k.fields(dst, c, needles{'\t', '\n', '\\'}, every, 0) },
 			"picks":  func(c []byte) { k.fields(dst, c, needles{'\t', '\n', '\\'}, picks, 0) },
 			"lines":  func(c []byte) { k.lines(c, '\n') },
-			"pair":   func(c []byte) { k.pair(c, 3, 'Q', 'Z') },
+			"pair":   func(c []byte) { k.pair(c, 3, 'e', 'Z') }, // only the pair is rare
 		} {
 			b.Run(k.name+"/"+name, func(b *testing.B) {
 				b.SetBytes(int64(len(data)))

@@ -1,6 +1,7 @@
 //go:build !purego
 
 #include "textflag.h"
+#include "gather_amd64.h"
 
 // Each macro is one case of a function: it runs and jumps to done if DX has its form, and otherwise goes on at next.
 
@@ -121,7 +122,7 @@ done:
 	RET
 
 // func markedAVX2(out *int32, codes *uint32, n int, marks *uint8, table *[256]uint64, first, last int32) (done, kept int)
-TEXT ·markedAVX2(SB), NOSPLIT, $0-64
+TEXT ·markedAVX2(SB), NOSPLIT, $32-64
 	MOVQ out+0(FP), DI
 	MOVQ codes+8(FP), SI
 	MOVQ n+16(FP), CX
@@ -143,9 +144,8 @@ loop:
 	VMOVMSKPS  Y5, BX
 	CMPL       BX, $0xff
 	JNE        done
-	VPXOR      Y0, Y0, Y0
-	VPGATHERDD Y5, (R9)(Y2*1), Y0
-	VPSLLD     $31, Y0, Y0
+	GATHER(Y2, 1)
+	VPSLLD     $31, Y8, Y0
 	VMOVMSKPS  Y0, BX
 	VPMOVZXBD  (R8)(BX*8), Y0
 	VPADDD     Y1, Y0, Y0

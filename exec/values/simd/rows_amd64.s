@@ -1,12 +1,7 @@
 //go:build !purego
 
 #include "textflag.h"
-
-// LANE loads one lane of Y8 by its index on the stack. VPGATHERDD is several times slower on many processors.
-#define LANE(i) \
-	MOVL         (4*i)(SP), BX  \
-	VPBROADCASTD (R9)(BX*4), Y7 \
-	VPBLENDD     $(1<<i), Y7, Y8, Y8
+#include "gather_amd64.h"
 
 // Each lane loads the 32 bits around its own, and shifts that one into the sign.
 #define BITMAP(size, LOAD, loop, next) \
@@ -17,16 +12,7 @@ loop:                             \
 	VPADDD     Y2, Y0, Y0         \
 	VPMINUD    Y3, Y0, Y0         \
 	VPSRLD     $5, Y0, Y6         \
-	VMOVDQU    Y6, (SP)           \
-	MOVL       (SP), BX           \
-	VMOVD      (R9)(BX*4), X8     \
-	LANE(1)                       \
-	LANE(2)                       \
-	LANE(3)                       \
-	LANE(4)                       \
-	LANE(5)                       \
-	LANE(6)                       \
-	LANE(7)                       \
+	GATHER(Y6, 4)                 \
 	VPANDN     Y5, Y0, Y0         \
 	VPSLLVD    Y0, Y8, Y0         \
 	VMOVMSKPS  Y0, BX             \

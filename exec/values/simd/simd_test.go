@@ -154,7 +154,7 @@ func TestAddAndSubtract(t *testing.T) {
 	checkExact(t, Subtract[int64], (*big.Int).Sub)
 }
 
-func BenchmarkKernels(b *testing.B) {
+func BenchmarkAssembly(b *testing.B) {
 	const n = 2048
 	short, ints, out := random[uint16](1, n), random[int32](2, n), make([]int32, n)
 	rows, floats := make([]uint32, n), make([]float64, n)
