@@ -251,6 +251,7 @@ func (d *json) unknownMember(s *jsonShape, start int) bool {
 	if s.closed {
 		d.counts.UnknownKeys++
 	}
+	s.walked.skippedMembers++
 	ok := d.skip()
 	if s == d.root && d.rest.place >= 0 {
 		d.rest.members = append(append(d.rest.members, ','), d.b[start:d.i]...)
@@ -366,6 +367,7 @@ func (d *json) structValue(s *jsonShape, c *colbuf.Column) bool {
 	case first == '{' && d.checked != nil && s.byName != nil:
 		ok = d.locatedObject(s, c.Children, row)
 	case first == '{':
+		s.walked.objects++
 		ok = d.object(s, c.Children, row)
 	case first == '[' && !d.exact:
 		ok = d.positions(s, c.Children, row)

@@ -62,6 +62,13 @@ func TestJSONChunkOfRandomItems(t *testing.T) {
 	all := prepare(t, formTable{"json", nil, columns, nil}, formTable{"openx", nil, columns, nil},
 		formTable{"openx", map[string]string{"case.insensitive": "false"}, columns, nil},
 		formTable{"json", map[string]string{"winnow.exact": "true", property.Stated.Key: "l"}, columns, nil})
+	for _, f := range all {
+		if chunks, ok := f.chunks.(*jsonChunk); ok {
+			for _, shape := range chunks.records.items {
+				chunks.records.locate(shape)
+			}
+		}
+	}
 	r := rand.New(rand.NewPCG(3, 4))
 	for range scaletest.Count(t, 1000) {
 		items := randomJSON(r, 0) + "," + randomJSON(r, 1) + `, {"b":[` + randomJSON(r, 0) + "]}," + randomJSON(r, 0)
@@ -69,6 +76,16 @@ func TestJSONChunkOfRandomItems(t *testing.T) {
 			items = strings.ReplaceAll(items, `"k"`, `"a"`)
 		}
 		all[r.IntN(len(all))].same(t, []byte(`{"a":1,"l":[`+items+`],"b":2}`+"\n"))
+	}
+}
+
+func TestJSONLocatesFieldsOnlyInWideItems(t *testing.T) {
+	for item, want := range map[string]bool{`{"a":1}`: false, `{"x":0,"a":1}`: false, `{"x":0,"a":1,"y":2}`: true} {
+		f := prepare(t, formTable{"json", nil, []string{"l array<struct<a:int>>"}, nil})[0]
+		f.same(t, []byte(strings.Repeat(`{"l":[`+item+"]}\n", pieceBytes/8)))
+		if got := f.chunks.(*jsonChunk).records.items[0].byName != nil; got != want {
+			t.Errorf("%s: located is %t", item, got)
+		}
 	}
 }
 

@@ -125,6 +125,7 @@ func (d *jsonChunk) DecodeChunk(b []byte, out *colbuf.Columns) error {
 		} else {
 			d.piece(b[:n], out)
 		}
+		d.records.reviewItems(n)
 		b = b[n:]
 	}
 	out.CountBadUTF8(row)

@@ -1,18 +1,45 @@
 package serde
 
-import "github.com/winnowdb/winnow/exec/values/colbuf"
+import (
+	"github.com/winnowdb/winnow/exec/text/textscan"
+	"github.com/winnowdb/winnow/exec/values/colbuf"
+)
 
 // This file reads a few members of objects that occur many times in a record, such as the items of an array. It goes
 // from one wanted key to the next by the colons that jsonRecords has found, and never looks at the other members.
 
-// maxItemFields is the number of wanted fields above which reading an object from start to end is about as fast.
-const maxItemFields = 4
+// walkCounts says how much of the objects of a shape was of use in the current piece.
+type walkCounts struct{ objects, skippedMembers int }
 
-// addItems adds the names of the fields of shape and of the shapes in it, and sets their field byName.
+// paysToLocate reports whether skipping members has cost more than the colons of the wanted ones would. Those are
+// looked at even in records that a condition rejects.
+func (c walkCounts) paysToLocate(fields, pieceSize int) bool {
+	const skippedPerWanted, bytesPerSkipped = 2, 512
+	return c.skippedMembers >= skippedPerWanted*fields*c.objects && c.skippedMembers*bytesPerSkipped > pieceSize
+}
+
+// reviewItems is called after a piece. It chooses the shapes whose fields are located from now on.
+func (s *jsonRecords) reviewItems(pieceSize int) {
+	for _, shape := range s.items {
+		if shape.byName == nil && shape.walked.paysToLocate(len(shape.fields), pieceSize) {
+			s.locate(shape)
+		}
+		shape.walked = walkCounts{}
+	}
+}
+
+// locate adds the names of the fields of one of s.items.
+func (s *jsonRecords) locate(shape *jsonShape) {
+	o := newObject(shape)
+	s.addNames(o)
+	shape.byName = o.byName
+	s.tokens = textscan.NewJSON(s.end, s.names.distances())
+}
+
+// addItems adds shape and the shapes in it to s.items, if their fields can be located.
 func (s *jsonRecords) addItems(shape *jsonShape) {
-	if o := newObject(shape); o != nil && len(shape.fields) > 0 && len(o.fields) <= maxItemFields && !o.closed {
-		s.addNames(o)
-		shape.byName = o.byName
+	if len(shape.fields) > 0 && !shape.closed && newObject(shape) != nil {
+		s.items = append(s.items, shape)
 	}
 	for i, kid := range shape.kids {
 		if isUnwantedField := shape.order != nil && shape.order[i] < 0; !isUnwantedField {

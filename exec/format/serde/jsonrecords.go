@@ -27,7 +27,8 @@ type jsonRecords struct {
 	names    jsonNames
 	colons   []jsonColon
 	open     []openObject
-	passed   int // index in colons at which colonsOf begins to search
+	items    []*jsonShape // the structs within arrays and maps; see jsonitems.go
+	passed   int          // index in colons at which colonsOf begins to search
 }
 
 // jsonColon is the position of a colon whose key may be one that the scan reads.

@@ -31,7 +31,8 @@ type jsonShape struct {
 	entries  map[string]*jsonShape // the shapes of those values of a map of which only parts are wanted, by key
 	asStruct *jsonShape            // has the wanted members of a string as fields, for nextKey
 	seen     seenKeys
-	byName   []*jsonField // as in jsonObject, if jsonRecords.addItems has chosen this shape
+	byName   []*jsonField // as in jsonObject, once jsonRecords.reviewItems has chosen this shape
+	walked   walkCounts
 }
 
 // newRoot returns the jsonShape of a whole record. It honours these properties of OpenX's JsonSerDe: 'mapping.NAME'='key' for columns and fields called
