@@ -13,15 +13,13 @@ import (
 // This file lets one task read several adjacent partitions of a shuffle that has turned out small. Equal keys still meet
 // in one task. The protocol has no such tasks, so it is only for an engine without workers.
 
-// These are the sizes of the inputs of a stage that justify a further task.
-const (
-	idleSlotBytes = 8 << 10 // while a slot would be idle
-	busySlotBytes = 256 << 10
-)
+// furtherTaskBytes is the input of a stage that justifies a further task once each slot has one. No slot is left idle,
+// because a join or a function can do much work for few bytes.
+const furtherTaskBytes = 256 << 10
 
 // partitionsPerTask returns how many partitions each task of s reads. The inputs of s are complete.
 func (q *Query) partitionsPerTask(s *stageState) uint32 {
-	const leastMemory = 64 * busySlotBytes
+	const leastMemory = 64 * furtherTaskBytes
 	isShortOfMemory := 0 < q.cfg.MemoryBytes && q.cfg.MemoryBytes < leastMemory
 	if s.Tasks < 2 || q.cfg.Remote != nil || !q.cfg.Splits.Balanced || isShortOfMemory {
 		return 1
@@ -30,7 +28,7 @@ func (q *Query) partitionsPerTask(s *stageState) uint32 {
 	for _, in := range s.inputs {
 		bytes += q.q.outputBytes(in)
 	}
-	tasks := max(1, bytes/busySlotBytes, min(bytes/idleSlotBytes, int64(q.q.slots())))
+	tasks := max(1, bytes/furtherTaskBytes, int64(q.q.slots()))
 	if each := int64(s.Tasks) / tasks; each > 1 && mayCoalesce(q.plan, s.Root) {
 		return uint32(each)
 	}

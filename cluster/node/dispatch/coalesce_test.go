@@ -44,7 +44,7 @@ func TestSmallShufflesNeedFewerTasks(t *testing.T) {
 	} {
 		got, tasks := run(usual, sql)
 		want, allTasks := run(fixed, sql)
-		if got != want || (tasks < allTasks) != coalesces {
+		if got != want || (tasks < allTasks) != coalesces || tasks < config.Slots {
 			t.Errorf("%s: %d of %d tasks; same rows: %t", sql, tasks, allTasks, got == want)
 		}
 	}
