@@ -53,7 +53,11 @@ func (g *Guess) timeDeclaration(t *catalog.Table) string {
 	if g.Records == 0 || eventtime.Declared(t) {
 		return ""
 	}
-	values := func(f eventtime.Field) ([]string, int) { return g.Columns[g.index(f.Column)].examples(f.Path) }
+	byName := make(map[string]*Column, len(g.Columns)) // a wrong guess of the delimiter can give a column for each value
+	for i := range g.Columns {
+		byName[g.Columns[i].Name] = &g.Columns[i]
+	}
+	values := func(f eventtime.Field) ([]string, int) { return byName[f.Column].examples(f.Path) }
 	return eventtime.Sample{Records: g.Records, Values: values}.Declaration(t)
 }
 
