@@ -2,8 +2,6 @@
 package heap
 
 import (
-	"runtime"
-	"runtime/debug"
 	"runtime/metrics"
 
 	"github.com/winnowdb/winnow/cmd/internal/start"
@@ -31,11 +29,10 @@ func Pace() {
 		return
 	}
 	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/heap:bytes"}}
-	type cycle struct{ _ *byte } // with a pointer, as the runtime may keep tiny objects without one
 	var pace func(liveBytes, scanned uint64)
 	pace = func(liveBytes, scanned uint64) {
-		debug.SetGCPercent(percentOver(liveBytes, scanned, slots.Cores()))
-		runtime.SetFinalizer(&cycle{}, func(*cycle) { // some time after the next collection
+		collector.setPercent(percentOver(liveBytes, scanned, slots.Cores()))
+		afterCollection(func() {
 			metrics.Read(live)
 			pace(live[0].Value.Uint64(), live[1].Value.Uint64())
 		})
@@ -43,11 +40,14 @@ func Pace() {
 	pace(ballastBytes, 0)
 }
 
+// leastGrowth returns the bytes by which a small heap may grow between two collections.
+func leastGrowth(cores int) uint64 { return coreBytes * uint64(max(cores, 2)) }
+
 // percentOver returns the percentage by which the heap may grow before the next collection. live is the size of the live heap in bytes, including the
 // ballast, and scanned that of its part with pointers.
 func percentOver(live, scanned uint64, cores int) int {
 	live = max(live, ballastBytes)
 	costly := scanned - min(scanned, cheapPointers)
-	growth := max(coreBytes*uint64(max(cores, 2)), (live-ballastBytes)/4, min(2*costly, mostForPointers))
+	growth := max(leastGrowth(cores), (live-ballastBytes)/4, min(2*costly, mostForPointers))
 	return int(100 * growth / live)
 }

@@ -2,7 +2,6 @@ package heap
 
 import (
 	"math"
-	"runtime/debug"
 
 	"github.com/winnowdb/winnow/cmd/internal/start"
 )
@@ -30,5 +29,5 @@ func Limit(available, queryBytes int64) {
 	if start.HasBallast() && limit < math.MaxInt64-ballastBytes {
 		limit += ballastBytes
 	}
-	debug.SetMemoryLimit(limit)
+	collector.setLimit(limit)
 }

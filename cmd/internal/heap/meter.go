@@ -17,7 +17,7 @@ func (Meter) Live() (bytes int64, collection uint64) {
 	}
 	metrics.Read(samples)
 	bytes = int64(samples[0].Value.Uint64() + samples[1].Value.Uint64())
-	if start.HasBallast() {
+	if hasMarked := samples[0].Value.Uint64() > 0; hasMarked && start.HasBallast() {
 		bytes -= ballastBytes
 	}
 	return bytes, samples[2].Value.Uint64()

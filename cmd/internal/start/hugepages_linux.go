@@ -7,12 +7,13 @@ const hugeBytes = 256 << 20
 
 // askForHugePages makes the heap grow into memory with huge pages, after the next collection. A short query otherwise
 // spends a tenth of its time in page faults. Many systems give huge pages only on request, and Go makes none, so the
-// request is made for untouched garbage, whose addresses the runtime then reuses.
-func askForHugePages() {
+// request is made for untouched garbage, whose addresses the runtime then reuses. It reports whether it has asked.
+func askForHugePages() bool {
 	if hostTakesHugePages() {
-		return
+		return false
 	}
 	_ = syscall.Madvise(make([]byte, hugeBytes), syscall.MADV_HUGEPAGE) // it fails if the kernel has no huge pages
+	return true
 }
 
 // hostTakesHugePages reports whether this is a virtual machine that returns its free huge pages, of order 9, to its

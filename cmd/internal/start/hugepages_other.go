@@ -3,4 +3,4 @@
 package start
 
 // askForHugePages does nothing, because this system chooses the size of pages by itself.
-func askForHugePages() {}
+func askForHugePages() bool { return false }
