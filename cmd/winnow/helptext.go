@@ -80,7 +80,6 @@ func installHelp(root *cobra.Command) {
 	})
 	root.PersistentFlags().Lookup("help-all").Hidden = true // the help names it where it adds something
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) { fmt.Fprint(cmd.OutOrStdout(), helpText(cmd, all)) })
-	root.SetHelpCommand(helpCommand(root))
 }
 
 func helpText(cmd *cobra.Command, all bool) string {

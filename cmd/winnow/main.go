@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"runtime"
 	"slices"
 	"syscall"
 
@@ -16,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/cmd/internal/cachecmd"
 	_ "github.com/winnowdb/winnow/cmd/internal/fullclock"
 	"github.com/winnowdb/winnow/cmd/internal/heap"
+	"github.com/winnowdb/winnow/cmd/internal/start"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
@@ -25,8 +25,9 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	args := commandLine(os.Args)
-	if len(args) > 0 && slices.Contains([]string{"sql", "grep", "hive"}, args[0]) {
-		runtime.MemProfileRate = 0 // these serve no heap profile, and its samples slow a short query
+	servesNoProfile := len(args) > 0 && slices.Contains([]string{"sql", "grep", "hive"}, args[0])
+	if !servesNoProfile {
+		start.ProfileHeap()
 	}
 	code := run(ctx, args)
 	if code != 0 && mayMeanFiles(os.Args) && args[0] == "hive" {
@@ -130,6 +131,7 @@ func rootCommand() *cobra.Command {
 		userCommand(), keyCommand(), vacuumCommand(), backupCommand(), restoreCommand(), versionCommand())
 	root.AddCommand(cachecmd.Command(func(err error) error { return &usageError{err} }))
 	root.AddCommand(manCommand(root), privateCommand())
+	root.SetHelpCommand(helpCommand(root))
 	return root
 }
 
