@@ -135,7 +135,7 @@ func (s Sample) headsOf(lines []line, words string) []head {
 // firstElement searches text with s. It returns the index and the text of the first capture group that matched, and the length of the match. The length
 // is 0 if there is no match.
 func firstElement(s *javaregex.Searcher, text string) (group int, value string, n int) {
-	m, err := s.Find(text)
+	m, err := s.FindDirectly(text)
 	for i := 2; err == nil && i < len(m); i += 2 {
 		if m[i] >= 0 {
 			return i/2 - 1, text[m[i]:m[i+1]], m[1]

@@ -125,6 +125,12 @@ func (s *Searcher) Find(text string) ([]int, error) {
 	if s.literals().required != s.literals().prefixes && s.lacksLiterals(text) {
 		return nil, nil
 	}
+	return s.FindDirectly(text)
+}
+
+// FindDirectly is like Find, but does not first check that text has the literals that a match needs. For an anchored
+// pattern with many alternatives, deriving those literals costs more than thousands of searches.
+func (s *Searcher) FindDirectly(text string) ([]int, error) {
 	s.begin(text)
 	return s.result(s.part, s.next(text, 0, true), text)
 }

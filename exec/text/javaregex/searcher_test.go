@@ -237,3 +237,17 @@ func TestRequired(t *testing.T) {
 		}
 	}
 }
+
+func TestFindDirectlyDerivesNoLiterals(t *testing.T) {
+	re, err := Compile(`^\W*(ERROR|WARN)\b`, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, text := range []string{"", "[ERROR] x", "WARN", "x WARN", "WARNING", "none"} {
+		s := re.Searcher()
+		want, _ := re.Searcher().Find(text)
+		if got, err := s.FindDirectly(text); err != nil || !slices.Equal(got, want) || s.sets != nil {
+			t.Errorf("%q: %v, %v, literals %v; want %v", text, got, err, s.sets, want)
+		}
+	}
+}
