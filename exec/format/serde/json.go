@@ -377,12 +377,7 @@ func (d *json) structValue(s *jsonShape, c *colbuf.Column) bool {
 	default:
 		return d.wrong(c)
 	}
-	for _, k := range c.Children {
-		if k.N == row {
-			k.AppendNull()
-		}
-	}
-	c.Added()
+	c.EndEntries()
 	return ok
 }
 

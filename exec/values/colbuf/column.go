@@ -69,14 +69,16 @@ type Column struct {
 	Offsets     []int32 // n+1 values for text, binary, list and map
 	Data        []byte
 	Children    []*Column          // of a list: item; of a map: key, value; of a struct: its fields
+	wanted      []*Column          // Children without the absent fields, of which an inferred struct can have hundreds
 	Keys        []string           // of a map: the keys whose entries are read; nil: all
 	KeyPatterns []textscan.Literal // of a column of map entries: keys, as search patterns
-	absent      arrow.ArrayData    // of an absent column: an array of NULLs that batches share
+	absent      *nullArray         // the values of an absent column
 	width       int                // characters of varchar and char
 	Precision   int                // of decimal
 	Scale       int
 	IsUnion     bool // a uniontype: the first child is the tag
 
+	logMemory oddLog   // what log points to, so that no file allocates one for each field
 	keptItems []uint32 // of a list or map: memory for Compact
 	keySlots  []int32  // of the keys of a map: memory for lastOfKeys
 
@@ -113,6 +115,7 @@ func NewColumn(t arrow.DataType, mem memory.Allocator) *Column {
 	default:
 		c.Kind = plainKind(t.ID())
 	}
+	c.wanted = c.Children
 	c.start()
 	return c
 }
@@ -158,7 +161,11 @@ func (c *Column) bytes() int {
 	if c.dictionary != nil { // the strings may be copied later, but few have the greatest length
 		n += c.N * c.dictionary.longest / 16
 	}
-	for _, k := range c.Children {
+	if c.Kind == KindList { // no limit on rows bounds the NULLs of absent fields here
+		item := c.Children[0]
+		n += 8 * item.N * (len(item.Children) - len(item.wanted))
+	}
+	for _, k := range c.wanted {
 		n += k.bytes()
 	}
 	return n
@@ -228,7 +235,7 @@ func (c *Column) AppendNull() {
 	case KindList, KindMap:
 		c.Offsets = append(c.Offsets, int32(c.Children[0].N))
 	case KindStruct:
-		for _, k := range c.Children {
+		for _, k := range c.wanted {
 			k.AppendNull()
 		}
 	}

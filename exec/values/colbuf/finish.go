@@ -128,7 +128,7 @@ func (c *Column) reserve(n int) {
 	case KindDecimal, KindTimestamp:
 		c.Decimals = Grow(c, c.Decimals, n)
 	case KindStruct:
-		for _, k := range c.Children {
+		for _, k := range c.wanted {
 			k.reserve(n)
 		}
 	}

@@ -37,9 +37,9 @@ func (c *Column) Entry(key []byte) *Column {
 	return nil
 }
 
-// EndEntries completes the current value of a column created by NewEntries. Keys that received no value become NULL.
+// EndEntries completes the current value of a struct column, such as one of NewEntries. Fields that received no value become NULL.
 func (c *Column) EndEntries() {
-	for _, k := range c.Children {
+	for _, k := range c.wanted {
 		if k.N == c.N {
 			k.AppendNull()
 		}
@@ -96,23 +96,32 @@ func (c *Column) KeepFields(paths []string) {
 	if !ok {
 		return
 	}
+	c.wanted = nil
+	nulls := map[arrow.DataType]*nullArray{}
 	for i, f := range t.Fields() {
 		if sub, wanted := FieldsBelow(paths, f.Name); wanted {
 			c.Children[i].KeepFields(sub)
-		} else {
-			c.Children[i] = &Column{typ: f.Type, Kind: kindAbsent}
+			c.wanted = append(c.wanted, c.Children[i])
+			continue
 		}
+		if nulls[f.Type] == nil {
+			nulls[f.Type] = &nullArray{}
+		}
+		*c.Children[i] = Column{typ: f.Type, Kind: kindAbsent, absent: nulls[f.Type]}
 	}
 }
 
-// finishAbsent returns the values of an absent column, which are all NULL, and empties the column. All batches share one array of NULLs, sized for the
+// nullArray holds the NULLs that all batches share for the absent fields of one type in a struct. It is sized for the
 // longest batch so far.
+type nullArray struct{ data arrow.ArrayData }
+
+// finishAbsent returns the values of an absent column, which are all NULL, and empties the column.
 func (c *Column) finishAbsent() *array.Data {
-	if c.absent == nil || c.absent.Len() < c.N {
-		a := array.MakeArrayOfNull(memory.DefaultAllocator, c.typ, c.N)
-		c.absent = a.Data()
+	nulls := c.absent
+	if nulls.data == nil || nulls.data.Len() < c.N {
+		nulls.data = array.MakeArrayOfNull(memory.DefaultAllocator, c.typ, spare(c.N)).Data()
 	}
-	d := array.NewSliceData(c.absent, 0, int64(c.N)).(*array.Data)
+	d := array.NewSliceData(nulls.data, 0, int64(c.N)).(*array.Data)
 	d.SetNullN(c.N)
 	c.N = 0
 	return d

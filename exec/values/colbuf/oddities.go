@@ -220,7 +220,8 @@ func (c *Columns) LogOddities(on bool) {
 
 func (c *Column) logOddities(on bool, list *Column) {
 	if c.log = nil; on {
-		c.log = &oddLog{list: list}
+		c.logMemory = oddLog{list: list}
+		c.log = &c.logMemory
 	}
 	if list == nil && (c.Kind == KindList || c.Kind == KindMap) {
 		list = c
