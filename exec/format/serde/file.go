@@ -159,8 +159,8 @@ func (t *Table) needsLines(head []byte) bool {
 	default:
 		return false
 	}
-	if records := property.JSONRecords.Get(t.spec.props); records != "" {
-		return records == property.RecordsAreValues
+	if t.jsonRecords != "" {
+		return t.jsonRecords == property.RecordsAreValues
 	}
 	if property.Exact.Get(t.spec.props) {
 		return textfile.NeedsValueLines(head)

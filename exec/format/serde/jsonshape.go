@@ -18,13 +18,13 @@ type jsonShape struct {
 	shared map[int]int    // for a field whose key an earlier one has too, by a mapping: the index of that one
 	// spelled has the indexes of fields whose keys differ only in case, by those keys as they are written. It is nil unless the table is exact.
 	spelled map[string]int
-	order   []int // index of a field by its position, for records that are arrays
-	kids    []*jsonShape
-	fold    bool // keys match whatever their case
-	dots    bool // a dot in a key matches an underscore in a name
-	closed  bool // all fields are wanted, and other keys are counted as unknown
-	partial bool // only some fields are wanted
-	quoted  bool // a value that is not a string is invalid: see property.JSONStrings
+	order   []int        // index of a field by its position, for records that are arrays
+	kids    []*jsonShape // nil for the fields of a struct that are not wanted
+	fold    bool         // keys match whatever their case
+	dots    bool         // a dot in a key matches an underscore in a name
+	closed  bool         // all fields are wanted, and other keys are counted as unknown
+	partial bool         // only some fields are wanted
+	quoted  bool         // a value that is not a string is invalid: see property.JSONStrings
 
 	members  map[string]*jsonShape // of a map or a string: the wanted members by their folded keys; empty: all
 	keys     []string              // of a map: the wanted keys; empty: all
@@ -78,7 +78,7 @@ func newRoot(s *spec, need Need) *jsonShape {
 // markQuoted sets the quoted flag on the shape of every string whose path is in listed. s is the shape of the value at path, which has type t. The items
 // of an array or map have the same path as the array or map itself.
 func (s *jsonShape) markQuoted(t arrow.DataType, path string, listed map[string]bool) {
-	if len(listed) == 0 {
+	if s == nil || len(listed) == 0 {
 		return
 	}
 	switch t := t.(type) {
@@ -106,11 +106,14 @@ func (s *jsonShape) spell(p props, names []string) {
 		groups[key] = append(groups[key], i)
 	}
 	for key, group := range groups {
+		if len(group) == 1 {
+			continue
+		}
 		spelled := map[string]int{}
 		for _, i := range group {
 			spelled[writtenKey(p, names[i])] = s.order[i]
 		}
-		if len(spelled) < max(2, len(group)) {
+		if len(spelled) < len(group) {
 			continue
 		}
 		if s.spelled == nil {
@@ -176,6 +179,7 @@ func newShape(p props, t arrow.DataType, paths []string, rules jsonShape) *jsonS
 		s.kids = []*jsonShape{newShape(p, t.Elem(), paths, rules)}
 	case *arrow.StructType:
 		s.fields = map[string]int{}
+		s.kids = make([]*jsonShape, t.NumFields())
 		var names []string
 		for i, f := range t.Fields() {
 			names = append(names, f.Name)
@@ -184,9 +188,9 @@ func newShape(p props, t arrow.DataType, paths []string, rules jsonShape) *jsonS
 			if wanted {
 				place = i
 				s.add(s.keyOf(p, f.Name), i)
+				s.kids[i] = newShape(p, f.Type, sub, rules)
 			}
 			s.order = append(s.order, place)
-			s.kids = append(s.kids, newShape(p, f.Type, sub, rules))
 		}
 		if property.Exact.Get(p) {
 			s.spell(p, names)

@@ -225,6 +225,7 @@ type reader struct {
 	sep         byte // see separator
 	quote       byte // around fields; 0 if the format has none
 	skipsBlank  bool
+	jsonRecords string        // the value of property.JSONRecords, which each file needs
 	shipped     bool          // it has property.DetectPayload
 	known       csvform.Known // see Known
 	lastHeader  string        // a skipped line that was found not to be data
@@ -278,6 +279,7 @@ func newReader(f *Format, s *spec) (_ *reader, err error) {
 		return nil, err
 	}
 	r.Header, r.Footer = int(property.Header.Get(s.props)), int(property.Footer.Get(s.props))
+	r.jsonRecords = property.JSONRecords.Get(s.props)
 	r.skipsBlank = property.SkipBlank.Get(s.props) || s.props.detects(property.DetectHeader)
 	if !s.props.hasForms(f.Name) {
 		return r, nil
