@@ -285,7 +285,7 @@ func lambdasToProto(e *Call, out *winnowpb.Call, levels int) {
 }
 
 // lambdasFromProto parses the lambdas of call and returns their description for the Bind method of the function.
-func lambdasFromProto(call *Call, p *winnowpb.Call, depth int) ([]funcs.Arg, error) {
+func (parse TypeParser) lambdasFromProto(call *Call, p *winnowpb.Call, depth int) ([]funcs.Arg, error) {
 	call.Captured = int(p.GetCaptured())
 	if call.Captured > len(call.Args) {
 		return nil, diag.Errorf(diag.Protocol, "invalid plan: %s captures %d arguments, but has only %d", call.Name, call.Captured, len(call.Args))
@@ -301,7 +301,7 @@ func lambdasFromProto(call *Call, p *winnowpb.Call, depth int) ([]funcs.Arg, err
 			lambda.Params = append(lambda.Params, Param{Name: x.GetName(), T: t})
 		}
 		var err error
-		if lambda.Body, err = fromProto(l.GetBody(), depth+1); err != nil {
+		if lambda.Body, err = parse.fromProto(l.GetBody(), depth+1); err != nil {
 			return nil, err
 		}
 		lambda.Body = prepared(lambda.Body)

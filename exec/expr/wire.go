@@ -56,7 +56,7 @@ func toProto(e Expr, levels int) *winnowpb.Expr {
 // FromProto decodes an expression from a message and rebinds its kernels from the argument types. It returns a *diag.Error with code Protocol if the
 // message is not a possible output of ToProto in this version of winnow.
 func FromProto(p *winnowpb.Expr) (Expr, error) {
-	e, err := fromProto(p, 0)
+	e, err := TypeParser(datatype.Parse).fromProto(p, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -65,29 +65,37 @@ func FromProto(p *winnowpb.Expr) (Expr, error) {
 
 // AllFromProto is like FromProto for a list of expressions. The results share their common subexpressions.
 func AllFromProto(list []*winnowpb.Expr) ([]Expr, error) {
-	es, err := allFromProto(list, 0)
+	return TypeParser(datatype.Parse).AllFromProto(list)
+}
+
+// TypeParser is datatype.Parse, or a function that keeps its results.
+type TypeParser func(name string) (arrow.DataType, error)
+
+// AllFromProto is like the function of that name, with types from parse.
+func (parse TypeParser) AllFromProto(list []*winnowpb.Expr) ([]Expr, error) {
+	es, err := parse.allFromProto(list, 0)
 	if err == nil {
 		Prepare(es)
 	}
 	return es, err
 }
 
-func allFromProto(list []*winnowpb.Expr, depth int) ([]Expr, error) {
+func (parse TypeParser) allFromProto(list []*winnowpb.Expr, depth int) ([]Expr, error) {
 	out := make([]Expr, len(list))
 	for i, p := range list {
 		var err error
-		if out[i], err = fromProto(p, depth); err != nil {
+		if out[i], err = parse.fromProto(p, depth); err != nil {
 			return nil, err
 		}
 	}
 	return out, nil
 }
 
-func fromProto(p *winnowpb.Expr, depth int) (Expr, error) {
+func (parse TypeParser) fromProto(p *winnowpb.Expr, depth int) (Expr, error) {
 	if depth > maxNesting {
 		return nil, diag.Errorf(diag.Limit, "the expression is nested more than %d levels deep", maxNesting)
 	}
-	t, err := datatype.Parse(p.GetType())
+	t, err := parse(p.GetType())
 	if err != nil {
 		return nil, diag.Errorf(diag.Protocol, "expression of type %q: %w", p.GetType(), err)
 	}
@@ -101,19 +109,19 @@ func fromProto(p *winnowpb.Expr, depth int) (Expr, error) {
 		}
 		return &Literal{Value: v}, nil
 	case *winnowpb.Expr_Call:
-		e, err := callFromProto(k.Call, t, depth)
+		e, err := parse.callFromProto(k.Call, t, depth)
 		if err == nil {
 			e.(*Call).watchAs(p.GetName())
 		}
 		return e, err
 	case *winnowpb.Expr_Case:
-		return caseFromProto(k.Case, t, depth)
+		return parse.caseFromProto(k.Case, t, depth)
 	}
 	return nil, diag.Errorf(diag.Protocol, "invalid plan: an expression has no kind")
 }
 
-func callFromProto(p *winnowpb.Call, t arrow.DataType, depth int) (Expr, error) {
-	args, err := allFromProto(p.GetArgs(), depth+1)
+func (parse TypeParser) callFromProto(p *winnowpb.Call, t arrow.DataType, depth int) (Expr, error) {
+	args, err := parse.allFromProto(p.GetArgs(), depth+1)
 	if err != nil {
 		return nil, err
 	}
@@ -130,7 +138,7 @@ func callFromProto(p *winnowpb.Call, t arrow.DataType, depth int) (Expr, error) 
 	if f == nil {
 		return nil, diag.Errorf(diag.Protocol, "no function %q: this worker may be running a different version of winnow", call.Name)
 	}
-	known, err := lambdasFromProto(call, p, depth)
+	known, err := parse.lambdasFromProto(call, p, depth)
 	if err != nil {
 		return nil, err
 	}
@@ -151,18 +159,18 @@ func callFromProto(p *winnowpb.Call, t arrow.DataType, depth int) (Expr, error) 
 	return call, nil
 }
 
-func caseFromProto(p *winnowpb.Case, t arrow.DataType, depth int) (Expr, error) {
-	els, err := fromProto(p.GetElse(), depth+1)
+func (parse TypeParser) caseFromProto(p *winnowpb.Case, t arrow.DataType, depth int) (Expr, error) {
+	els, err := parse.fromProto(p.GetElse(), depth+1)
 	if err != nil {
 		return nil, err
 	}
 	out := &Case{Else: els, T: t, Whens: make([]When, len(p.GetWhens()))}
 	values := []Expr{els}
 	for i, w := range p.GetWhens() {
-		if out.Whens[i].Cond, err = fromProto(w.GetCond(), depth+1); err != nil {
+		if out.Whens[i].Cond, err = parse.fromProto(w.GetCond(), depth+1); err != nil {
 			return nil, err
 		}
-		if out.Whens[i].Then, err = fromProto(w.GetThen(), depth+1); err != nil {
+		if out.Whens[i].Then, err = parse.fromProto(w.GetThen(), depth+1); err != nil {
 			return nil, err
 		}
 		if c := out.Whens[i].Cond.Type(); c.ID() != arrow.BOOL {

@@ -15,9 +15,13 @@ import (
 
 // SchemaOf returns the output schema of a plan node.
 func SchemaOf(fields []*winnowpb.Field) (*arrow.Schema, error) {
+	return schemaOf(fields, datatype.Parse)
+}
+
+func schemaOf(fields []*winnowpb.Field, parse func(string) (arrow.DataType, error)) (*arrow.Schema, error) {
 	out := make([]arrow.Field, len(fields))
 	for i, f := range fields {
-		t, err := datatype.Parse(f.Type)
+		t, err := parse(f.Type)
 		if err != nil && diag.KindOf(err) == diag.Limit { // expressions can nest types without naming them
 			return nil, err
 		}

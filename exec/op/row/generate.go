@@ -34,7 +34,7 @@ type generate struct {
 
 // NewGenerate returns the operator of a Generate node: LATERAL VIEW.
 func NewGenerate(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, error) {
-	schema, err := op.SchemaOf(n.Schema)
+	schema, err := env.SchemaOf(n.Schema)
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +43,7 @@ func NewGenerate(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, er
 	if f == nil {
 		return nil, diag.Errorf(diag.Internal, "plan: no table function %q", pb.Function)
 	}
-	args, err := expr.AllFromProto(pb.Args)
+	args, err := env.ExprsOf(pb.Args)
 	if err != nil {
 		return nil, err
 	}

@@ -25,11 +25,11 @@ type project struct {
 
 // NewProject returns the operator of a Project node.
 func NewProject(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, error) {
-	schema, err := op.SchemaOf(n.Schema)
+	schema, err := env.SchemaOf(n.Schema)
 	if err != nil {
 		return nil, err
 	}
-	es, err := expr.AllFromProto(n.GetProject().Exprs)
+	es, err := env.ExprsOf(n.GetProject().Exprs)
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/format/textfile"
+	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -22,7 +23,7 @@ func OpenFormat(scan *winnowpb.Scan) (*serde.Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	spec, err := serdeSpec(scan)
+	spec, err := serdeSpec(scan, datatype.Parse)
 	if err != nil {
 		return nil, err
 	}

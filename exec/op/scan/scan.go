@@ -92,7 +92,7 @@ const (
 
 // New returns the operator of a Scan node. It reads the task's splits for the node.
 func New(env *op.Env, n *winnowpb.Node) (op.Operator, error) {
-	schema, err := sharedSchema(env, n)
+	schema, err := env.SchemaOf(n.Schema)
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +100,7 @@ func New(env *op.Env, n *winnowpb.Node) (op.Operator, error) {
 	if len(s.spec.Columns) != len(schema.Fields()) {
 		return nil, diag.Errorf(diag.Internal, "plan: scan of %s has %d columns and %d fields", s.spec.Table, len(s.spec.Columns), len(schema.Fields()))
 	}
-	if s.filters, err = expr.AllFromProto(s.spec.Filters); err != nil {
+	if s.filters, err = env.ExprsOf(s.spec.Filters); err != nil {
 		return nil, err
 	}
 	s.limits = newLimits(s.spec.Limit, env.Task.GetSession())
@@ -151,7 +151,7 @@ func (s *scan) openTable() error {
 	if s.acquireBuffers() {
 		return s.pushFilters()
 	}
-	spec, err := serdeSpec(s.spec)
+	spec, err := serdeSpec(s.spec, s.env.ParseType)
 	if err != nil {
 		return err
 	}
@@ -182,10 +182,10 @@ func lowerKeys(props map[string]string) map[string]string {
 	return out
 }
 
-func serdeSpec(scan *winnowpb.Scan) (serde.Spec, error) {
+func serdeSpec(scan *winnowpb.Scan, parse expr.TypeParser) (serde.Spec, error) {
 	spec := serde.Spec{Props: lowerKeys(scan.Properties), Columns: make([]serde.Column, 0, len(scan.DataColumns))}
 	for _, f := range scan.DataColumns {
-		t, err := datatype.Parse(f.Type)
+		t, err := parse(f.Type)
 		if err != nil {
 			return spec, err
 		}
