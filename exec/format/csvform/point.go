@@ -2,6 +2,7 @@ package csvform
 
 import (
 	"net/netip"
+	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/exec/text/textvalue"
@@ -79,38 +80,58 @@ type marks struct {
 	mixed                string // a number such as 2.670 from a column that also has one such as 917
 }
 
-func marksOf(rows []Row) (m marks) {
+// columnMarks collects that evidence from the fields of one column.
+type columnMarks struct {
+	all       notation // the marks that read all numbers, and whether any is written or marked
+	example   string   // the first number with a mark
+	last      string   // the previous number that is not plain
+	hundreds  bool     // a number has three characters and no mark
+	unpointed bool     // a number is not a plain fraction
+	words     int
+}
+
+// add adds a field of a column that has the given number of rows.
+func (c *columnMarks) add(parser *textvalue.Parser, field string, rows int) {
+	n, isPlain := plainNotation(field)
+	if !isPlain {
+		field = strings.TrimSpace(field)
+		if field == c.last || textvalue.IsMissing([]byte(field)) {
+			return
+		}
+		if !hasDigit(field) { // a few words, such as TBD, say nothing about the numbers
+			if c.words++; c.words*4 > rows {
+				c.all = notation{}
+			}
+			return
+		}
+		c.last = field
+		n = notationOf(parser, field)
+	}
+	c.all = notation{c.all.point && n.point, c.all.comma && n.comma, c.all.written || n.written, c.all.marked || n.marked}
+	c.unpointed = c.unpointed || !n.marked || n.written
+	c.hundreds = c.hundreds || (!n.marked && len(field) == 3)
+	if n.marked && c.example == "" {
+		c.example = field
+	}
+}
+
+func (n notation) fitsEitherMark() bool { return n.point || n.comma }
+func (n notation) fitsBothMarks() bool  { return n.point && n.comma }
+
+// marksOf returns the evidence from the columns whose notation counts. It reads a column only as long as it does.
+func marksOf(rows []Row, counts func(notation) bool) (m marks) {
 	var parser textvalue.Parser
-	for i := range UsualWidth(rows) {
-		all, example, hundreds, pointed := notation{point: true, comma: true}, "", false, true
-		words := 0
-		last := "" // the previous number
-		for _, r := range rows {
-			if i >= len(r.Fields) || r.Fields[i] == last {
-				continue
-			}
-			field := strings.TrimSpace(r.Fields[i])
-			if textvalue.IsMissing([]byte(field)) {
-				continue
-			}
-			if !hasDigit(field) { // a few words, such as TBD, say nothing about the numbers
-				if words++; words*4 > len(rows) {
-					all = notation{}
-					break
-				}
-				continue
-			}
-			last = field
-			n := notationOf(&parser, field)
-			if all = (notation{all.point && n.point, all.comma && n.comma, all.written || n.written, all.marked || n.marked}); !all.point && !all.comma {
-				break
-			}
-			pointed = pointed && n.marked && !n.written
-			if hundreds = hundreds || !n.marked && len(field) == 3; n.marked && example == "" {
-				example = field
+	columns := slices.Repeat([]columnMarks{{all: notation{point: true, comma: true}}}, UsualWidth(rows))
+	for _, r := range rows { // in the order of memory
+		for i, field := range r.Fields[:min(len(r.Fields), len(columns))] {
+			if counts(columns[i].all) {
+				columns[i].add(&parser, field, len(rows))
 			}
 		}
-		if !all.point && !all.comma {
+	}
+	for _, c := range columns {
+		all, example := c.all, c.example
+		if !counts(all) {
 			continue
 		}
 		m.written, m.marked = m.written || all.written, m.marked || all.marked
@@ -118,9 +139,9 @@ func marksOf(rows []Row) (m marks) {
 		if all.point && all.comma && strings.Contains(example, ",") {
 			m.withComma = example
 		} else if all.point && all.comma && example != "" {
-			if m.withPoint = example; hundreds {
+			if m.withPoint = example; c.hundreds {
 				m.mixed = example
-			} else if pointed {
+			} else if !c.unpointed {
 				m.pointed = example
 			}
 		}
@@ -132,7 +153,7 @@ func marksOf(rows []Row) (m marks) {
 // such numbers, or if the rows do not show whether the comma in 1,234 is a thousands separator. sep is the field separator; comma-separated files
 // normally use a decimal point.
 func DecimalMark(rows []Row, sep byte) byte {
-	switch m := marksOf(rows); {
+	switch m := marksOf(rows, notation.fitsEitherMark); {
 	case !m.written || m.onlyPoint && m.onlyComma:
 		return 0
 	case m.onlyComma:
@@ -147,7 +168,10 @@ func DecimalMark(rows []Row, sep byte) byte {
 // but could also be meant with the other mark. Examples are 1.234 and 1,234 in a file that does not reveal its mark. In a comma-separated file, a number
 // such as 2.670 is ambiguous only if its column also has one such as 917.
 func (f Form) Doubtful(rows []Row) string {
-	m := marksOf(rows)
+	if ambiguous := marksOf(rows, notation.fitsBothMarks); !ambiguous.marked {
+		return ""
+	}
+	m := marksOf(rows, notation.fitsEitherMark)
 	switch {
 	case m.onlyComma != m.onlyPoint && m.onlyComma == (f.Point == ','):
 		if f.Point == 0 {

@@ -28,8 +28,11 @@ type Text struct {
 // Rows parses the records of t and skips blank records. The parameter most limits the number of rows.
 func (d Dialect) Rows(t Text, most int) (rows []Row) {
 	ignored, cutter := textfile.Ignored{Blank: true, Separator: d.Sep, Comment: []byte(t.Comment)}, Cutter{Dialect: d}
-	var values []byte
-	var ends []int
+	values, ends := make([]byte, 0, 1024), make([]int, 0, 64) // on the stack, and enough for most rows
+	if most > sniffedRows {
+		const shortRow = 16 // bytes; blank lines must not reserve much
+		rows = slices.Grow(rows, min(most, bytes.Count(t.Bytes, []byte{'\n'})+1, len(t.Bytes)/shortRow))
+	}
 	for b, line := t.Bytes, 1; len(b) > 0 && len(rows) < most; {
 		rec, n := Lines{d}.Next(b, t.Whole)
 		if n == 0 {
