@@ -3,6 +3,7 @@ package layout
 import (
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/winnowdb/winnow/proto/lazyregexp"
@@ -69,6 +70,9 @@ var stampPattern = lazyregexp.New(`(?:^|\D)((?:19|20)\d\d)[-_.]?(\d\d)(?:[-_.]?(
 
 // FindStamp returns the first date in a name. Its Ends are nil if there is none.
 func FindStamp(name string) Stamp {
+	if mayHaveYear := strings.Contains(name, "20") || strings.Contains(name, "19"); !mayHaveYear {
+		return Stamp{date: noDate}
+	}
 	for _, groups := range stampPattern().FindAllStringSubmatchIndex(name, -1) {
 		s := Stamp{date: noDate}
 		for part := 0; part < parts && groups[2*part+2] >= 0; part++ {

@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/exec/slots"
+	"github.com/winnowdb/winnow/exec/text/textscan"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -325,7 +326,7 @@ func clean(in []Sample, encoding string) (out []Sample, recoded bool) {
 		charset = textfile.Guessed
 	}
 	asUTF8 := func(text []byte) []byte {
-		if charset.IsUTF8() || charset.IsUTF16() || charset == textfile.Guessed && utf8.Valid(text) { // UTF-16 is converted when a file is opened
+		if charset.IsUTF8() || charset.IsUTF16() || charset == textfile.Guessed && textscan.ValidUTF8(text) { // UTF-16 is converted when a file is opened
 			return text
 		}
 		recoded = encoding == ""

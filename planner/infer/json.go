@@ -166,7 +166,7 @@ func (t *jsonTyper) survey(files []jsonFile) *jsonPlace {
 // that content.
 func (t *jsonTyper) columns(top *jsonPlace) {
 	t.top = top
-	fields, rest := distinct(top.fields), *top
+	fields, rest := slices.Clone(distinct(top.fields)), *top
 	rest.fields, rest.byKey, rest.more, rest.kinds = nil, nil, nil, top.kinds&^jsonObject
 	if top.more != nil { // the keys are data, except those that many records have
 		rest.further().merge(top.more)
@@ -315,10 +315,14 @@ func (t *jsonTyper) object(p *jsonPlace, at string) (typ arrow.DataType, note st
 	return datatype.Struct(parts...), note
 }
 
+// isMap reports whether the objects at p, which have the given distinct fields, are maps.
+func (t *jsonTyper) isMap(p *jsonPlace, fields []*jsonField) bool {
+	return p.more != nil || len(fields) > maxJSONFields || t.grows(fields) || t.wasEmpty(p) || keysAreData(p, fields)
+}
+
 // mapValues returns the values of all keys if the objects at p are maps, and otherwise nil.
 func (t *jsonTyper) mapValues(p *jsonPlace, fields []*jsonField) *jsonPlace {
-	isMap := p.more != nil || len(fields) > maxJSONFields || t.grows(fields) || t.wasEmpty(p) || keysAreData(p, fields)
-	if !isMap {
+	if !t.isMap(p, fields) {
 		return nil
 	}
 	values := &jsonPlace{}
@@ -418,8 +422,11 @@ func keysAreData(p *jsonPlace, fields []*jsonField) bool {
 }
 
 // distinct merges the fields whose keys differ only in case, and returns the resulting list. Such keys stay separate if a single object contains more
-// than one of the spellings.
+// than one of the spellings. The result may be fields itself.
 func distinct(fields []*jsonField) (out []*jsonField) {
+	if !slices.ContainsFunc(fields, func(f *jsonField) bool { return f.first != f }) {
+		return fields
+	}
 	out = make([]*jsonField, 0, len(fields))
 	at := make([]int, len(fields))
 	for i, f := range fields {

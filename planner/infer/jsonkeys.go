@@ -1,6 +1,8 @@
 package infer
 
 import (
+	"slices"
+
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/values/datatype"
@@ -15,6 +17,9 @@ const maxKeyShapeBytes = 32 << 10
 
 // keyShapes returns the second shape of the column at p, or "" if it needs none. A long one loses its deepest levels.
 func (t *jsonTyper) keyShapes(p *jsonPlace) string {
+	if !t.mayShareShapes(p) {
+		return ""
+	}
 	shared := t.shapeOf(p)
 	for levels := maxJSONDepth; levels > 0; levels = levels * 2 / 3 {
 		shape, differs := t.ownShape(p, shared, levels)
@@ -26,6 +31,16 @@ func (t *jsonTyper) keyShapes(p *jsonPlace) string {
 		}
 	}
 	return ""
+}
+
+// mayShareShapes reports whether p or a path below it has maps with keys, or both objects and arrays.
+func (t *jsonTyper) mayShareShapes(p *jsonPlace) bool {
+	if len(p.fields) == 0 {
+		return p.item != nil && t.mayShareShapes(p.item)
+	}
+	fields := distinct(p.fields)
+	return p.item != nil || t.isMap(p, fields) ||
+		slices.ContainsFunc(fields, func(f *jsonField) bool { return t.mayShareShapes(&f.jsonPlace) })
 }
 
 // ownShape returns the shape of the values at p alone, for the given number of levels of objects, and whether they are

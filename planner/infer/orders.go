@@ -13,7 +13,6 @@ import (
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
-	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
 // This file finds the strings that hold times or numbers, at any depth and in any format; see property.Order. It only
@@ -45,6 +44,8 @@ func (t *textTally) add(text []byte) {
 	}
 	text = text[:min(len(text), longestTime+1)]
 	switch {
+	case len(t.dated) > 0 && t.dated[len(t.dated)-1].text == string(text):
+		t.dated = append(t.dated, t.dated[len(t.dated)-1])
 	case !slices.ContainsFunc(text, func(c byte) bool { return c-'0' <= 9 }):
 		t.words++
 		if len(t.someWords) < manyWords && !slices.Contains(t.someWords, colbuf.String(text)) {
@@ -116,10 +117,27 @@ func hasPartsOfTime(text []byte) bool {
 	return !isAddress
 }
 
-// idName matches the names of IDs, codes and versions by their last word, also if they were written like userId.
-var idName = lazyregexp.New(`([^a]id|code|version|.number|(^|[_. -])(id|zip|plz|phone|tel|fax|fips|ean|isbn|key|sku|no|` +
-	`nr|hash|sha|tag|ref|serial|name|ver|release|chapter|section|os|build|rev|revision))(_str)?$|[^a]ids$|^id_|` +
-	`^(ids|account|ticket|invoice|order|customer|user)$`)
+// isIDName recognizes the names of IDs, codes and versions by their last word, also if they were written like userId.
+func isIDName(name string) bool {
+	switch name {
+	case "ids", "account", "ticket", "invoice", "order", "customer", "user":
+		return true
+	}
+	stem := strings.TrimSuffix(name, "_str")
+	switch stem[strings.LastIndexAny(stem, "_. -")+1:] {
+	case "id", "zip", "plz", "phone", "tel", "fax", "fips", "ean", "isbn", "key", "sku", "no", "nr", "hash", "sha", "tag",
+		"ref", "serial", "name", "ver", "release", "chapter", "section", "os", "build", "rev", "revision":
+		return true
+	}
+	return strings.HasPrefix(name, "id_") || strings.HasSuffix(stem, "code") || strings.HasSuffix(stem, "version") ||
+		endsAfterOther(stem, "id", 'a') || endsAfterOther(name, "ids", 'a') || endsAfterOther(stem, "number", '\n')
+}
+
+// endsAfterOther reports whether name ends with suffix, after a character other than excluded.
+func endsAfterOther(name, suffix string, excluded byte) bool {
+	before, ok := strings.CutSuffix(name, suffix)
+	return ok && before != "" && before[len(before)-1] != excluded
+}
 
 // order returns the value of property.Order for the strings, or "". name is that of their column or key.
 func (t textTally) order(name string) string {
@@ -132,7 +150,7 @@ func (t textTally) order(name string) string {
 	if mayBeTimes {
 		return orderOfTimes(name, t.dated)
 	}
-	if isNamedCode := idName().MatchString(name) && name != "bid"; isNamedCode || areVersions(name, t.someNumbers) {
+	if isNamedCode := isIDName(name) && name != "bid"; isNamedCode || areVersions(name, t.someNumbers) {
 		return ""
 	}
 	return datatype.TextOrder
@@ -232,7 +250,7 @@ func (g *Guess) declareOrders() {
 
 // addOrders adds those of the values at p and below it. They have the type t, or are a part of JSON text.
 func (c *Column) addOrders(p *jsonPlace, t arrow.DataType, name, path string) {
-	if len(c.Orders) >= maxOrders || len(c.Name+path) > maxOrderPath {
+	if len(c.Orders) >= maxOrders || len(c.Name)+len(path) > maxOrderPath {
 		return
 	}
 	texts := p.texts
@@ -243,7 +261,7 @@ func (c *Column) addOrders(p *jsonPlace, t arrow.DataType, name, path string) {
 	if !slices.ContainsFunc(c.Mostly, hasPath) && !slices.ContainsFunc(c.Orders, hasPath) && !datatype.IsMoment(t) {
 		if order := texts.order(name); order != "" {
 			c.Orders = append(c.Orders, Prop{path, order})
-		} else if hasOnlyPlaceholders := p.kinds == jsonText && p.quoted == 0; hasOnlyPlaceholders && !idName().MatchString(name) {
+		} else if hasOnlyPlaceholders := p.kinds == jsonText && p.quoted == 0; hasOnlyPlaceholders && !isIDName(name) {
 			c.Orders = append(c.Orders, Prop{path, datatype.AnyOrder})
 		}
 	}

@@ -193,14 +193,17 @@ func ByShape[T any](items []T, pathOf func(T) string) (groups [][]T) {
 }
 
 func shapeOf(path string) string {
+	isSeparator := func(r rune) bool { return r == '-' || r == '_' || r == '.' || r == '=' }
+	isDigit := func(r rune) bool { return r >= '0' && r <= '9' }
 	var shape strings.Builder
+	shape.Grow(len(path) + 1)
 	for name := range strings.SplitSeq(path, "/") {
 		shape.WriteByte('/')
 		if layout.IsRegion(name) {
 			continue
 		}
-		for word := range strings.FieldsFuncSeq(name, func(r rune) bool { return strings.ContainsRune("-_.=", r) }) {
-			if !strings.ContainsAny(word, "0123456789") {
+		for word := range strings.FieldsFuncSeq(name, isSeparator) {
+			if !strings.ContainsFunc(word, isDigit) {
 				shape.WriteString(word)
 			}
 		}

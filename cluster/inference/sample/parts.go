@@ -92,7 +92,7 @@ func streamedParts(text io.Reader, size int64) [][]byte {
 			return [][]byte{wholeLines(middle, false), wholeLines(append(last, buf[:read]...), false)}
 		}
 		if n&(n-1) == 0 { // at each power of two, so that the previous one is near the middle
-			middle, next = next, bytes.Clone(buf)
+			middle, next = next, append(middle[:0], buf...)
 		}
 		last, buf = buf, slices.Grow(last[:0], len(buf))[:size]
 	}

@@ -60,7 +60,7 @@ func isDocker(text []byte) bool {
 	const partBytes = 16 << 10
 	lines, good, full, ends := 0, 0, 0, false
 	for line := range bytes.Lines(text) {
-		if p, ok := dockerPart(line); ok && hasDockerKeys(line) {
+		if p, ok := strictDockerPart(line); ok {
 			good++
 			size := p.to - p.from
 			if size >= partBytes {
@@ -74,6 +74,14 @@ func isDocker(text []byte) bool {
 	}
 	isOneLongLine := full > 0 && full == good
 	return (ends || isOneLongLine) && 2*good >= lines
+}
+
+// strictDockerPart is dockerPart for a line without other keys. It rejects most JSON at its first key.
+func strictDockerPart(line []byte) (p part, ok bool) {
+	if !hasDockerKeys(line) {
+		return p, false
+	}
+	return dockerPart(line)
 }
 
 func hasDockerKeys(line []byte) bool {

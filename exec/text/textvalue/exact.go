@@ -222,9 +222,10 @@ func ExactDouble(b []byte) (float64, bool) {
 	if !ok {
 		return infinity(b)
 	}
-	v, ok := datatype.ParseDouble(b)
+	const longestDouble = 1100 // as in datatype.ParseDouble, whose other checks ScanNumber has made
+	v, err := strconv.ParseFloat(colbuf.String(b), 64)
 	switch {
-	case !ok || math.IsInf(v, 0) || v == 0 && n.Significant > 0:
+	case err != nil, len(b) > longestDouble, v == 0 && n.Significant > 0:
 		return 0, false
 	case n.Significant <= SafeDigits && (!n.Whole || n.Before <= SafeDigits), n.Significant <= printedDigits && (isRounded(b, v, n.After) || bytes.ContainsAny(b, "eE")):
 		return v, true
