@@ -78,9 +78,10 @@ func adviseFamily(have, path, key string, columns []Unread, conventions []conven
 	if key == property.DecimalSeparator.Key && have != "" {
 		conventions = nil // it did not help
 	}
-	found := understand(conventions, columns)
+	best := understand(conventions, columns)
 	for i, c := range columns {
-		if len(found) == 0 || found[0].meanings[i] == nil {
+		found := slices.DeleteFunc(slices.Clone(best), func(u understanding) bool { return u.meanings[i] == nil })
+		if len(found) == 0 {
 			warnings = append(warnings, c.In(path, withoutReading(key, c.Texts[0])))
 			continue
 		}
