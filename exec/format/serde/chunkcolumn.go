@@ -49,7 +49,8 @@ func (d *columnDecoder) mayUseLoop(c *colbuf.Column, b []byte) bool {
 	case d.hasNull && p.NullNumber:
 		return false
 	case k == colbuf.KindDate:
-		return !p.HasFormats(c)
+		_, markerIsDate := textscan.Date([]byte(p.Null))
+		return !p.HasFormats(c) && !markerIsDate
 	case k == colbuf.KindInt32, k == colbuf.KindInt64:
 		return !p.IsExact(c) || !d.hasLeadingZeros(b)
 	case k == colbuf.KindDecimal && p.IsExact(c):

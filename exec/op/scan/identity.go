@@ -15,6 +15,7 @@ import (
 
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/format/serde"
+	"github.com/winnowdb/winnow/exec/text/textscan"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -52,6 +53,10 @@ func readingOf(spec *winnowpb.Scan, matters func(key string) bool) []byte {
 		if matters(key) {
 			b = appendTexts(b, key, spec.Properties[key])
 		}
+	}
+	// The statistics of 0.3.0 count such a marker as a date. A new revision of the decoders would void those of all tables.
+	if _, markerIsDate := textscan.Date([]byte(spec.Properties[property.NullFormat.Key])); markerIsDate {
+		b = appendTexts(b, "NULL dates")
 	}
 	return b
 }
