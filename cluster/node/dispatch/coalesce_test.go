@@ -22,7 +22,7 @@ func TestSmallShufflesNeedFewerTasks(t *testing.T) {
 	}
 	enginetest.Write(t, dir, txtar.File{Name: "t/a", Data: text})
 	config := enginetest.Config(dir)
-	config.Slots = 11 // tasks cannot share so many partitions evenly
+	config.Slots = 3 // fewer than a shuffle has partitions
 	engine := enginetest.Open(t, config, instance.Cluster{})
 	usual, fixed := enginetest.ConnectTo(t, engine), enginetest.ConnectTo(t, engine)
 	enginetest.SortedRows(t, usual, "create external table t (n int) location '"+dir+"/t'")
