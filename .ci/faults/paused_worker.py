@@ -41,7 +41,8 @@ def pause() -> str:
         tally(wait_until(is_avoided), "the stopped worker still gets tasks")
     paused.process.send_signal(signal.SIGCONT)
     tally(wait_until(lambda: "finished" in states_there()), "the worker gets no tasks after SIGCONT")
-    tally(wait_until(lambda: not trouble(coordinator, paused.name)), "the worker's trouble stays after SIGCONT")
+    has_ended = wait_until(lambda: not trouble(coordinator, paused.name))
+    tally(has_ended, "the worker's trouble stays after SIGCONT", trouble(coordinator, paused.name))
     return seen
 
 

@@ -216,15 +216,17 @@ func TestWitnessesBypassCaches(t *testing.T) {
 
 func TestOvertakenAttempts(t *testing.T) {
 	for _, c := range []struct {
-		name  string
-		load  int64 // of other queries
-		err   error // with which the attempt ends after its copy has won
-		named member.Cause
+		name   string
+		load   int64 // of other queries
+		err    error // with which the attempt ends after its copy has won
+		paused bool  // it has not answered a probe yet
+		named  member.Cause
 	}{
-		{"slow", 0, nil, member.Slow},
-		{"busy", 5, nil, ""},
-		{"denied later", 5, diag.Errorf(diag.Denied, "no"), member.Storage},
-		{"deleted later", 5, diag.Errorf(diag.Changed, "no"), ""},
+		{name: "slow", named: member.Slow},
+		{name: "paused", paused: true},
+		{name: "busy", load: 5},
+		{name: "denied later", load: 5, err: diag.Errorf(diag.Denied, "no"), named: member.Storage},
+		{name: "deleted later", load: 5, err: diag.Errorf(diag.Changed, "no")},
 	} {
 		plan := twoStages(0)
 		plan.Stages[0].Scans = []*winnowpb.ScanSource{{}}
@@ -235,6 +237,7 @@ func TestOvertakenAttempts(t *testing.T) {
 		h := first.taker.health
 		h.report, h.overtaken = func(cause member.Cause, _ string) { named = cause }, b.clock
 		h.attempts.Add(c.load)
+		h.probing.Store(c.paused)
 		b.pass(time.Minute)
 		b.started[1].stats = &winnowpb.Stats{}
 		b.succeed(b.started[1])

@@ -183,7 +183,9 @@ func (q *queue) judgeDelay(a, winner *attempt) {
 	now, s, h := q.now(), a.task.stage, a.taker.health
 	age := now.Sub(a.since)
 	overtaken := age > lateAfter && age > overtakenFactor*now.Sub(winner.since)
-	if !overtaken || h.silent.Load() || s.outside || storageOf(s) == "" {
+	// A task can be overtaken a tick before its paused worker counts as silent. That trouble ends with the pause.
+	unresponsive := h.silent.Load() || h.probing.Load()
+	if !overtaken || unresponsive || s.outside || storageOf(s) == "" {
 		return
 	}
 	switch symptom := a.retrying(); {
