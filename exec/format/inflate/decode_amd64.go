@@ -15,8 +15,7 @@ type turns struct {
 	start   int // in out
 	acc     uint64
 	have    uint
-	lit     *[litSize]uint32
-	dist    *[distSize]uint32
+	tables  *tables
 }
 
 // decodeTurns is decodeTwin in assembly. It needs BMI1, BMI2 and AVX2.
@@ -35,7 +34,7 @@ func fastest() func(*Reader) stop {
 func (z *Reader) decodeTurns() stop {
 	t := turns{
 		in: &z.in[0], pos: z.pos, lastIn: z.end - inMargin, out: &z.out[0], w: z.w, lastOut: z.limit(), start: z.start,
-		acc: z.acc, have: z.have, lit: &z.lit, dist: &z.dist,
+		acc: z.acc, have: z.have, tables: &z.tables,
 	}
 	why := decodeTurns(&t)
 	z.pos, z.w, z.acc, z.have = t.pos, t.w, t.acc, t.have

@@ -3,27 +3,29 @@
 #include "go_asm.h"
 #include "textflag.h"
 
-// Registers: SI next input, R8 last input of a turn, DI next output, R9 last output of a turn, BX start of the
-// history, R10 bits to come, R11 how many (its low 6 bits), R12 and R13 the tables, AX an entry, CX the next one.
-// Of entries see table.go: 0x8000 is flagCopy, 0x4000 flagOdd, 0x2000 flagEnd, 0x1000 flagLink;
-// 1023 is 1<<litBits-1, 511 1<<distBits-1.
+// Registers: SI next input, DI next output, R10 bits to come, R11 how many (its low 6 bits), R12 the tables,
+// AX an entry, CX the next one, R14 the entry of a distance.
+// Of entries see table.go: 0x8000 is flagCopy, 0x4000 flagOdd, 0x2000 flagEnd, 0x1000 flagLink.
+
+// ANDN applies these masks without the copy that AND needs. The first three are inverted.
+#define LIT_INDEX   R13
+#define DIST_INDEX  BX
+#define TAKEN       R8
+#define WHOLE_BYTES R9
 
 // REFILL leaves at least 56 bits in R10.
 #define REFILL \
-	MOVQ   (SI), DX      \
-	SHLXQ  R11, DX, DX   \
-	ORQ    DX, R10       \
-	MOVL   $56, DX       \
-	ANDNL  DX, R11, DX   \
-	SHRL   $3, DX        \
-	ADDQ   DX, SI        \
-	ORL    $56, R11
+	SHLXQ R11, (SI), DX        \
+	ORQ   DX, R10              \
+	ANDNL WHOLE_BYTES, R11, DX \
+	SHRL  $3, DX               \
+	ADDQ  DX, SI               \
+	ORL   $56, R11
 
-// LOOKUP reads the entry of the next literals and length.
-#define LOOKUP(to) \
-	MOVL   R10, DX           \
-	ANDL   $1023, DX         \
-	MOVL   (R12)(DX*4), to
+// LOOKUP reads the entry of the next literals and length into CX.
+#define LOOKUP \
+	ANDNL R10, LIT_INDEX, DX \
+	MOVL  tables_lit(R12)(DX*4), CX
 
 // LITERALS takes the bits of the entry, keeping them in R15, and puts out its literals.
 #define LITERALS \
@@ -36,124 +38,145 @@
 	SHRL   $6, DX        \
 	ADDQ   DX, DI
 
-// STEP takes the entry in CX, and tests whether it is more than literals. That branch is hard to predict, so the next
-// entry is read for both outcomes before it: into CX for literals, into R14 for a distance.
+// STEP takes the entry in CX, and sets the sign flag if it is more than literals. That branch is hard to predict, so
+// the next entry is read for both outcomes before it: into CX for literals, into R14 for a distance.
 #define STEP \
-	MOVL  CX, AX           \
-	LITERALS               \
-	LOOKUP(CX)             \
-	ANDL  $511, DX         \
-	MOVL  (R13)(DX*4), R14 \
-	TESTL $0x8000, AX
+	MOVL  CX, AX              \
+	LITERALS                  \
+	LOOKUP                    \
+	ANDNL R10, DIST_INDEX, DX \
+	MOVL  tables_dist(R12)(DX*4), R14 \
+	TESTW AX, AX
+
+// COPY copies 64 bytes. Matches in logs are long, and a wide copy makes their end easier to predict.
+#define COPY \
+	VMOVDQU (R15), Y0   \
+	VMOVDQU Y0, (DI)    \
+	VMOVDQU 32(R15), Y1 \
+	VMOVDQU Y1, 32(DI)
 
 // func decodeTurns(t *turns) stop
-TEXT ·decodeTurns(SB), NOSPLIT, $0-16
+//
+// Skylake decodes a jump anew each time if it crosses a border of 32 bytes, and Go does not pad assembly against that.
+// The PCALIGNs within the loop do.
+TEXT ·decodeTurns(SB), NOSPLIT, $24-16
 	MOVQ t+0(FP), DX
 	MOVQ turns_in(DX), SI
-	MOVQ SI, R8
-	ADDQ turns_pos(DX), SI
-	ADDQ turns_lastIn(DX), R8
 	MOVQ turns_out(DX), DI
-	MOVQ DI, R9
-	MOVQ DI, BX
+	MOVQ turns_lastIn(DX), AX
+	ADDQ SI, AX
+	MOVQ AX, lastIn-8(SP)
+	MOVQ turns_lastOut(DX), AX
+	ADDQ DI, AX
+	MOVQ AX, lastOut-16(SP)
+	MOVQ turns_start(DX), AX
+	ADDQ DI, AX
+	MOVQ AX, history-24(SP)
+	ADDQ turns_pos(DX), SI
 	ADDQ turns_w(DX), DI
-	ADDQ turns_lastOut(DX), R9
-	ADDQ turns_start(DX), BX
 	MOVQ turns_acc(DX), R10
 	MOVQ turns_have(DX), R11
-	MOVQ turns_lit(DX), R12
-	MOVQ turns_dist(DX), R13
+	MOVQ turns_tables(DX), R12
+	MOVL $-(1<<const_litBits), LIT_INDEX
+	MOVL $-(1<<const_distBits), DIST_INDEX
+	MOVL $-(const_takenMask+1), TAKEN
+	MOVL $56, WHOLE_BYTES
 
 	REFILL
-	LOOKUP(CX)
-	JMP  first
+	LOOKUP
+	JMP     first
+	PCALIGN $32
 
+match:
+	TESTL $0x4000, AX
+	JNZ   odd
+
+	// AX = the length less 3
+	ANDNL AX, TAKEN, DX
+	BZHIQ DX, R15, R15
+	RORXL $8, AX, DX
+	SHRXQ DX, R15, R15
+	SHRL  $24, AX
+	ADDL  R15, AX
+	TESTL $0x4000, R14
+	JNZ   oddDistance
+
+distance:
+	// R14 = the distance, R15 = where the match is copied from
+	BZHIQ R14, R10, R15
+	RORXL $8, R14, DX
+	SHRXQ DX, R15, R15
+	SHRXQ R14, R10, R10
+	SUBL  R14, R11
+	LOOKUP
+	SHRL  $16, R14
+	ADDQ  R15, R14
+	MOVQ  DI, R15
+	SUBQ  R14, R15
+	CMPQ  R15, history-24(SP)
+	JB    corrupt
+	CMPL  R14, $32
+	JB    near
+	COPY
+	CMPL  AX, $(64-3)
+	JA    long
+	LEAQ  3(DI)(AX*1), DI
 	PCALIGN $32
 
 turn:
-	CMPQ SI, R8
+	CMPQ SI, lastIn-8(SP)
 	JA   margin
-	CMPQ DI, R9
+	CMPQ DI, lastOut-16(SP)
 	JA   margin
 	REFILL
 
 first:
 	STEP
-	JNZ  match
+	JMI match
 	STEP
-	JNZ  lateMatch
+	JMI lateMatch
+	PCALIGN $16
 
 last:
 	STEP
-	JZ   turn
+	JPL turn
 
 	// A turn that begins with a match needs no second refill: a length, a distance and a lookup take 15+28+10 bits.
 lateMatch:
 	REFILL
+	JMP match
+	PCALIGN $32
 
-match:
-	TESTL $0x4000, AX
-	JNZ  odd
+long:
+	LEAQ 3(DI)(AX*1), AX // the end of the match
+	ADDQ $64, R15
+	ADDQ $64, DI
 
-	// R14 = the end of the match: DI + 3 + length less 3 + extra bits
-	MOVL  AX, DX
-	ANDL  $63, DX
-	BZHIQ DX, R15, R15
-	RORXL $8, AX, DX
-	SHRXQ DX, R15, R15
-	SHRL  $24, AX
-	ADDQ  DI, R15
-	ADDQ  AX, R15
-	MOVL  R14, AX
-	LEAQ  3(R15), R14
-	TESTL $0x4000, AX
-	JNZ  oddDistance
-
-distance:
-	// AX = the distance, R15 = where the match is copied from
-	BZHIQ AX, R10, R15
-	RORXL $8, AX, DX
-	SHRXQ DX, R15, R15
-	SHRXQ AX, R10, R10
-	SUBL  AX, R11
-	LOOKUP(CX)
-	SHRL  $16, AX
-	ADDQ  R15, AX
-	MOVQ  DI, R15
-	SUBQ  AX, R15
-
-	// Skylake decodes a jump anew each time if it crosses a border of 32 bytes, and Go does not pad assembly against that.
-	PCALIGN $16
-	CMPQ  R15, BX
-	JB    corrupt
-	CMPQ  AX, $32
-	JB    near
-
-	// Matches in logs are long. A wide copy makes the end of this loop easier to predict.
 far:
-	VMOVDQU (R15), Y0
-	VMOVDQU Y0, (DI)
-	VMOVDQU 32(R15), Y1
-	VMOVDQU Y1, 32(DI)
-	ADDQ    $64, R15
-	ADDQ    $64, DI
-	CMPQ    DI, R14
-	JB      far
+	COPY
+	ADDQ $64, R15
+	ADDQ $64, DI
+	CMPQ DI, AX
+	JB   far
 
 copied:
-	MOVQ R14, DI
+	MOVQ AX, DI
 	JMP  turn
+	PCALIGN $32
+
+near:
+	LEAQ 3(DI)(AX*1), AX
 
 	// Each copy is right for as many bytes as the distance, which then is twice as long.
-near:
+doubled:
 	VMOVDQU (R15), Y0
 	VMOVDQU Y0, (DI)
-	ADDQ    AX, DI
-	CMPQ    DI, R14
+	ADDQ    R14, DI
+	CMPQ    DI, AX
 	JAE     copied
-	ADDQ    AX, AX
-	CMPQ    AX, $32
-	JB      near
+	ADDL    R14, R14
+	CMPL    R14, $32
+	JB      doubled
 	JMP     far
 
 odd:
@@ -164,7 +187,7 @@ odd:
 	BZHIL DX, R10, DX
 	SHRL  $16, AX
 	ADDL  DX, AX
-	MOVL  (R12)(AX*4), CX
+	MOVL  tables_lit(R12)(AX*4), CX
 	JMP   last
 
 other:
@@ -174,17 +197,17 @@ other:
 	JMP   done
 
 oddDistance:
-	SHRXQ AX, R10, R10
-	SUBL  AX, R11
-	TESTL $0x1000, AX
+	SHRXQ R14, R10, R10
+	SUBL  R14, R11
+	TESTL $0x1000, R14
 	JZ    corrupt
-	RORXL $8, AX, DX
+	RORXL $8, R14, DX
 	ANDL  $15, DX
 	BZHIL DX, R10, DX
-	SHRL  $16, AX
-	ADDL  DX, AX
-	MOVL  (R13)(AX*4), AX
-	TESTL $0x4000, AX
+	SHRL  $16, R14
+	ADDL  DX, R14
+	MOVL  tables_dist(R12)(R14*4), R14
+	TESTL $0x4000, R14
 	JZ    distance
 
 corrupt:

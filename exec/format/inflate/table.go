@@ -214,16 +214,16 @@ func pair(table []uint32, width int) {
 	// Iterate from the end, because the entry for the following bits has a lower index and must not be joined yet.
 	for i := len(table) - 1; i >= 0; i-- {
 		e := table[i]
-		if e&flagCopy != 0 {
-			continue
-		}
 		n := e & takenMask
 		second := table[i>>n]
-		if second&flagOdd != 0 || int(n+second>>extraShift&15) > width {
-			continue
-		}
+		// One comparison without a branch decides, because either flag is far above the width.
+		needed := n + second>>extraShift&15 + e&flagCopy + second&flagOdd
+		asSecondLiteral := second&0xffff | second&0xff0000<<8
 		if second&flagCopy == 0 {
-			second = second&0xffff | second&0xff0000<<8
+			second = asSecondLiteral
+		}
+		if int(needed) > width {
+			second = 0
 		}
 		table[i] = e + second
 	}
