@@ -53,14 +53,14 @@ type jsonLines struct {
 // linesStep is how many bytes jsonLines rewrites at a time. They stay in the processor's cache.
 const linesStep = 160 << 10
 
-// Read implements io.Reader. It reads into the end of b and writes to its beginning, so that only an output of more
-// than twice the input needs other memory.
+// Read implements io.Reader. It reads into the end of b and writes to its beginning, so that only an output that is
+// an eighth longer than the input needs other memory.
 func (e *jsonLines) Read(b []byte) (int, error) {
 	for len(e.out) == 0 && len(b) > 0 {
 		if e.err != nil {
 			return 0, e.err
 		}
-		room := max(len(b)*2/3, len(b)-linesStep)
+		room := max(len(b)*17/32, len(b)-linesStep)
 		var n int
 		n, e.err = e.src.Read(b[room:])
 		e.out = b[:0:room]

@@ -8,11 +8,12 @@ import (
 	"github.com/winnowdb/winnow/proto/budget"
 )
 
-// Buffer sizes of Reader. A chunk is small enough to stay in the second-level cache while its columns are decoded one after the other.
+// Buffer sizes of Reader. The body stays in the second-level cache from its read until its last chunk is decoded, even
+// though the source of the read passes through that cache too.
 const (
 	chunkSize = 128 << 10
-	bodySize  = 512 << 10
-	minRead   = 128 << 10
+	minRead   = 160 << 10
+	bodySize  = chunkSize + minRead + 1 // see fill for the last byte
 )
 
 // recordCopies is how often a long record is in memory: as text, as positions of its fields, and in two batches.
