@@ -65,5 +65,5 @@ func (c *cutter) otherEnds(b []byte) bool {
 	if _, any := c.framing.(textfile.AnyLine); !any || !c.hasCR {
 		return false
 	}
-	return textscan.CountPairs(b, '\r', '\n') != textscan.Count(b, '\r')
+	return textscan.HasLoneCR(b)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/exec/text/javaregex"
 	"github.com/winnowdb/winnow/exec/text/logtime"
+	"github.com/winnowdb/winnow/exec/text/textscan"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -217,7 +218,7 @@ func (d *events) Decode(rec []byte, out *colbuf.Columns) error {
 // DecodeChunk implements ChunkDecoder.
 func (d *events) DecodeChunk(b []byte, out *colbuf.Columns) error {
 	row, spans := out.Rows(), d.records.of(b)
-	heads, loneCR := spans, hasLoneCR(b)
+	heads, loneCR := spans, textscan.HasLoneCR(b)
 	if !d.own.takesRest {
 		heads = append(d.heads[:0], spans...)
 		for i, s := range spans {

@@ -1,8 +1,6 @@
 package serde
 
 import (
-	"bytes"
-
 	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/exec/text/javaregex"
 	"github.com/winnowdb/winnow/exec/text/textscan"
@@ -55,8 +53,4 @@ func (s *spanner) lineEnds(b []byte) []uint32 {
 		}
 	}
 	return nil
-}
-
-func hasLoneCR(b []byte) bool {
-	return bytes.IndexByte(b, '\r') >= 0 && textscan.CountPairs(b, '\r', '\n') != textscan.Count(b, '\r')
 }

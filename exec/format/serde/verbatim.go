@@ -63,7 +63,7 @@ func AreObjects(c textfile.Chunk) bool {
 		return true
 	}
 	breaks, hasCR := textscan.Lines(text[:len(text)-1], '\n')
-	hasLoneCR := hasCR && textscan.Count(text, '\r') > textscan.CountPairs(text, '\r', '\n')
+	hasLoneCR := hasCR && textscan.HasLoneCR(text)
 	if text[0] != '{' || hasLoneCR || textscan.CountPairs(text, '\n', '{') < breaks {
 		return false
 	}

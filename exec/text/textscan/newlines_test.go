@@ -4,12 +4,13 @@ import (
 	"bytes"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 )
 
 func TestNewlines(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	parts := []string{"\n", "x", "some longer text, \x8a\x8d", "\r\n"}
+	parts := []string{"\n", "x", "some longer text, \x8a\x8d", "\r\n", strings.Repeat("x", 250)}
 	for range 2000 {
 		var b []byte
 		kinds := 1 + r.IntN(len(parts))
