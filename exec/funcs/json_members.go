@@ -150,7 +150,7 @@ func (f *memberFinder) byTokens() bool {
 		case !ok:
 		case b[p] == ':' && b[p-1] == '"':
 			if member := f.endings[keyEnding(b[p-3], b[p-2])]; member != 0 {
-				ok = f.key(member, p, start, first, outline.In)
+				ok = f.key(member, p, start, first, outline)
 			}
 		case b[p] == '"': // ends a string with escapes
 			ok = b[p+1] != ':'
@@ -178,14 +178,13 @@ func (f *memberFinder) validNumbers(end int) bool {
 // key handles the key that ends before the given colon. If it is the name of member, or of another requested member with the same keyEnding, key records
 // the position of the value. It returns false if that member occurs twice.
 //
-// The parameters start and first are the byte offset and the token number at which the document begins. The last parameter comes from the document's
-// outline and gives the enclosing object of each token.
-func (f *memberFinder) key(member int32, colon, start, first int, in []int32) bool {
+// The parameters start and first are the byte offset and the token number at which the document begins.
+func (f *memberFinder) key(member int32, colon, start, first int, outline *textscan.Outline[struct{}]) bool {
 	b, token := f.chunk, f.tokens.Tokens(colon)-first
 	m := &f.members[member]
 	for {
 		object, quote := &f.members[m.parent], colon-len(m.name)-2
-		if object.token == in[token] && quote >= start && b[quote] == '"' && string(b[quote+1:colon-1]) == m.name {
+		if object.token == outline.In[token] && quote >= start && b[quote] == '"' && string(b[quote+1:colon-1]) == m.name {
 			break
 		}
 		if m.sameEnding == 0 {
@@ -202,13 +201,10 @@ func (f *memberFinder) key(member int32, colon, start, first int, in []int32) bo
 	}
 	to := from + 1
 	if m.last {
-		if after := token + 2; in[after] == in[token] {
-			to = f.tokens.After(from)
+		if b[from] == '{' || b[from] == '[' {
+			to = f.tokens.Start(first+int(outline.Ends[token+1]), from) + 1
 		} else {
-			for in[after] != in[token] {
-				after++
-			}
-			to = f.tokens.Start(first+after, from)
+			to = f.tokens.After(from)
 		}
 		for b[to-1] <= ' ' {
 			to--

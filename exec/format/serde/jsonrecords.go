@@ -236,7 +236,7 @@ func (o *jsonObject) keysToFind(outline *textscan.Outline[metKey], token int) in
 	if !o.closed {
 		return 0
 	}
-	return outline.Keys[token]
+	return outline.Keys(token)
 }
 
 // keysAgain is the fast path of keys for a record that has the same keys as the previous record with outline o. It returns false if the keys differ.

@@ -31,6 +31,7 @@ type JSON struct {
 	// opening quote is as far before as that of a key of interest; closing quotes of strings with a backslash, if a colon follows or the quote is
 	// the last byte of a block; the first byte of other text outside of strings, except marks, numbers, and true, false and null where they are
 	// allowed; bytes after a backslash that are not one of "\/bfnrt; and control characters, except tabs and carriage returns outside of strings.
+	// A kernel may leave out the u of a valid \uXXXX that is no surrogate.
 	Events []uint32
 	words  []uint32 // the first of bytes that are neither marks nor of a number
 	beside [256]uint8

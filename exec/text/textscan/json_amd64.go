@@ -13,11 +13,9 @@ type jsonMasks struct {
 	hidden       blockMasks // strings without their closing quotes, and control characters
 	afterEscapes blockMasks // the closing quotes of strings that have a backslash
 
-	// These classes include bytes within strings.
-	marks, numbers, spaces blockMasks
-
-	// Three bits of each byte. combineMasks turns them into the bits of the Kind of each token.
-	bit1, bit5, bit6 blockMasks
+	// These include bytes within strings.
+	between             blockMasks // marks and spaces
+	kind0, kind1, kind2 blockMasks // the bits of a mark's Kind; until combineMasks, kind0 also has the bytes of numbers
 
 	events, words, tokens blockMasks
 }
@@ -25,24 +23,48 @@ type jsonMasks struct {
 // These do not compile unless the masks fit into the planes, and their positions into the frame of writePositions.
 const _, _ uintptr = blocksAtOnce*planesSize - unsafe.Sizeof(jsonMasks{}), 128 - blocksAtOnce
 
+// classTables give the class of a byte in three lookups of 16 entries. The entries for its two halves are added. If the
+// sum is below 128, its lower half selects the class, whose bits are between, kind2, kind1 and kind0, from the top.
+type classTables struct{ byLow, byHigh, bySum [16]byte }
+
+// jsonTables has arbitrary summands, chosen so that printable bytes of different classes do not collide.
+var jsonTables = func() classTables {
+	t := classTables{
+		byLow:  [16]byte{0x7b, 0xb5, 0xb5, 0xb5, 0xb5, 0xcb, 0xb5, 0xb5, 0xb5, 0xb5, 0x82, 0x36, 0x5f, 0x30, 0x6a, 0x96},
+		byHigh: [16]byte{0x00, 0x00, 0xff, 0x9e, 0x61, 0x2b, 0x61, 0x17, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80},
+	}
+	for c, flags := range jsonClasses('\n') {
+		class := &t.bySum[(t.byLow[c%16]+t.byHigh[c/16])%16]
+		switch {
+		case flags&jsonBetween != 0:
+			*class = 0x80 | flags&7<<4
+		case flags&jsonNumber != 0:
+			*class = 1 << 4
+		}
+	}
+	return t
+}()
+
 // jsonAVX2 is kernel.json for AVX2. Each step is a short loop over all blocks, so the processor overlaps its turns.
 func jsonAVX2(s *jsonState, b []byte, blocks []jsonBlock, events, words []uint32, kinds []Kind) (n, w int) {
 	m, count := (*jsonMasks)(unsafe.Pointer(s.planes)), len(blocks)
 	_ = b[count*BlockSize-1]
 	classifyBlocks(m, s, &b[0], count)
+	last := count - 1
+	plain := ^(m.quotes[last] | m.hidden[last] | m.between[last])
+	letters := plain &^ m.kind0[last]
+
 	combineMasks(m, s, count)
 	s.tokens = writeKinds(m, &blocks[0], count, &kinds[0], s.tokens)
 	n = writePositions(&m.events, count, s.pos, &events[0])
 	w = writePositions(&m.words, count, s.pos, &words[0])
 
-	last := count - 1
-	plain := ^(m.quotes[last] | m.hidden[last] | m.marks[last] | m.spaces[last])
-	s.quotes, s.plain, s.letter = m.quotes[last], plain>>63, (plain&^m.numbers[last])>>63
+	s.quotes, s.plain, s.letter = m.quotes[last], plain>>63, letters>>63
 	s.pos += uint64(count * BlockSize)
 	return n, w
 }
 
-// classifyBlocks finds the strings, classes and bits of n blocks, and the events at escapes and control characters.
+// classifyBlocks finds the strings and classes of n blocks, and the events at escapes and control characters.
 //
 //go:noescape
 func classifyBlocks(m *jsonMasks, s *jsonState, b *byte, n int)

@@ -4,22 +4,18 @@
 #include "textflag.h"
 #include "json_amd64.h"
 
-// Bytes by their lower half, of which no two are alike: those of a number but for e, and marks with bit 5 set. A byte
-// is in the set if it is what its lower half picks.
-DATA jsonNumbers<>+0(SB)/8, $0x3736353433323130
-DATA jsonNumbers<>+8(SB)/8, $0x002e2d002b003938
-GLOBL jsonNumbers<>(SB), RODATA|NOPTR, $16
-DATA jsonMarks<>+0(SB)/8, $0
-DATA jsonMarks<>+8(SB)/8, $0x00007d2c7b3a0000
-GLOBL jsonMarks<>(SB), RODATA|NOPTR, $16
+// Tables for AMONG with the decimal digits and with a to f; then the bit of lower case, and u.
+DATA jsonDigits<>+0(SB)/34, $"0123456789000000aabcdefaaaaaaaaa u"
+GLOBL jsonDigits<>(SB), RODATA|NOPTR, $34
 
-// For each of 32 bits, the byte that it is in; and then the bits of a byte.
+// For each of 32 bits, the byte that it is in; then the bits of a byte; and then their signs.
 DATA jsonSpread<>+0(SB)/8, $0
 DATA jsonSpread<>+8(SB)/8, $0x0101010101010101
 DATA jsonSpread<>+16(SB)/8, $0x0202020202020202
 DATA jsonSpread<>+24(SB)/8, $0x0303030303030303
 DATA jsonSpread<>+32(SB)/8, $0x8040201008040201
-GLOBL jsonSpread<>(SB), RODATA|NOPTR, $40
+DATA jsonSpread<>+40(SB)/8, $0xff01010101010101
+GLOBL jsonSpread<>(SB), RODATA|NOPTR, $48
 
 #define MASK(first, second, lo, tmp) \
 	VPMOVMSKB first, lo  \
@@ -27,17 +23,47 @@ GLOBL jsonSpread<>(SB), RODATA|NOPTR, $40
 	SHLQ      $32, tmp   \
 	ORQ       tmp, lo
 
-#define STORE_MASK(first, second, field) \
-	VPMOVMSKB first, CX      \
-	VPMOVMSKB second, DX     \
+// AMONG marks the bytes that are what their lower half picks in the table Y6.
+#define AMONG(first, second, to) \
+	VPSHUFB  first, Y6, Y2  \
+	VPSHUFB  second, Y6, Y3 \
+	VPCMPEQB first, Y2, Y2  \
+	VPCMPEQB second, Y3, Y3 \
+	MASK(Y2, Y3, to, R13)
+
+// STORE_MASK stores the highest bits of Y0 and Y1.
+#define STORE_MASK(field) \
+	VPMOVMSKB Y0, CX         \
+	VPMOVMSKB Y1, DX         \
 	MOVL      CX, field(R12) \
 	MOVL      DX, (field+4)(R12)
+
+#define STORE_NEXT_MASK(field) \
+	VPADDB Y0, Y0, Y0 \
+	VPADDB Y1, Y1, Y1 \
+	STORE_MASK(field)
+
+// CLASSES replaces bytes by their classes: see classTables.
+#define CLASSES(bytes) \
+	VPSHUFB bytes, Y12, Y2 \
+	VPSRLW  $4, bytes, Y3  \
+	VPAND   Y11, Y3, Y3    \
+	VPSHUFB Y3, Y13, Y3    \
+	VPADDB  Y2, Y3, Y3     \
+	VPSHUFB Y3, Y14, bytes
+
+// STRINGS sets BX to the bytes that have an odd number of quotes up to them.
+#define STRINGS \
+	VMOVQ      AX, X2          \
+	VPCLMULQDQ $0, X15, X2, X2 \
+	VMOVQ      X2, BX          \
+	XORQ       R8, BX
 
 // func classifyBlocks(m *jsonMasks, s *jsonState, b *byte, n int)
 //
 // Of 64 bytes: AX are the quotes that count, BX what is within strings, DX the control characters, R15 the events. What
 // is rare is looked at only where it is: backslashes, and control characters. R8 is jsonState.inString, and R9 is not
-// zero if the block has a backslash or continues a string with one.
+// zero if the block continues an escape, or a string with one.
 TEXT ·classifyBlocks(SB), NOSPLIT, $0-32
 	MOVQ m+0(FP), R12
 	MOVQ s+8(FP), DI
@@ -52,17 +78,15 @@ TEXT ·classifyBlocks(SB), NOSPLIT, $0-32
 	MOVL $0x5c, AX
 	VMOVQ AX, X9
 	VPBROADCASTB X9, Y9 // backslash
-	MOVL $0x1f, AX
+	MOVL $0x9f, AX
 	VMOVQ AX, X10
-	VPBROADCASTB X10, Y10 // the last control
-	MOVL $0x20, AX
+	VPBROADCASTB X10, Y10 // keeps its highest bit if a control character is subtracted
+	MOVL $0x0f, AX
 	VMOVQ AX, X11
-	VPBROADCASTB X11, Y11 // blank, and the bit that brackets and letters differ in
-	VBROADCASTI128 jsonMarks<>(SB), Y12
-	VBROADCASTI128 jsonNumbers<>(SB), Y13
-	MOVL $0x65, AX
-	VMOVQ AX, X14
-	VPBROADCASTB X14, Y14 // e
+	VPBROADCASTB X11, Y11
+	VBROADCASTI128 ·jsonTables+classTables_byLow(SB), Y12
+	VBROADCASTI128 ·jsonTables+classTables_byHigh(SB), Y13
+	VBROADCASTI128 ·jsonTables+classTables_bySum(SB), Y14
 	VPCMPEQB X15, X15, X15
 	PCALIGN $32
 
@@ -76,75 +100,42 @@ block:
 	VPCMPEQB  Y0, Y9, Y2
 	VPCMPEQB  Y1, Y9, Y3
 	VPOR      Y2, Y3, Y4
-	VPMOVMSKB Y4, R14
-	XORL      R15, R15
-	PCALIGN   $16
-	ORL       R14, R9
-	JNE       escapes
+	VPMINUB   Y0, Y1, Y5
+	VPSUBUSB  Y5, Y10, Y5
+	VPOR      Y4, Y5, Y6
+	VPMOVMSKB Y6, R15
+	ORL       R9, R15
+	JNE       rare
+	STRINGS
+	MOVQ      R15, jsonMasks_afterEscapes(R12)
+	MOVQ      BX, jsonMasks_hidden(R12)
 
-escaped:
-	// Within a string is what has an odd number of quotes up to it.
-	VMOVQ      AX, X2
-	VPCLMULQDQ $0, X15, X2, X2
-	VMOVQ      X2, BX
-	XORQ       R8, BX
-	VPMINUB    Y0, Y1, Y2
-	VPMINUB    Y2, Y10, Y3
-	VPCMPEQB   Y2, Y3, Y2
-	VPMOVMSKB  Y2, DX
-	TESTL      DX, DX
-	JNE        controls
-
-controlled:
-	MOVQ  BX, R8
-	SARQ  $63, R8
-	XORL  CX, CX
-	TESTL R9, R9
-	JNE   escapedStrings
-
-closed:
-	ORQ      BX, DX
-	MOVQ     AX, jsonMasks_quotes(R12)
-	MOVQ     CX, jsonMasks_afterEscapes(R12)
-	MOVQ     DX, jsonMasks_hidden(R12)
-	MOVQ     R15, jsonMasks_events(R12)
-	VPOR     Y0, Y11, Y2
-	VPOR     Y1, Y11, Y3
-	VPSHUFB  Y2, Y12, Y4
-	VPSHUFB  Y3, Y12, Y5
-	VPCMPEQB Y2, Y4, Y4
-	VPCMPEQB Y3, Y5, Y5
-	STORE_MASK(Y4, Y5, jsonMasks_marks)
-	VPCMPEQB Y2, Y14, Y2
-	VPCMPEQB Y3, Y14, Y3
-	VPSHUFB  Y0, Y13, Y4
-	VPSHUFB  Y1, Y13, Y5
-	VPCMPEQB Y0, Y4, Y4
-	VPCMPEQB Y1, Y5, Y5
-	VPOR     Y2, Y4, Y4
-	VPOR     Y3, Y5, Y5
-	STORE_MASK(Y4, Y5, jsonMasks_numbers)
-	VPCMPEQB Y0, Y11, Y2
-	VPCMPEQB Y1, Y11, Y3
-	STORE_MASK(Y2, Y3, jsonMasks_spaces)
-	VPADDB   Y0, Y0, Y0
-	VPADDB   Y1, Y1, Y1
-	STORE_MASK(Y0, Y1, jsonMasks_bit6)
-	VPADDB   Y0, Y0, Y0
-	VPADDB   Y1, Y1, Y1
-	STORE_MASK(Y0, Y1, jsonMasks_bit5)
-	VPSLLW   $4, Y0, Y0
-	VPSLLW   $4, Y1, Y1
-	STORE_MASK(Y0, Y1, jsonMasks_bit1)
-	ADDQ     $64, SI
-	ADDQ     $8, R12
-	DECQ     R11
-	JNE      block
-	MOVQ     R8, jsonState_inString(DI)
+classes:
+	MOVQ BX, R8
+	SARQ $63, R8
+	MOVQ AX, jsonMasks_quotes(R12)
+	MOVQ R15, jsonMasks_events(R12)
+	CLASSES(Y0)
+	CLASSES(Y1)
+	STORE_MASK(jsonMasks_between)
+	STORE_NEXT_MASK(jsonMasks_kind2)
+	STORE_NEXT_MASK(jsonMasks_kind1)
+	STORE_NEXT_MASK(jsonMasks_kind0)
+	ADDQ $64, SI
+	ADDQ $8, R12
+	DECQ R11
+	JNE  block
+	MOVQ R8, jsonState_inString(DI)
 	VZEROUPPER
 	RET
+	PCALIGN $32
 
-escapes:
+rare:
+	VPMOVMSKB Y5, R14
+	VPMOVMSKB Y4, R10
+	XORL      R15, R15
+	ORL       R9, R10
+	JEQ       escaped
 	MASK(Y2, Y3, BX, DX)
 	MOVQ BX, R10
 	// The bytes after an odd number of backslashes.
@@ -181,9 +172,38 @@ escapes:
 	VPOR     Y3, Y5, Y3
 	MASK(Y2, Y3, DX, R13)
 	ANDNQ CX, DX, R15
-	JMP   escaped
+	JEQ   escaped
 
-escapedStrings:
+	// Text in other scripts can consist of \uXXXX. If the first X is a decimal digit, that is no surrogate.
+	VBROADCASTI128 jsonDigits<>(SB), Y6
+	AMONG(Y0, Y1, BX)
+	VPBROADCASTB   jsonDigits<>+32(SB), Y7
+	VBROADCASTI128 jsonDigits<>+16(SB), Y6
+	VPOR     Y0, Y7, Y4
+	VPOR     Y1, Y7, Y5
+	AMONG(Y4, Y5, CX)
+	VPBROADCASTB jsonDigits<>+33(SB), Y7
+	VPCMPEQB Y0, Y7, Y2
+	VPCMPEQB Y1, Y7, Y3
+	MASK(Y2, Y3, DX, R13)
+	ORQ      BX, CX
+	SHRQ     $1, BX
+	ANDQ     BX, DX
+	SHRQ     $2, CX
+	ANDQ     CX, DX
+	SHRQ     $1, CX
+	ANDQ     CX, DX
+	SHRQ     $1, CX
+	ANDQ     CX, DX
+	ANDNQ    R15, DX, R15
+
+escaped:
+	STRINGS
+	XORL  DX, DX
+	TESTL R14, R14
+	JNE   controls
+
+controlled:
 	// Adding the backslashes in R10 to their string carries to its closing quote.
 	ANDQ  BX, R10
 	XORL  R9, R9
@@ -194,13 +214,14 @@ escapedStrings:
 	ORQ   jsonState_escaped(DI), R9
 	ANDNQ AX, BX, CX
 	ANDQ  R10, CX
-	JMP   closed
+	ORQ   BX, DX
+	MOVQ  CX, jsonMasks_afterEscapes(R12)
+	MOVQ  DX, jsonMasks_hidden(R12)
+	JMP   classes
 
 controls:
-	VPMINUB  Y0, Y10, Y2
-	VPMINUB  Y1, Y10, Y3
-	VPCMPEQB Y0, Y2, Y2
-	VPCMPEQB Y1, Y3, Y3
+	VPSUBUSB Y0, Y10, Y2
+	VPSUBUSB Y1, Y10, Y3
 	MASK(Y2, Y3, DX, CX)
 	VPBROADCASTB jsonState_end(DI), Y7
 	VPCMPEQB Y0, Y7, Y2
@@ -278,10 +299,11 @@ TEXT ·combineMasks(SB), NOSPLIT, $0-24
 group:
 	VMOVDQU jsonMasks_quotes(SI), QUOTES
 	VPOR    jsonMasks_hidden(SI), QUOTES, PLAIN
-	VPANDN  jsonMasks_marks(SI), PLAIN, MARKS
-	VPOR    jsonMasks_spaces(SI), PLAIN, PLAIN
-	VPOR    MARKS, PLAIN, PLAIN
-	VPOR    jsonMasks_numbers(SI), PLAIN, Y6
+	VMOVDQU jsonMasks_kind2(SI), Y7
+	VPOR    jsonMasks_kind1(SI), Y7, MARKS
+	VPANDN  MARKS, PLAIN, MARKS
+	VPOR    jsonMasks_between(SI), PLAIN, PLAIN
+	VPOR    jsonMasks_kind0(SI), PLAIN, Y6
 	VPXOR   ONES, PLAIN, PLAIN
 	VPXOR   ONES, Y6, Y6
 	RUN_STARTS(Y6, Y8)
@@ -292,15 +314,11 @@ group:
 	VPOR    PLAIN, Y0, Y0
 	VMOVDQU Y0, jsonMasks_tokens(SI)
 
-	// The bits of kinds.
-	VPAND   jsonMasks_bit1(SI), MARKS, Y0
-	VPAND   jsonMasks_bit5(SI), MARKS, Y1
-	VPAND   jsonMasks_bit6(SI), MARKS, Y6
-	VPANDN  Y0, Y6, COLONS
+	// Numbers lose their bit of a kind, and strings get it.
+	VPAND   jsonMasks_kind0(SI), MARKS, Y0
+	VPANDN  Y0, Y7, COLONS
 	VPOR    QUOTES, Y0, Y0
-	VMOVDQU Y0, jsonMasks_bit1(SI)
-	VMOVDQU Y1, jsonMasks_bit5(SI)
-	VMOVDQU Y6, jsonMasks_bit6(SI)
+	VMOVDQU Y0, jsonMasks_kind0(SI)
 
 	// Y7 has the positions at which a colon is an event.
 	PREVIOUS(QUOTES, Y10, Y6)
@@ -318,7 +336,6 @@ distance:
 	VPSRLVQ      Y1, Y6, Y1
 	VPOR         Y0, Y7, Y7
 	VPOR         Y1, Y7, Y7
-	PCALIGN      $8
 	DECQ         DX
 	JNE          distance
 
@@ -342,23 +359,20 @@ keyed:
 	PEXTQ AX, BX, BX    \
 	MOVQ  BX, field(SI)
 
-// SPREAD turns 32 bits into bytes of 0 or -1. Y5 and Y6 hold the two parts of jsonSpread.
-#define SPREAD(field, to) \
+// SPREAD turns 32 bits into bytes of 0 or a weight, which has the signs of jsonSpread. Y5 and Y6 hold its other parts.
+#define SPREAD(field, weight, to) \
 	VPBROADCASTD field(SI), to \
 	VPSHUFB      Y5, to, to    \
 	VPAND        Y6, to, to    \
-	VPCMPEQB     Y6, to, to
+	VPSIGNB      to, weight, to
 
 // KINDS writes the kinds of the first or the second 32 tokens of a block.
 #define KINDS(half) \
-	SPREAD((jsonMasks_bit1+4*half), Y2) \
-	SPREAD((jsonMasks_bit5+4*half), Y3) \
-	SPREAD((jsonMasks_bit6+4*half), Y4) \
-	VPADDB  Y4, Y4, Y4                  \
-	VPADDB  Y3, Y4, Y4                  \
-	VPADDB  Y4, Y4, Y4                  \
-	VPADDB  Y2, Y4, Y4                  \
-	VPABSB  Y4, Y4                      \
+	SPREAD((jsonMasks_kind0+4*half), Y7, Y2) \
+	SPREAD((jsonMasks_kind1+4*half), Y8, Y3) \
+	SPREAD((jsonMasks_kind2+4*half), Y9, Y4) \
+	VPOR    Y2, Y3, Y3                       \
+	VPOR    Y3, Y4, Y4                       \
 	VMOVDQU Y4, (32*half)(DI)(DX*1)
 
 // func writeKinds(m *jsonMasks, blocks *jsonBlock, n int, kinds *Kind, before uint64) (after uint64)
@@ -371,15 +385,18 @@ TEXT ·writeKinds(SB), NOSPLIT, $0-48
 	SUBQ         DX, DI
 	VMOVDQU      jsonSpread<>(SB), Y5
 	VPBROADCASTQ jsonSpread<>+32(SB), Y6
+	VPBROADCASTQ jsonSpread<>+40(SB), Y7
+	VPADDB       Y7, Y7, Y8
+	VPADDB       Y8, Y8, Y9
 	PCALIGN      $32
 
 block:
 	MOVQ    jsonMasks_tokens(SI), AX
 	MOVQ    AX, jsonBlock_tokens(R8)
 	MOVQ    DX, jsonBlock_before(R8)
-	AT_TOKENS(jsonMasks_bit1)
-	AT_TOKENS(jsonMasks_bit5)
-	AT_TOKENS(jsonMasks_bit6)
+	AT_TOKENS(jsonMasks_kind0)
+	AT_TOKENS(jsonMasks_kind1)
+	AT_TOKENS(jsonMasks_kind2)
 	KINDS(0)
 	POPCNTQ AX, AX
 	CMPL    AX, $32
@@ -389,7 +406,6 @@ written:
 	ADDQ AX, DX
 	ADDQ $8, SI
 	ADDQ $jsonBlock__size, R8
-	PCALIGN $16
 	DECL CX
 	JNE  block
 	MOVQ DX, after+40(FP)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unicode/utf16"
 )
 
 // FuzzJSON holds each kernel to the plain one, and tokens to the list of them.
@@ -44,6 +45,14 @@ func checkJSON(t *testing.T, b []byte, kernel kernel, distances []int) {
 	if last := len(want.Events) - 1; last >= 0 && len(b)%BlockSize == 0 && int(want.Events[last]) == len(b) {
 		want.Events = want.Events[:last] // a backslash ends b, and a blank of the padding, which is a block of its own, follows it
 	}
+	isOptional := func(p uint32) bool {
+		r, size := UnicodeEscape(padded[max(p, 1)-1:])
+		return p > 0 && size == len(`\uXXXX`) && !utf16.IsSurrogate(r)
+	}
+	want.Events = slices.DeleteFunc(want.Events, func(p uint32) bool {
+		_, isReported := slices.BinarySearch(got.Events, p)
+		return !isReported && isOptional(p)
+	})
 	if !slices.Equal(got.Events, want.Events) {
 		t.Fatalf("%q: events %v, want %v", b, got.Events, want.Events)
 	}

@@ -55,6 +55,7 @@ TEXT ·nestingAVX2(SB), NOSPLIT, $0-40
 	VPBROADCASTD   needles<>+20(SB), Y12
 	VBROADCASTI128 breaks<>(SB), Y13
 	VPCMPEQB       X14, X14, X14
+	VPXOR          Y15, Y15, Y15 // all line breaks so far: in indented text, a test of each block is guessed wrong
 	PCALIGN        $32
 
 block:
@@ -68,8 +69,9 @@ block:
 	VPCMPEQB  Y0, Y4, Y4
 	VPCMPEQB  Y1, Y5, Y5
 	VPOR      Y2, Y3, Y6
-	VPOR      Y4, Y5, Y7
-	VPOR      Y6, Y7, Y7
+	VPOR      Y4, Y15, Y15
+	VPOR      Y5, Y15, Y15
+	VPOR      Y6, Y15, Y7
 	VPMOVMSKB Y7, R12
 	XORL      R13, R13
 	XORL      R14, R14

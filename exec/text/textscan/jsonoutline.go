@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"hash/maphash"
+	"slices"
 )
 
 // Outline is the sequence of token kinds of a record, without their text. The records of a log have few different outlines, so each
@@ -11,10 +12,18 @@ import (
 type Outline[N any] struct {
 	kinds []Kind  // of its tokens
 	Good  bool    // the record is one well-formed object, not nested too deep
-	In    []int32 // per token: index of the token that opens the array or object around it, or -1
-	Keys  []int32 // per token: the number of keys of the object that it opens, or 0
+	In    []int32 // per colon and opening bracket: index of the token that opens the array or object around it
+	keys  []int32 // per opening bracket: the number of its keys
 	Ends  []int32 // per token that opens an array or object: index of the token that closes it
 	Notes []N     // for the caller; empty in a new outline
+}
+
+// Keys returns the number of keys of the object that a token opens, or 0 for another token.
+func (o *Outline[N]) Keys(token int) int32 {
+	if o.kinds[token] != OpenObject {
+		return 0
+	}
+	return o.keys[token]
 }
 
 // Limits of Outlines.
@@ -89,54 +98,50 @@ func (s *Outlines[N]) uncached(kinds []Kind) *Outline[N] {
 // reset makes o the outline of kinds. If they do not fit, it allocates room for the given number of tokens.
 func (o *Outline[N]) reset(kinds []Kind, room int) {
 	if cap(o.kinds) < len(kinds) {
-		o.kinds, o.In, o.Keys, o.Ends = make([]Kind, room), make([]int32, room), make([]int32, room), make([]int32, room)
+		o.kinds, o.In, o.keys, o.Ends = make([]Kind, room), make([]int32, room), make([]int32, room), make([]int32, room)
 	}
 	o.kinds = append(o.kinds[:0], kinds...)
 	o.judge()
 }
 
-// plainMembers returns how many members at the start of kinds have a string, number or word and then a comma. It sets
-// the entries of in for their tokens.
-func plainMembers(kinds []Kind, in []int32, open int32) int {
+// plainMembers passes the members from token t on that have a string, number or word and then a comma, and sets the
+// entries of in for their colons. It returns the token after them.
+func plainMembers(kinds []Kind, t int, in []int32, open int32) int {
 	const plain = uint32(Text) | uint32(Colon)<<8 | uint32(Text)<<16 | uint32(Comma)<<24
 	const scalarAsText = uint32(Text) << 16
-	t := 0
-	for ; t+4 < len(kinds) && binary.LittleEndian.Uint32(kinds[t:t+4])|scalarAsText == plain; t += 4 {
-		member := in[t : t+4]
-		member[0], member[1], member[2], member[3] = open, open, open, open
+	for ; t < len(kinds)-4 && binary.LittleEndian.Uint32(kinds[t:t+4:t+4])|scalarAsText == plain; t += 4 {
+		in[t+1] = open
 	}
-	return t / 4
+	return t
 }
 
-// judge checks the syntax, and sets Good, In, Keys and Ends. Each turn of its loop reads a member or an item, up to the
+// judge checks the syntax, and sets Good, In, keys and Ends. Each turn of its loop reads a member or an item, up to the
 // comma after it or to its opening bracket.
 func (o *Outline[N]) judge() {
-	kinds := o.kinds
-	in, keys := o.In[:len(kinds)], o.Keys[:len(kinds)]
-	clear(keys)
-	o.In, o.Keys, o.Good, o.Notes = in, keys, false, o.Notes[:0]
+	kinds := slices.Clip(o.kinds)
+	in, keys := o.In[:len(kinds)], o.keys[:len(kinds)]
+	o.Good, o.Notes = false, o.Notes[:0]
 	if len(kinds) == 0 || kinds[0] != OpenObject {
 		return
 	}
 	open, depth := int32(-1), 0
 	for t := 0; t+1 < len(kinds); {
 		if depth > 0 && kinds[open] == OpenObject {
-			plain := plainMembers(kinds[t:], in[t:], open)
-			t += 4 * plain
-			if t+3 >= len(kinds) || kinds[t] != Text || kinds[t+1] != Colon {
+			key := plainMembers(kinds, t, in, open)
+			if key+3 >= len(kinds) || kinds[key] != Text || kinds[key+1] != Colon {
 				return
 			}
-			in[t], in[t+1] = open, open
-			keys[open] += int32(plain) + 1
-			t += 2
+			in[key+1] = open
+			keys[open] += int32(key-t)>>2 + 1
+			t = key + 2
 		}
 		value := kinds[t]
-		in[t] = open
 		t++
 		if value > Text {
 			if value != OpenObject && value != OpenArray || depth == maxOutlineDepth {
 				return
 			}
+			in[t-1], keys[t-1] = open, 0
 			open, depth = int32(t-1), depth+1
 			if isEmpty := kinds[t]+1 == value; !isEmpty {
 				continue
@@ -146,14 +151,13 @@ func (o *Outline[N]) judge() {
 			if closes := kinds[t]+1 == kinds[open]; !closes {
 				return
 			}
-			in[t], o.Ends[open] = open, int32(t)
+			o.Ends[open] = int32(t)
 			open, depth = in[open], depth-1
 			if t++; depth == 0 || t == len(kinds) {
 				o.Good = depth == 0 && t == len(kinds)
 				return
 			}
 		}
-		in[t] = open
 		t++
 	}
 }

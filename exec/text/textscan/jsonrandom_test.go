@@ -33,3 +33,18 @@ func TestJSONKernelsOnRandomText(t *testing.T) {
 		}
 	}
 }
+
+// The kernels look up bytes by their halves, so each byte is tried as a token and at each place of an escape.
+func TestJSONKernelsOnEachByte(t *testing.T) {
+	const record = `[1 ,"\u08aF"]` + "\n"
+	for at := range len(record) {
+		var b []byte
+		for c := range 256 {
+			b = append(append(append(b, record[:at]...), byte(c)), record[at+1:]...)
+		}
+		for _, k := range kernels() {
+			checkJSON(t, b, k, nil)
+			checkJSON(t, b[len(record):], k, nil) // at other places of the blocks
+		}
+	}
+}
