@@ -70,7 +70,7 @@ func (d *quotedChunk) DecodeChunk(b []byte, out *colbuf.Columns) error {
 	d.texts.Counts = &out.Counts
 	for from, limit := 0, 0; from < len(b); {
 		if limit <= from {
-			limit = from + d.firstInnerBreak(b[from:])
+			limit = from + d.firstLoneCR(b[from:])
 		}
 		records, size, full := d.runs.Scan(b[from:limit])
 		if records > 0 {
@@ -79,8 +79,8 @@ func (d *quotedChunk) DecodeChunk(b []byte, out *colbuf.Columns) error {
 		from += size
 		if !full && from < len(b) {
 			rec, n := d.framing.Next(b[from:], true)
-			hasInnerBreak, lacksTerminator := limit < from+len(rec), n == len(rec)
-			if mayBeRegular := hasInnerBreak || lacksTerminator; !mayBeRegular || !d.addSingle(rec, out) {
+			hasLoneCR, lacksTerminator := limit < from+len(rec), n == len(rec)
+			if mayBeRegular := hasLoneCR || lacksTerminator; !mayBeRegular || !d.addSingle(rec, out) {
 				d.decode(rec, out)
 			}
 			from += n
@@ -107,31 +107,16 @@ func (d *quotedChunk) addSingle(rec []byte, out *colbuf.Columns) bool {
 	return true
 }
 
-// firstInnerBreak returns the position of the first CR or LF of b that could not end a record of this table, or len(b).
-// d.runs must not see it, since it would take it for a terminator or for ordinary text.
-func (d *quotedChunk) firstInnerBreak(b []byte) int {
-	switch f := d.framing.(type) {
-	case textfile.Newline:
-		at := indexOrLen(b, '\r')
-		for at+1 < len(b) && b[at+1] == '\n' {
-			at += 2 + indexOrLen(b[at+2:], '\r')
-		}
-		return at
-	case textfile.ExactEnd:
-		const pieceSize = 1 << 10 // one of the two bytes may be frequent and the other absent
-		for from := 0; from < len(b); from += pieceSize {
-			piece := b[from:min(from+pieceSize, len(b))]
-			for _, c := range []byte("\n\r") {
-				if c != f.End()[0] {
-					piece = piece[:indexOrLen(piece, c)]
-				}
-			}
-			if len(piece) < pieceSize {
-				return from + len(piece)
-			}
-		}
+// firstLoneCR returns the position of the first CR of b that d.runs would wrongly take for a terminator, or len(b).
+func (d *quotedChunk) firstLoneCR(b []byte) int {
+	if _, needsLF := d.framing.(textfile.Newline); !needsLF {
+		return len(b)
 	}
-	return len(b)
+	at := indexOrLen(b, '\r')
+	for at+1 < len(b) && b[at+1] == '\n' {
+		at += 2 + indexOrLen(b[at+2:], '\r')
+	}
+	return at
 }
 
 // indexOrLen returns the index of the first c in b, or len(b).

@@ -15,7 +15,8 @@ type Quoting struct {
 	FoldsBreaks  bool // CR and CRLF in a value become LF
 }
 
-// Terminators says where CSV records end.
+// Terminators says where CSV records end. A CR or LF that is no terminator is data within quotes, and makes its record
+// irregular outside them.
 type Terminators struct {
 	One, Other byte // each ends a record; if they are CR and LF, then CRLF is one terminator
 	Quotable   bool // within quotes they are data; otherwise they make the record irregular there
@@ -52,6 +53,8 @@ type QuotedScanner struct {
 	goodPairs  uint64 // doubled quotes are regular
 	badBreaks  uint64 // terminators within quotes are irregular
 
+	hasInnerBreaks bool // CR or LF is no terminator
+
 	padding [BlockSize]byte // bytes that end no record, to fill the last block
 	classes *Classes        // only for scanPortable
 	blocks  []Block         // only for scanPortable
@@ -59,7 +62,7 @@ type QuotedScanner struct {
 	// The other fields describe the current run.
 	text    []byte
 	records []uint32
-	// special has a bit for each byte of text. It marks escapes, terminators within quotes, and the second of two
+	// special has a bit for each byte of text. It marks escapes, line breaks within quotes, and the second of two
 	// quotes that stand for one.
 	special    []uint64
 	specialEnd int    // the start of a block from which on special has no bit, up to its capacity
@@ -82,6 +85,7 @@ func NewQuotedScanner(q Quoting, ends Terminators, fields []int) *QuotedScanner 
 		goodPairs:  allOnesIf(q.Doubled),
 		badBreaks:  allOnesIf(!ends.Quotable),
 	}
+	s.hasInnerBreaks = !ends.has('\r') || !ends.has('\n')
 	s.layOut(fields)
 	return s
 }
@@ -142,7 +146,8 @@ func (s *QuotedScanner) begin(text []byte) (limit int) {
 	s.records[recordBefore] = ^uint32(0)
 	clear(s.special[:s.specialEnd/BlockSize])
 	s.special = slices.Grow(s.special[:0], blocks)[:blocks]
-	s.text, s.values, s.specialEnd, s.anyQuote = text, s.values[:0], 0, 0
+	s.text, s.values, s.specialEnd = text, s.values[:0], 0
+	s.anyQuote = allOnesIf(s.hasInnerBreaks) // quotedAVX2 checks nothing before the first quote
 	return limit
 }
 

@@ -11,7 +11,11 @@ const firstBlocks, mostBlocks = 1, 128
 func (s *QuotedScanner) scanPortable(limit int) (words int) {
 	if s.classes == nil {
 		is := func(c byte) func(byte) bool { return func(b byte) bool { return b == c } }
-		s.classes = NewClasses(is(s.Sep), is(s.Quote), is(s.Escape), s.ends.has)
+		classes := []func(byte) bool{is(s.Sep), is(s.Quote), is(s.Escape), s.ends.has}
+		if s.hasInnerBreaks {
+			classes = append(classes, isBreak)
+		}
+		s.classes = NewClasses(classes...)
 	}
 	state, cursor := quoteState{opens: 1}, recordCursor{out: recordHeader}
 	for base, n := 0, firstBlocks; base < len(s.text); n = min(2*n, mostBlocks) {
@@ -64,7 +68,13 @@ func (s *QuotedScanner) mark(state *quoteState, block *Block, base int) (separat
 	wrong = stray&^(doubled&s.goodPairs) | escapes&s.badEscapes | escaped&^inside | breaks&inside&s.badBreaks
 	state.opens, state.closed, state.quoted = bounds>>63, closing>>63, uint64(int64(inside)>>63)
 
-	if special := doubled | escapes | breaks&inside; special != 0 {
+	special := doubled | escapes | breaks&inside
+	if s.hasInnerBreaks {
+		innerBreaks := block[4] &^ breaks
+		special |= innerBreaks
+		wrong |= innerBreaks &^ inside
+	}
+	if special != 0 {
 		s.special[base/BlockSize] = special
 		s.specialEnd = base + BlockSize
 	}

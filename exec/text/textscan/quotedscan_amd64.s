@@ -4,6 +4,11 @@
 #include "place_amd64.h"
 #include "textflag.h"
 
+// The line breaks, at the index of their lower four bits. No other entry equals a byte that selects it.
+DATA lineBreaks<>+0(SB)/8, $0x0000000000000001
+DATA lineBreaks<>+8(SB)/8, $0x00000d00000a0000
+GLOBL lineBreaks<>(SB), RODATA|NOPTR, $16
+
 #define COMPARE(with, low, high) VPCMPEQB Y0, with, low; VPCMPEQB Y1, with, high
 #define BITS(low, high, reg) VPMOVMSKB low, reg; VPMOVMSKB high, DX; SHLQ $32, DX; ORQ DX, reg
 #define RECORD(word) (4*word)(R11)
@@ -101,6 +106,10 @@ inside: // R13 is wrong
 	MOVQ R14, R12
 	SARQ $63, R12
 	ANDNQ BX, R14, BX
+	CMPB QuotedScanner_hasInnerBreaks(DI), $0
+	JNE innerBreaks
+
+breaks:
 	TESTQ R14, CX
 	JNZ quotedBreaks
 
@@ -192,6 +201,20 @@ oneField: // see continuesCRLF
 	CMPL DX, $0x0a0d
 	JEQ nextRecord
 	JMP endRecord
+
+innerBreaks:
+	VBROADCASTI128 lineBreaks<>(SB), Y4
+	VPSHUFB Y0, Y4, Y2
+	VPSHUFB Y1, Y4, Y3
+	VPCMPEQB Y0, Y2, Y2
+	VPCMPEQB Y1, Y3, Y3
+	BITS(Y2, Y3, R15)
+	ANDNQ R15, CX, R15
+	JZ breaks
+	SPECIAL(R15)
+	ANDNQ R15, R14, R15
+	ORQ R15, R13
+	JMP breaks
 
 quotedBreaks:
 	MOVQ CX, R15

@@ -13,16 +13,20 @@ func TestQuotedScansAgree(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 3000 {
 		var text []byte
+		own := ";\n\r"[r.IntN(3)]
+		ends := []Terminators{LineBreaks(true), LineBreaks(false), {One: own, Other: own}}[r.IntN(3)]
 		kinds, width := 1+r.IntN(len(values)), 1<<r.IntN(8)
 		for range r.IntN(1 << r.IntN(12)) {
 			delimiter := ","
 			if r.IntN(width) == 0 {
 				delimiter = delimiters[r.IntN(len(delimiters))]
+				if ends.One == ends.Other && r.IntN(20) > 0 {
+					delimiter = string(own)
+				}
 			}
 			text = append(text, values[r.IntN(1+r.IntN(kinds))]+delimiter...)
 		}
 		q := Quoting{Sep: ',', Quote: '"', Escape: "\\\x00"[r.IntN(2)], Doubled: r.IntN(4) > 0}
-		ends := []Terminators{LineBreaks(true), LineBreaks(false), {One: ';', Other: ';'}}[r.IntN(3)]
 		fields := slices.Sorted(slices.Values(r.Perm(width)[:r.IntN(width+1)]))
 		got, want := NewQuotedScanner(q, ends, fields), NewQuotedScanner(q, ends, fields)
 		words := want.scanPortable(want.begin(text))
@@ -47,6 +51,21 @@ func definedWords(s *QuotedScanner, words int, fields []int) (defined []uint32) 
 		}
 	}
 	return append(defined, s.records[words+recordBefore])
+}
+
+func TestQuotedRunHasInnerBreaks(t *testing.T) {
+	q := Quoting{Sep: ',', Quote: '"', FoldsBreaks: true}
+	s := NewQuotedScanner(q, Terminators{One: '|', Other: '|'}, []int{1})
+	if records, _, _ := s.Scan([]byte("1,a|2,b\nc|")); records != 1 {
+		t.Errorf("%d records, but the second has a line break outside quotes", records)
+	}
+	if records, _, _ := s.Scan([]byte("1,\"a\nb\"|2,\"c\r\nd\"|3,\"e|f\"|")); records != 2 {
+		t.Fatalf("%d records, want 2", records)
+	}
+	from, to := []uint32{0}, []uint32{0}
+	if text, _ := s.Values(1, []uint32{1}, from, to); string(text[from[0]:to[0]]) != "c\nd" {
+		t.Errorf("the second value is %q", text[from[0]:to[0]])
+	}
 }
 
 func TestQuotedRunEnds(t *testing.T) {
