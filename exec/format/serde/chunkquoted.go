@@ -18,8 +18,9 @@ type quotedChunk struct {
 	*csv
 	columnDecoder
 	runs    *textscan.QuotedScanner // scans the chunk
+	lfRuns  *textscan.QuotedScanner // replaces runs for a chunk in which all CRs are data; nil until it is needed
 	single  *textscan.QuotedScanner // scans line; nil until it is needed
-	scanner *textscan.QuotedScanner // the one of the two that has the current run
+	scanner *textscan.QuotedScanner // the one of these that has the current run
 	line    []byte                  // a copy of a record that runs could not scan, followed by a newline
 	framing textfile.Framing
 	dropped int // the escapes that the values of the current run have lost
@@ -68,13 +69,14 @@ func (d *csv) newScanner(ends textscan.Terminators) *textscan.QuotedScanner {
 func (d *quotedChunk) DecodeChunk(b []byte, out *colbuf.Columns) error {
 	firstRow := out.Rows()
 	d.texts.Counts = &out.Counts
-	for from, limit := 0, 0; from < len(b); {
+	runs, limit := d.scannerFor(b)
+	for from := 0; from < len(b); {
 		if limit <= from {
 			limit = from + d.firstLoneCR(b[from:])
 		}
-		records, size, full := d.runs.Scan(b[from:limit])
+		records, size, full := runs.Scan(b[from:limit])
 		if records > 0 {
-			d.addRun(d.runs, b[from:], records, out)
+			d.addRun(runs, b[from:], records, out)
 		}
 		from += size
 		if !full && from < len(b) {
@@ -88,6 +90,18 @@ func (d *quotedChunk) DecodeChunk(b []byte, out *colbuf.Columns) error {
 	}
 	out.CountBadUTF8(firstRow)
 	return nil
+}
+
+// scannerFor returns the scanner for a chunk, and the position up to which it may scan it at first.
+func (d *quotedChunk) scannerFor(b []byte) (runs *textscan.QuotedScanner, limit int) {
+	limit = d.firstLoneCR(b)
+	if limit == len(b) || textscan.CountPairs(b, '\r', '\n') > 0 {
+		return d.runs, limit
+	}
+	if d.lfRuns == nil {
+		d.lfRuns = d.newScanner(textscan.Terminators{One: '\n', Other: '\n'})
+	}
+	return d.lfRuns, len(b)
 }
 
 // addSingle adds the row of a record that is not empty. It does nothing and returns false unless the record is regular,
@@ -127,9 +141,18 @@ func indexOrLen(b []byte, c byte) int {
 	return len(b)
 }
 
+// leastForColumns is the number of records from which on the loops of columnDecoder repay the cost of starting them.
+const leastForColumns = 4
+
 // addRun adds the rows of the records that s has found at the start of text.
 func (d *quotedChunk) addRun(s *textscan.QuotedScanner, text []byte, records int, out *colbuf.Columns) {
 	d.scanner = s
+	if records < leastForColumns {
+		for r := range records {
+			d.addRecord(text, r, out)
+		}
+		return
+	}
 	d.selectAll(records)
 	if d.spark {
 		d.sel = slices.DeleteFunc(d.sel, func(r uint32) bool {
@@ -146,6 +169,37 @@ func (d *quotedChunk) addRun(s *textscan.QuotedScanner, text []byte, records int
 	d.dropped = 0
 	d.addRows(out)
 	d.countLost(d.dropped, out)
+}
+
+// addRecord adds the row of record r of the run, unless a condition rejects it.
+func (d *quotedChunk) addRecord(text []byte, r int, out *colbuf.Columns) {
+	if from, to := d.scanner.Record(r); d.spark && isBlankInSpark(text[from:to]) {
+		return
+	}
+	fields := d.correctFields(text, r)
+	d.countFields(fields, out)
+	add := func(col int) {
+		c := out.Cols[d.place[col]]
+		if col >= min(fields, d.width) {
+			c.AppendNull()
+			return
+		}
+		value, dropped := d.scanner.Value(col, r)
+		d.countLost(dropped, out)
+		d.appendField(c, value)
+	}
+	for i := range d.where {
+		cond := &d.where[i]
+		add(cond.Column)
+		if !cond.Holds(out.Cols[cond.Output]) {
+			out.LeaveOut()
+			return
+		}
+	}
+	for _, col := range d.untested {
+		add(col)
+	}
+	out.AddRows(1)
 }
 
 // correctFields applies the rules for empty records and trailing separators to record r of the run, and returns the

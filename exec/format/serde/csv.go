@@ -129,6 +129,16 @@ type csv struct {
 	saved    colbuf.SavedCounts
 	field    []byte // the current field, without quotes
 	inField  bool   // opencsv's flag of this name: escapes count
+
+	isSpecial [256]bool // the result of specialBytes
+}
+
+// specialBytes marks the separator, the quote, the escape and the line breaks.
+func (c csvChars) specialBytes() (isSpecial [256]bool) {
+	for _, b := range []byte{c.sep, c.quote, c.escape, '\n', '\r'} {
+		isSpecial[b] = true
+	}
+	return isSpecial
 }
 
 func newCSV(s *spec, need Need) (Decoder, error) {
@@ -144,8 +154,11 @@ func newCSV(s *spec, need Need) (Decoder, error) {
 	if err != nil {
 		return nil, err
 	}
-	return newQuotedChunk(framing, &csv{csvChars: chars, width: len(s.types), texts: t, typed: csvTyped(s.props), epoch: csvEpoch(s.props), place: places(len(s.types), need),
-		spark: csvSpark(s.props), null: s.props[property.NullFormat.Key], where: colbuf.NewConditions(need.Columns, need.Where)}), nil
+	return newQuotedChunk(framing, &csv{
+		csvChars: chars, isSpecial: chars.specialBytes(), width: len(s.types), texts: t,
+		typed: csvTyped(s.props), epoch: csvEpoch(s.props), spark: csvSpark(s.props), null: s.props[property.NullFormat.Key],
+		place: places(len(s.types), need), where: colbuf.NewConditions(need.Columns, need.Where),
+	}), nil
 }
 
 // Decode implements Decoder. An empty record is a row of NULLs. A field with an unclosed quote and all fields after it are NULL.
@@ -159,7 +172,9 @@ func (d *csv) Decode(rec []byte, out *colbuf.Columns) error {
 // decode is Decode without counting bad UTF-8.
 func (d *csv) decode(rec []byte, out *colbuf.Columns) {
 	d.texts.Counts = &out.Counts
-	d.saved.Save(out)
+	if len(d.where) > 0 {
+		d.saved.Save(out)
+	}
 	col, unclosed := 0, out.Counts.Unclosed
 	d.lost = d.lost[:0]
 	switch {
@@ -240,7 +255,8 @@ func (d *csv) fields(rec []byte, out *colbuf.Columns) (col int) {
 	for i, line := 0, 0; i < len(rec); i++ {
 		if !quoted && !d.inField && len(d.field) == 0 {
 			// A field without quotes and escapes needs no copy.
-			if n := d.plain(rec[i:]); n >= 0 {
+			n := d.plain(rec[i:])
+			if i+n == len(rec) || rec[i+n] == d.sep {
 				d.add(rec[i:i+n], col, out)
 				col++
 				if i += n; i == len(rec) {
@@ -251,6 +267,8 @@ func (d *csv) fields(rec []byte, out *colbuf.Columns) (col int) {
 				}
 				continue
 			}
+			d.field, d.inField = append(d.field, rec[i:i+n]...), n > 0
+			i += n
 		}
 		switch c := rec[i]; {
 		case c == d.escape:
@@ -285,7 +303,9 @@ func (d *csv) fields(rec []byte, out *colbuf.Columns) (col int) {
 			d.field = append(d.field, '\n')
 			line = i + 1
 		default:
-			d.field, d.inField = append(d.field, c), true
+			more := d.plain(rec[i+1:])
+			d.field, d.inField = append(d.field, rec[i:i+1+more]...), true
+			i += more
 		}
 	}
 	if quoted {
@@ -302,21 +322,19 @@ func (d *csv) keepQuote(rec []byte, i, line int) {
 	if i-line <= 2 || rec[i-1] == d.sep || i+1 == len(rec) || rec[i+1] == d.sep || rec[i+1] == '\n' || rec[i+1] == '\r' {
 		return
 	}
-	if len(d.field) > 0 && len(bytes.TrimLeft(d.field, " \t")) == 0 {
+	isText := func(c byte) bool { return c != ' ' && c != '\t' }
+	if len(d.field) > 0 && !slices.ContainsFunc(d.field, isText) {
 		d.field = d.field[:0]
 		return
 	}
 	d.field = append(d.field, rec[i])
 }
 
-// plain returns the length of the field at the start of b, or -1 if it has quotes, escapes or line breaks.
+// plain returns the number of bytes of b before the first separator, quote, escape or line break.
 func (d *csv) plain(b []byte) int {
 	for i, c := range b {
-		switch {
-		case c == d.sep:
+		if d.isSpecial[c] {
 			return i
-		case c == d.quote || c == d.escape || c == '\n' || c == '\r':
-			return -1
 		}
 	}
 	return len(b)

@@ -332,6 +332,14 @@ func csvLog() *formTable {
 	return &formTable{"csv", nil, []string{"a string", "b string", "c string", "d string", "e string", "f string"}, [][]int{{2, 4}, {1}, {0, 1, 2, 3, 4, 5}}}
 }
 
-func TestCSVChunkAllocates(t *testing.T) { csvLog().allocates(t, csvLine) }
+// csvShortRun is an irregular record and a regular one.
+const csvShortRun = `a,5" disk,3" disk,d,e,f` + "\n" + `a,"b ""c""",c,d,e,f`
+
+func TestCSVChunkAllocates(t *testing.T) {
+	csvLog().allocates(t, csvLine)
+	csvLog().allocates(t, csvShortRun)
+}
+
+func BenchmarkCSVShortRuns(b *testing.B) { csvLog().benchmark(b, csvShortRun) }
 
 func BenchmarkCSVChunk(b *testing.B) { csvLog().benchmark(b, csvLine) }

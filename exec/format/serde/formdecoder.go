@@ -40,6 +40,7 @@ func (t *Table) newFormDecoder(need Need) (Decoder, error) {
 		texts: texts, typed: delimited || csvTyped(s.props), epoch: csvEpoch(s.props),
 		place: places(len(s.types), need), where: colbuf.NewConditions(need.Columns, need.Where),
 	}}
+	d.isSpecial = d.specialBytes()
 	d.opencsv = t.followsOpenCSV() && form.Escape != 0 && !form.Padded
 	if form.Quote != 0 && !form.Padded {
 		d.quoted, _ = newQuotedChunk(t.Framing, d.csv).(ChunkDecoder)

@@ -19,6 +19,24 @@ func (s *QuotedScanner) Values(field int, records, from, to []uint32) (text []by
 	return s.copyValues(from, to)
 }
 
+// Value is Values for one record, which must have the field. value is valid until the next call of either.
+func (s *QuotedScanner) Value(field, record int) (value []byte, dropped int) {
+	at := record*s.stride + s.slots[field]
+	from, to := s.records[at]+1, s.records[at+1]
+	if s.text[from] == s.Quote {
+		from++
+		to--
+	}
+	if int(from) >= s.specialEnd {
+		return s.text[from:to], 0
+	}
+	room := int(to-from) + fewBytes
+	s.values = slices.Grow(s.values, room)
+	value = s.values[len(s.values):][:room]
+	size, dropped := s.unescape(value, uint(from), uint(to))
+	return value[:size], dropped
+}
+
 func (s *QuotedScanner) locate(field int, records, from, to []uint32) {
 	words, stride, slot := s.records, s.stride, s.slots[field]
 	from, to = from[:len(records)], to[:len(records)]
