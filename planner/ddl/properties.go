@@ -78,6 +78,9 @@ func (e *Env) checkProperty(t *catalog.Table, key, value string, inSerDe bool) *
 		if _, err := datatype.Parse(value); err != nil {
 			return diag.Errorf(diag.Config, "property %q must be a type, such as struct<a:bigint>, not %q", key, value)
 		}
+	case d == property.NullFormat.Declaration && t.Handler == "" && serde.IgnoresNullMarker(t.Format.Reader(), t.Properties()):
+		e.Warn(warning.NoEffect.Newf("the property %q has no effect: OpenCSVSerde uses it only with '%s'='true' or '%s'='spark'",
+			key, property.Exact.Key, property.Typed.Key))
 	case d != nil && reads(t, d, inSerDe):
 		numeric := func(c catalog.Column) bool { return datatype.IsNumeric(c.Type) }
 		if d == property.Chart.Declaration && value != "" && len(t.Columns) > 0 && !slices.ContainsFunc(t.Columns, numeric) {

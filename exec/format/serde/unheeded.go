@@ -51,6 +51,13 @@ func Heeds(name, key string) bool {
 	return err != nil || f.heeds(key)
 }
 
+// IgnoresNullMarker reports whether a table is CSV that, as in Hive, reads its marker of NULL like any other text.
+func IgnoresNullMarker(name string, properties map[string]string) bool {
+	f, err := Lookup(name)
+	p := newProps(properties)
+	return err == nil && f.Name == "csv" && !csvSpark(p) && !p.hasForms(f.Name)
+}
+
 // Splits reports whether the property key affects how the named format splits a file into records and columns.
 func Splits(name, key string) bool {
 	key = strings.ToLower(key)
