@@ -49,14 +49,19 @@ func (d *columnDecoder) mayUseLoop(c *colbuf.Column, b []byte) bool {
 	case d.hasNull && p.NullNumber:
 		return false
 	case k == colbuf.KindDate:
-		_, markerIsDate := textscan.Date([]byte(p.Null))
-		return !p.HasFormats(c) && !markerIsDate
+		return !p.HasFormats(c) && !NullMarkerIsDate(p.Null)
 	case k == colbuf.KindInt32, k == colbuf.KindInt64:
 		return !p.IsExact(c) || !d.hasLeadingZeros(b)
 	case k == colbuf.KindDecimal && p.IsExact(c):
 		return false
 	}
 	return p.Point != ',' // there 1.234 is more than a thousand
+}
+
+// NullMarkerIsDate reports whether the fast loop for dates would take a table's marker of NULL for a date.
+func NullMarkerIsDate(marker string) bool {
+	_, isDate := textscan.Date([]byte(marker))
+	return isDate
 }
 
 // hasLeadingZeros reports whether one of the current fields may be a number like 01.5 or -007.

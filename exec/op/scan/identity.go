@@ -15,7 +15,6 @@ import (
 
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/format/serde"
-	"github.com/winnowdb/winnow/exec/text/textscan"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -55,7 +54,7 @@ func readingOf(spec *winnowpb.Scan, matters func(key string) bool) []byte {
 		}
 	}
 	// The statistics of 0.3.0 count such a marker as a date. A new revision of the decoders would void those of all tables.
-	if _, markerIsDate := textscan.Date([]byte(spec.Properties[property.NullFormat.Key])); markerIsDate {
+	if serde.NullMarkerIsDate(spec.Properties[property.NullFormat.Key]) {
 		b = appendTexts(b, "NULL dates")
 	}
 	return b
