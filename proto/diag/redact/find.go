@@ -311,6 +311,7 @@ func (f *finder) value(name string, i int, bare bool) int {
 			next = f.bare(name, v, strings.HasPrefix(name, "--"))
 		}
 	case !secretName(name):
+	case op == ":" && beginsFieldType(t[v:]):
 	case at > i: // in JSON, only numbers have no quotes
 		if c >= '0' && c <= '9' {
 			next = f.bare(name, v, true)
@@ -319,6 +320,20 @@ func (f *finder) value(name string, i int, bare bool) int {
 		next = f.bare(name, v, strings.Contains(op, "=") || v == sign)
 	}
 	return max(next, i)
+}
+
+// typeNames is the set of words with which the type of a field of a struct can begin.
+var typeNames = words("array bigint binary boolean char date decimal double float int map smallint string struct " +
+	"timestamp tinyint uniontype varchar void")
+
+// beginsFieldType reports whether t begins like the text after a colon in struct<private:boolean,token:char(8)>.
+func beginsFieldType(t string) bool {
+	const longest = "timestamp with local time zone"
+	end := strings.IndexAny(t[:min(len(t), len(longest)+1)], ",<>(")
+	if isName := end >= 0 && (typeNames[t[:end]] || t[:end] == longest); !isName {
+		return false
+	}
+	return t[end] != '(' || strings.HasPrefix(strings.TrimLeft(t[end+1:], "0123456789,"), ")")
 }
 
 // arguments records as secrets the string literals in the parentheses that open at offset v. It returns the offset of the closing parenthesis.

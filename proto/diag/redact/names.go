@@ -181,6 +181,7 @@ func secretProperty(name, value string) bool {
 func ofColumn(name string) bool {
 	prefixes := []string{
 		"timestamp.formats.", "winnow.currency.", "winnow.mostly.", "winnow.notation.", "winnow.order.", "mapping.",
+		"winnow.shape.", "json.closed.",
 	}
 	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }

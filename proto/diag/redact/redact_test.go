@@ -168,6 +168,25 @@ func TestKnown(t *testing.T) {
 	}
 }
 
+// TestShapes: the types of fields and columns with names like those of secrets are no secrets.
+func TestShapes(t *testing.T) {
+	const shape = "struct<private:boolean,cookie:string,pin:decimal(9,2),auth:struct<token:array<bigint>,sig:string>>"
+	props := map[string]string{"winnow.shape.auth": shape, "winnow.shape.a.$by_key": shape, "json.closed.auth": "true"}
+	if known := Known(nil).WithProperties(props); len(known) > 0 {
+		t.Errorf("secrets: %q", known)
+	}
+	for name, value := range props {
+		if got := Property(name, value); got != value {
+			t.Errorf("%s is shown as %s", name, got)
+		}
+	}
+	for _, text := range []string{"token:string", "token=string,", "token:string1,", "token:char(x7", "struct<token:hush>"} {
+		if Text(text) == text {
+			t.Errorf("%s is shown", text)
+		}
+	}
+}
+
 // TestTime: no text hangs for what it repeats. One pass takes a fraction of a second, and there are tens of thousands of pieces.
 func TestTime(t *testing.T) {
 	for _, piece := range []string{"password=", "password='", "password={", "://", "a:b@", "%25", "/", "'", `\"`, "eyJ", `\u0061`, "set a=", "YWFh", "password in ('a', ", "-- ", "/* ", "@", "a/b="} {
