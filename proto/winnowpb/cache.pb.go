@@ -30,29 +30,30 @@ type Findings struct {
 	Rows          int64                  `protobuf:"varint,1,opt,name=rows,proto3" json:"rows,omitempty"`
 	TextBytes     int64                  `protobuf:"varint,2,opt,name=text_bytes,json=textBytes,proto3" json:"text_bytes,omitempty"` // after decompression
 	StartsFile    bool                   `protobuf:"varint,3,opt,name=starts_file,json=startsFile,proto3" json:"starts_file,omitempty"`
-	BadRows       int64                  `protobuf:"varint,4,opt,name=bad_rows,json=badRows,proto3" json:"bad_rows,omitempty"`                 // records without the table's format
-	LongLines     int64                  `protobuf:"varint,5,opt,name=long_lines,json=longLines,proto3" json:"long_lines,omitempty"`           // records longer than the limit; bad_rows counts them too
-	ExtraFields   int64                  `protobuf:"varint,6,opt,name=extra_fields,json=extraFields,proto3" json:"extra_fields,omitempty"`     // records with more fields than the table has columns
-	NoDelimiter   int64                  `protobuf:"varint,7,opt,name=no_delimiter,json=noDelimiter,proto3" json:"no_delimiter,omitempty"`     // records without any delimiter
-	FewFields     int64                  `protobuf:"varint,8,opt,name=few_fields,json=fewFields,proto3" json:"few_fields,omitempty"`           // other records with fewer fields than the table has columns
-	BadBytes      int64                  `protobuf:"varint,9,opt,name=bad_bytes,json=badBytes,proto3" json:"bad_bytes,omitempty"`              // that are not valid in the table's character set
-	TrailingText  bool                   `protobuf:"varint,10,opt,name=trailing_text,json=trailingText,proto3" json:"trailing_text,omitempty"` // after a JSON value
-	Unclosed      bool                   `protobuf:"varint,11,opt,name=unclosed,proto3" json:"unclosed,omitempty"`                             // a record ends within quotes
-	Blank         bool                   `protobuf:"varint,12,opt,name=blank,proto3" json:"blank,omitempty"`                                   // there is an empty line
-	Unread        []byte                 `protobuf:"bytes,13,opt,name=unread,proto3" json:"unread,omitempty"`                                  // start of the first record without the table's format
-	UnreadAt      int64                  `protobuf:"varint,14,opt,name=unread_at,json=unreadAt,proto3" json:"unread_at,omitempty"`             // number of records before it in the range
-	Misplaced     []byte                 `protobuf:"bytes,15,opt,name=misplaced,proto3" json:"misplaced,omitempty"`                            // describes a column that has another place in the header
-	Odd           bool                   `protobuf:"varint,16,opt,name=odd,proto3" json:"odd,omitempty"`                                       // the table's definition does not seem to fit the file; a warning says so
-	Undivided     bool                   `protobuf:"varint,17,opt,name=undivided,proto3" json:"undivided,omitempty"`                           // the records of the file are not its lines
-	Warnings      []*Warning             `protobuf:"bytes,18,rep,name=warnings,proto3" json:"warnings,omitempty"`                              // about the file as a whole
-	StrayQuotes   bool                   `protobuf:"varint,19,opt,name=stray_quotes,json=strayQuotes,proto3" json:"stray_quotes,omitempty"`    // a record has quotes that RFC 4180 does not allow
-	Recoded       bool                   `protobuf:"varint,20,opt,name=recoded,proto3" json:"recoded,omitempty"`                               // a record is not UTF-8, and was read as Windows-1252
-	LoneValues    bool                   `protobuf:"varint,21,opt,name=lone_values,json=loneValues,proto3" json:"lone_values,omitempty"`       // the start of the file has no delimiter of any kind, so its table once had one column
-	Named         bool                   `protobuf:"varint,22,opt,name=named,proto3" json:"named,omitempty"`                                   // the header of the file says which fields its records have
-	Header        *Header                `protobuf:"bytes,23,opt,name=header,proto3" json:"header,omitempty"`                                  // without the table and the file
-	BlankRecords  int64                  `protobuf:"varint,24,opt,name=blank_records,json=blankRecords,proto3" json:"blank_records,omitempty"` // those of no_delimiter that have no text
-	Columns       uint32                 `protobuf:"varint,25,opt,name=columns,proto3" json:"columns,omitempty"`                               // of the table at that time
-	Definition    []byte                 `protobuf:"bytes,26,opt,name=definition,proto3" json:"definition,omitempty"`                          // its scan.Identity
+	BadRows       int64                  `protobuf:"varint,4,opt,name=bad_rows,json=badRows,proto3" json:"bad_rows,omitempty"`                    // records without the table's format
+	LongLines     int64                  `protobuf:"varint,5,opt,name=long_lines,json=longLines,proto3" json:"long_lines,omitempty"`              // records longer than the limit; bad_rows counts them too
+	ExtraFields   int64                  `protobuf:"varint,6,opt,name=extra_fields,json=extraFields,proto3" json:"extra_fields,omitempty"`        // records with more fields than the table has columns
+	NoDelimiter   int64                  `protobuf:"varint,7,opt,name=no_delimiter,json=noDelimiter,proto3" json:"no_delimiter,omitempty"`        // records without any delimiter
+	FewFields     int64                  `protobuf:"varint,8,opt,name=few_fields,json=fewFields,proto3" json:"few_fields,omitempty"`              // other records with fewer fields than the table has columns
+	BadBytes      int64                  `protobuf:"varint,9,opt,name=bad_bytes,json=badBytes,proto3" json:"bad_bytes,omitempty"`                 // that are not valid in the table's character set
+	TrailingText  bool                   `protobuf:"varint,10,opt,name=trailing_text,json=trailingText,proto3" json:"trailing_text,omitempty"`    // after a JSON value
+	Unclosed      bool                   `protobuf:"varint,11,opt,name=unclosed,proto3" json:"unclosed,omitempty"`                                // a record ends within quotes
+	Blank         bool                   `protobuf:"varint,12,opt,name=blank,proto3" json:"blank,omitempty"`                                      // there is an empty line
+	Unread        []byte                 `protobuf:"bytes,13,opt,name=unread,proto3" json:"unread,omitempty"`                                     // start of the first record without the table's format
+	UnreadAt      int64                  `protobuf:"varint,14,opt,name=unread_at,json=unreadAt,proto3" json:"unread_at,omitempty"`                // number of records before it in the range
+	Misplaced     []byte                 `protobuf:"bytes,15,opt,name=misplaced,proto3" json:"misplaced,omitempty"`                               // describes a column that has another place in the header
+	Odd           bool                   `protobuf:"varint,16,opt,name=odd,proto3" json:"odd,omitempty"`                                          // the table's definition does not seem to fit the file; a warning says so
+	Undivided     bool                   `protobuf:"varint,17,opt,name=undivided,proto3" json:"undivided,omitempty"`                              // the records of the file are not its lines
+	Warnings      []*Warning             `protobuf:"bytes,18,rep,name=warnings,proto3" json:"warnings,omitempty"`                                 // about the file as a whole
+	StrayQuotes   bool                   `protobuf:"varint,19,opt,name=stray_quotes,json=strayQuotes,proto3" json:"stray_quotes,omitempty"`       // a record has quotes that RFC 4180 does not allow
+	Recoded       bool                   `protobuf:"varint,20,opt,name=recoded,proto3" json:"recoded,omitempty"`                                  // a record is not UTF-8, and was read as Windows-1252
+	LoneValues    bool                   `protobuf:"varint,21,opt,name=lone_values,json=loneValues,proto3" json:"lone_values,omitempty"`          // the start of the file has no delimiter of any kind, so its table once had one column
+	Named         bool                   `protobuf:"varint,22,opt,name=named,proto3" json:"named,omitempty"`                                      // the header of the file says which fields its records have
+	Header        *Header                `protobuf:"bytes,23,opt,name=header,proto3" json:"header,omitempty"`                                     // without the table and the file
+	BlankRecords  int64                  `protobuf:"varint,24,opt,name=blank_records,json=blankRecords,proto3" json:"blank_records,omitempty"`    // those of no_delimiter that have no text
+	Columns       uint32                 `protobuf:"varint,25,opt,name=columns,proto3" json:"columns,omitempty"`                                  // of the table at that time
+	Definition    []byte                 `protobuf:"bytes,26,opt,name=definition,proto3" json:"definition,omitempty"`                             // its scan.Identity
+	KeepsUnclosed bool                   `protobuf:"varint,27,opt,name=keeps_unclosed,json=keepsUnclosed,proto3" json:"keeps_unclosed,omitempty"` // in the layout of this file, a quote that is never closed is text
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -269,12 +270,19 @@ func (x *Findings) GetDefinition() []byte {
 	return nil
 }
 
+func (x *Findings) GetKeepsUnclosed() bool {
+	if x != nil {
+		return x.KeepsUnclosed
+	}
+	return false
+}
+
 var File_cache_proto protoreflect.FileDescriptor
 
 const file_cache_proto_rawDesc = "" +
 	"\n" +
 	"\vcache.proto\x12\twinnow.v1\x1a\n" +
-	"plan.proto\"\xa2\x06\n" +
+	"plan.proto\"\xc9\x06\n" +
 	"\bFindings\x12\x12\n" +
 	"\x04rows\x18\x01 \x01(\x03R\x04rows\x12\x1d\n" +
 	"\n" +
@@ -309,7 +317,8 @@ const file_cache_proto_rawDesc = "" +
 	"\acolumns\x18\x19 \x01(\rR\acolumns\x12\x1e\n" +
 	"\n" +
 	"definition\x18\x1a \x01(\fR\n" +
-	"definitionB+Z)github.com/winnowdb/winnow/proto/winnowpbb\x06proto3"
+	"definition\x12%\n" +
+	"\x0ekeeps_unclosed\x18\x1b \x01(\bR\rkeepsUnclosedB+Z)github.com/winnowdb/winnow/proto/winnowpbb\x06proto3"
 
 var (
 	file_cache_proto_rawDescOnce sync.Once

@@ -125,11 +125,14 @@ func (t *Table) IsFinalNewline(rest []byte) bool {
 	return delimited && (string(rest) == "\n" || string(rest) == "\r\n") && f.Count(rest) == 0
 }
 
-// Unclosed returns the warning about records that end within quotes or after an escape character. The result is a format string that takes the file's
-// path.
-func (t *Table) Unclosed() string {
+// KeepsUnclosed reports whether a quote that is never closed is text in the file that was opened last.
+func (t *Table) KeepsUnclosed() bool { return t.form != nil && t.form.lines }
+
+// Unclosed returns the warning about records that end within quotes or after an escape character. The result is a
+// format string that takes the file's path. isKept is what KeepsUnclosed reported for that file.
+func (t *Table) Unclosed(isKept bool) string {
 	w := "records of %s end within quotes or after an escape character"
-	if t.form != nil && t.form.lines {
+	if isKept {
 		return "records of %s have an opening quote that is never closed, which is kept as text"
 	}
 	if t.Format.Name == "csv" && !property.Multiline.Get(t.spec.props) {

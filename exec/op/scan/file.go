@@ -228,6 +228,7 @@ func (s *scan) closeStored(f *openFile) {
 		f.stats.Files = 1
 	}
 	header := s.header.of(s.table, s.reader.HeaderLine())
+	f.found.KeepsUnclosed = s.table.KeepsUnclosed()
 	f.found.Misplaced = []byte(header.misplaced)
 	if !serde.IsOwnFile(f.rng.Path) {
 		f.found.Header = cmp.Or(header.skipped, f.found.Header)

@@ -88,7 +88,7 @@ func (s *scan) warnOfRecords(f *openFile, warn warning.Func) {
 		warn(warning.TrailingText.Newf("text after the JSON value in records of %s is ignored", path))
 	}
 	if found.Unclosed {
-		warn(warning.UnclosedQuote.Newf(s.table.Unclosed(), path))
+		warn(warning.UnclosedQuote.Newf(s.table.Unclosed(found.KeepsUnclosed), path))
 	}
 	if found.StrayQuotes {
 		warn(warning.QuotesKept.Newf("records of %s have quotes that RFC 4180 does not allow, which are kept as text", path))
