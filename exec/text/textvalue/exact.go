@@ -163,40 +163,59 @@ func ScanNumber(b []byte) (n Number, ok bool) {
 	if plus || len(b) > 0 && b[0] == '-' {
 		b = b[1:]
 	}
-	i, digits, point, first, last := 0, 0, -1, -1, -1
-	for ; i < len(b); i++ {
-		if c := b[i]; c-'0' <= 9 {
-			if c != '0' {
-				if last = digits; first < 0 {
-					first = digits
-				}
-			}
-			digits++
-		} else if c == '.' && point < 0 {
-			point = digits
-		} else {
-			break
-		}
+	whole := b[:leadingDigits(b)]
+	rest := b[len(whole):]
+	n.Whole = len(rest) == 0
+	hasPoint := !n.Whole && rest[0] == '.'
+	var fraction []byte
+	if hasPoint {
+		fraction = rest[1 : 1+leadingDigits(rest[1:])]
+		rest = rest[1+len(fraction):]
 	}
-	n.Whole = point < 0 && i == len(b)
-	before := point
-	if point < 0 {
-		before = digits
-	}
-	if digits == 0 || before > 1 && b[0] == '0' || plus && n.Whole && digits >= phoneDigits {
+	before, digits := len(whole), len(whole)+len(fraction)
+	isPadded, isPhone := before > 1 && b[0] == '0', plus && n.Whole && digits >= phoneDigits
+	if digits == 0 || isPadded || isPhone {
 		return n, false
 	}
-	if rest := b[i:]; len(rest) > 0 {
+	if len(rest) > 0 {
+		if rest[0]|0x20 != 'e' || len(rest) > len("e+123") {
+			return n, false
+		}
 		exponent, err := strconv.Atoi(colbuf.String(rest[1:]))
-		if rest[0]|0x20 != 'e' || len(rest) > 5 || err != nil || point < 0 && digits > 1 && rest[1]-'0' <= 9 {
+		if err != nil || (!hasPoint && digits > 1 && rest[1]-'0' <= 9) {
 			return n, false
 		}
 		before += exponent
 	}
-	if first >= 0 {
-		n.Before, n.After, n.Significant = max(0, before-first), max(0, last+1-before), last+1-first
+	if first, end := significantDigits(whole, fraction); first < end {
+		n.Before, n.After, n.Significant = max(0, before-first), max(0, end-before), end-first
 	}
 	return n, true
+}
+
+func leadingDigits(b []byte) (n int) {
+	for n < len(b) && b[n]-'0' <= 9 {
+		n++
+	}
+	return n
+}
+
+// significantDigits returns the range of a number's digits that remains without the zeros at both ends.
+func significantDigits(whole, fraction []byte) (first, end int) {
+	isZero := func(i int) bool {
+		if i < len(whole) {
+			return whole[i] == '0'
+		}
+		return fraction[i-len(whole)] == '0'
+	}
+	end = len(whole) + len(fraction)
+	for first < end && isZero(first) {
+		first++
+	}
+	for first < end && isZero(end-1) {
+		end--
+	}
+	return first, end
 }
 
 // ExactInt parses an integer, but rejects strings that are more likely codes, such as 007.
