@@ -28,7 +28,7 @@ type Text struct {
 // Rows parses the records of t and skips blank records. The parameter most limits the number of rows.
 func (d Dialect) Rows(t Text, most int) (rows []Row) {
 	ignored, cutter := textfile.Ignored{Blank: true, Separator: d.Sep, Comment: []byte(t.Comment)}, Cutter{Dialect: d}
-	values, ends := make([]byte, 0, 1024), make([]int, 0, 64) // on the stack, and enough for most rows
+	fields := make([]string, 0, 64) // on the stack, and enough for most rows
 	if most > sniffedRows {
 		const shortRow = 16 // bytes; blank lines must not reserve much
 		rows = slices.Grow(rows, min(most, bytes.Count(t.Bytes, []byte{'\n'})+1, len(t.Bytes)/shortRow))
@@ -44,17 +44,9 @@ func (d Dialect) Rows(t Text, most int) (rows []Row) {
 		inner := bytes.Count(rec, []byte{'\n'})
 		if !ignored.Has(rec) {
 			r := Row{Line: line, Long: inner > 0 || bytes.IndexByte(rec, '\r') >= 0}
-			cutter.Reset(rec)
-			values, ends = values[:0], ends[:0]
-			for field, ok := cutter.Next(); ok; field, ok = cutter.Next() {
-				values = append(values, field...)
-				ends = append(ends, len(values))
-			}
-			all, from := string(values), 0 // one allocation for all fields
-			r.Fields = make([]string, len(ends))
-			for i, end := range ends {
-				r.Fields[i], from = all[from:end], end
-			}
+			fields = cutter.appendFields(fields[:0], rec)
+			r.Fields = make([]string, len(fields))
+			copy(r.Fields, fields)
 			r.Quoted, r.Flaws = cutter.Quoted, cutter.Stray+cutter.Unclosed
 			r.Open = cutter.Unclosed > 0
 			rows = append(rows, r)
@@ -62,6 +54,34 @@ func (d Dialect) Rows(t Text, most int) (rows []Row) {
 		b, line = b[n:], line+1+inner
 	}
 	return rows
+}
+
+// appendFields appends the fields of rec. Those without escapes share one copy of it.
+func (c *Cutter) appendFields(fields []string, rec []byte) []string {
+	c.Reset(rec)
+	rec = c.rest
+	text := string(rec)
+	for at := 0; at <= len(text) && !c.done; {
+		if isPlain := !c.Padded && (at == len(text) || text[at] != c.Quote); isPlain {
+			end := at
+			for end < len(text) && text[end] != c.Sep { // most fields are too short for IndexByte to pay off
+				end++
+			}
+			fields = append(fields, text[at:end])
+			at = end + 1
+			continue
+		}
+		c.rest = rec[at:]
+		field, _ := c.Next() // the cutter is not done
+		from := cap(rec) - cap(field)
+		if isInRecord := len(field) > 0 && from >= 0 && from < len(rec) && &rec[from] == &field[0]; isInRecord {
+			fields = append(fields, text[from:from+len(field)])
+		} else {
+			fields = append(fields, string(field))
+		}
+		at = len(rec) - len(c.rest)
+	}
+	return fields
 }
 
 // filled returns the number of non-blank fields.

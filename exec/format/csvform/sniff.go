@@ -58,8 +58,11 @@ func Sniff(t Text, h Hints) Found {
 		if best.score >= rareMost && strings.IndexByte(rare, sep) >= 0 || best.score > 1 {
 			break
 		}
+		if sep == ':' && h.Likely != ':' && hasOtherColons(t.Bytes) {
+			continue
+		}
 		f := h.quoting(t, sep)
-		if f.score *= h.prior(f, t.Bytes); f.score > best.score {
+		if f.score *= h.prior(f); f.score > best.score {
 			best = f
 		}
 	}
@@ -92,7 +95,7 @@ func separatorsIn(text []byte) (seps []byte) {
 
 // prior returns the prior likelihood of the separator of f, by which the dialect's score is multiplied. A character that is common in ordinary text
 // counts only if it splits the rows almost perfectly.
-func (h Hints) prior(f Found, text []byte) float64 {
+func (h Hints) prior(f Found) float64 {
 	switch {
 	case f.Sep == h.Likely:
 		return 1.05
@@ -102,13 +105,16 @@ func (h Hints) prior(f Found, text []byte) float64 {
 		}
 		return 0.5
 	case f.Sep == '^', f.Sep == '~', f.Sep == ':':
-		if f.Even < 0.98 || f.Width < 3 || len(f.rows) < 3 || f.Sep == ':' && (bytes.Contains(text, []byte("://")) || hasClock(text)) {
+		if f.Even < 0.98 || f.Width < 3 || len(f.rows) < 3 {
 			return 0
 		}
 		return rareMost
 	}
 	return 1
 }
+
+// hasOtherColons reports whether text has colons that are not separators.
+func hasOtherColons(text []byte) bool { return bytes.Contains(text, []byte("://")) || hasClock(text) }
 
 // hasClock reports whether text contains a time of day such as 12:34:56.
 func hasClock(text []byte) bool {
@@ -191,13 +197,13 @@ func (h Hints) quoting(t Text, sep byte) Found {
 		escaped := try(t, Dialect{sep, d.Quote, '\\', d.Padded})
 		if _, n := escaped.quotes(); n < flaws && escaped.score >= best.score || escaped.score > best.score {
 			best = escaped
-			quoted, flaws = best.quotes()
+			quoted, _ = best.quotes()
 		}
 	}
 	if !d.Padded && sep != ' ' && d.Quote != 0 && bytes.Contains(t.Bytes, []byte{sep, ' ', d.Quote}) {
 		if padded := try(t, Dialect{sep, d.Quote, best.Escape, true}); padded.score > best.score {
 			best = padded
-			quoted, flaws = best.quotes()
+			quoted, _ = best.quotes()
 		}
 	}
 	if h.Quote != nil {
@@ -210,14 +216,25 @@ func (h Hints) quoting(t Text, sep byte) Found {
 			return single
 		}
 	}
-	if long := slices.ContainsFunc(best.rows, func(r Row) bool { return r.Long }); flaws > 0 || long || quoted == 0 {
-		plain := try(t, Dialect{Sep: sep, Padded: best.Padded})
-		usual := sep == ',' || sep == ';' || h.Tabular
-		if quoted == 0 && flaws == 0 && !usual || plain.Even == 1 && plain.Width > 1 && (flaws > 0 && 2*quoted <= flaws && sep != ',' && sep != ';' || long && quoted <= 4 && plain.score >= best.score) {
-			return plain
-		}
+	return h.orUnquoted(best, t)
+}
+
+// orUnquoted returns f, or the same dialect without quotes if the quotes in t are more likely data.
+func (h Hints) orUnquoted(f Found, t Text) Found {
+	quoted, flaws := f.quotes()
+	isCSV := f.Sep == ',' || f.Sep == ';'
+	areUnused := quoted == 0 && flaws == 0 && !isCSV && !h.Tabular
+	areFlawed := flaws > 0 && 2*quoted <= flaws && !isCSV
+	fewJoinLines := quoted <= 4 && slices.ContainsFunc(f.rows, func(r Row) bool { return r.Long })
+	if !areUnused && !areFlawed && !fewJoinLines {
+		return f
 	}
-	return best
+	plain := try(t, Dialect{Sep: f.Sep, Padded: f.Padded})
+	isEven := plain.Even == 1 && plain.Width > 1
+	if areUnused || (isEven && (areFlawed || plain.score >= f.score)) {
+		return plain
+	}
+	return f
 }
 
 // isPadded reports whether a space follows nearly every separator or, if the separator is a space, whether spaces occur in runs.
