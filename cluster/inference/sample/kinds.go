@@ -169,12 +169,16 @@ func (s *sorter) kindOf(files []connectors.Object, looks map[string]look) *kind 
 		mayBeEmpty := !seen && strings.HasSuffix(o.Path, ".gz") && o.Size <= int64(emptyGzip+len(path.Base(o.Path)))
 		return !l.isEmpty() && !mayBeEmpty
 	})
-	bySize := slices.Clone(files)
+	var bySize []connectors.Object
+	for _, f := range files {
+		if looks[f.Path].class != "" {
+			bySize = append(bySize, f)
+		}
+	}
 	slices.SortStableFunc(bySize, func(a, b connectors.Object) int { return cmp.Compare(b.Size, a.Size) })
 	for _, f := range bySize {
 		l := looks[f.Path]
 		switch {
-		case l.class == "":
 		case k.class == "", k.class == noData, k.vague() && l.class != noData && !l.vague():
 			k.look, shown = l, f.Path
 		case l.vague() || l.class == noData || k.mixed != "" || l.sharesPrefix(k.look) || l.formats.Overlap(k.formats):

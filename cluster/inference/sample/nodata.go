@@ -2,6 +2,8 @@ package sample
 
 import (
 	"path"
+	"slices"
+	"strings"
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/format/textfile"
@@ -10,11 +12,20 @@ import (
 
 // This file recognizes files that are not data by their names.
 
-var noDataName = lazyregexp.New(`(?i)^((readme|license|licence|copying|changelog|makefile)(\.(txt|rst))?$|` +
-	`~\$|(thumbs\.db|desktop\.ini)$)`)
+// Names and extensions in any case. For thousands of files, regular expressions would be slow.
+var (
+	documentNames    = []string{"readme", "license", "licence", "copying", "changelog", "makefile"}
+	noDataExtensions = []string{
+		".md", ".png", ".jpg", ".jpeg", ".gif", ".svg", ".ico", ".webp", ".bmp", ".tif", ".tiff", ".pdf", ".doc", ".docx",
+		".ppt", ".pptx", ".htm", ".html", ".css", ".js", ".py", ".ipynb", ".sh", ".sql", ".mp3", ".mp4",
+	}
+)
 
-// noDataExtension is apart from noDataName, since a search at each position of each name is slow.
-var noDataExtension = lazyregexp.New(`(?i)^\.(md|png|jpe?g|gif|svg|ico|webp|bmp|tiff?|pdf|docx?|pptx?|html?|css|js|py|ipynb|sh|sql|mp[34])$`)
+func isAnyOf(name string, names ...string) bool {
+	return slices.ContainsFunc(names, func(other string) bool { return strings.EqualFold(name, other) })
+}
+
+func isNoDataExtension(ext string) bool { return isAnyOf(ext, noDataExtensions...) }
 
 // probeName matches the files with which services test that they may write to a bucket.
 var probeName = lazyregexp.New(`^(ELB\w+LogTestFile|ConfigWritabilityCheckFile|aws-logs-write-test|` +
@@ -24,6 +35,9 @@ func namedAsProbe(o connectors.Object) bool { return probeName().MatchString(pat
 
 func namedAsNoData(o connectors.Object) bool {
 	name := path.Base(o.Path)
-	return !textfile.HasCompressedName(name) &&
-		(noDataName().MatchString(name) || noDataExtension().MatchString(path.Ext(name)) || namedAsProbe(o))
+	ext := path.Ext(name)
+	isDocument := isAnyOf(ext, "", ".txt", ".rst") && isAnyOf(strings.TrimSuffix(name, ext), documentNames...)
+	isOfDesktop := strings.HasPrefix(name, "~$") || isAnyOf(name, "thumbs.db", "desktop.ini")
+	isNoData := isDocument || isOfDesktop || isNoDataExtension(ext) || namedAsProbe(o)
+	return isNoData && !textfile.HasCompressedName(name)
 }

@@ -133,7 +133,7 @@ func (t *tree) patterns(k *kind) (patterns []string) {
 		var candidates []string
 		switch {
 		case k.class == workbookFile:
-		case k.class == noData && noDataExtension().MatchString(path.Ext(f.Path)):
+		case k.class == noData && isNoDataExtension(path.Ext(f.Path)):
 			candidates = []string{"**/*" + path.Ext(f.Path)}
 		case k.class == noData:
 			candidates = t.byName(f, shared)

@@ -39,7 +39,7 @@ func namePattern(p string) string {
 	for i, part := range parts {
 		if key, _, ok := strings.Cut(part, "="); ok && i < len(parts)-1 {
 			parts[i] = key + "=*"
-		} else if organization().MatchString(part) {
+		} else if isOrganization(part) {
 			parts[i] = "*"
 		} else {
 			parts[i] = masked(part)
@@ -91,6 +91,10 @@ func isLetter(r rune) bool { return 'a' <= r|0x20 && r|0x20 <= 'z' }
 
 var organization = lazyregexp.New(`^o-[a-z0-9]{10,32}$`)
 
+func isOrganization(name string) bool {
+	return strings.HasPrefix(name, "o-") && organization().MatchString(name)
+}
+
 func withoutRegions(name string) string {
 	for part := range strings.SplitSeq(name, "_") {
 		if strings.Count(part, "-") > 1 && layout.IsRegion(part) {
@@ -103,7 +107,7 @@ func withoutRegions(name string) string {
 // varies reports whether the name of a folder is only a date, a region or an identifier, with or without a key.
 func varies(folder string) bool {
 	value := folder[strings.IndexByte(folder, '=')+1:]
-	return masked(value) == "*" || organization().MatchString(value)
+	return masked(value) == "*" || isOrganization(value)
 }
 
 // crowd is the number of different words in one place of a path above which they may be taken for identifiers.
@@ -116,27 +120,34 @@ const longestExtension = 8
 // words show what else varies: first random endings, and then, while there are still too many shapes, names such as
 // those of hosts.
 func shapesOf(folder string, files []connectors.Object, most int) map[string]string {
-	paths := make([]partShape, len(files))
-	for i, f := range files {
+	byPattern := map[string][]string{}
+	for _, f := range files {
 		pattern := namePattern(plain(strings.TrimPrefix(f.Path, folder)))
+		byPattern[pattern] = append(byPattern[pattern], f.Path)
+	}
+	var groups []partShape
+	for pattern, paths := range byPattern {
 		ext := path.Ext(pattern)
 		if len(ext) > longestExtension || strings.Contains(ext, "*") {
 			ext = ""
 		}
-		paths[i] = partShape{f.Path, strings.TrimSuffix(pattern, ext), ext}
+		groups = append(groups, partShape{paths, strings.TrimSuffix(pattern, ext), ext})
 	}
-	s := shaper{shapes: map[string]string{}, endings: len(files) > most}
+	s := shaper{shapes: make(map[string]string, len(files)), endings: len(files) > most}
 	for _, s.widest = range []int{len(files), most, crowd} {
 		s.distinct = map[string]bool{}
-		if s.extend("", paths); len(s.distinct) <= most {
+		if s.extend("", groups); len(s.distinct) <= most {
 			break
 		}
 	}
 	return s.shapes
 }
 
-// partShape is a file whose shape is known up to rest.
-type partShape struct{ path, rest, extension string }
+// partShape holds the files with one name pattern, whose shape is known up to rest.
+type partShape struct {
+	paths           []string
+	rest, extension string
+}
 
 // shaper builds shapes word by word.
 type shaper struct {
@@ -152,7 +163,7 @@ var stars = lazyregexp.New(`\*([-_.:]*\*)+`)
 func (s *shaper) extend(start string, files []partShape) {
 	uses, single := map[string]int{}, 0
 	for _, f := range files {
-		uses[firstWord(f.rest)]++
+		uses[firstWord(f.rest)] += len(f.paths)
 	}
 	for _, n := range uses {
 		if n == 1 {
@@ -165,8 +176,11 @@ func (s *shaper) extend(start string, files []partShape) {
 	for _, f := range files {
 		word := firstWord(f.rest)
 		if word == "" {
-			s.shapes[f.path] = whole + f.extension
-			s.distinct[s.shapes[f.path]] = true
+			shape := whole + f.extension
+			s.distinct[shape] = true
+			for _, p := range f.paths {
+				s.shapes[p] = shape
+			}
 			continue
 		}
 		f.rest = f.rest[len(word):]
