@@ -19,7 +19,8 @@ import (
 type wrapping struct {
 	*envelope.Format
 	what    string
-	columns string // of events in JSON; "": they are inferred
+	columns string  // of events in JSON; "": they are inferred
+	outline outline // every line with the prefix fits it
 	// sign reports whether lines that have the prefix are really in this envelope.
 	sign func(lines []line, groups [][]cell) bool
 }
@@ -27,6 +28,7 @@ type wrapping struct {
 // wrappings returns the envelopes in the order in which they are tried.
 func wrappings() []wrapping {
 	const attributes = "map<string,string>"
+	timed := outline{begins: "0000-00-00T"}
 	return []wrapping{
 		{Format: envelope.Docker, what: "Docker's log of a container"},
 		{Format: envelope.Azure, what: "events of Azure Monitor"},
@@ -37,11 +39,11 @@ func wrappings() []wrapping {
 			"severitytext string, severitynumber int, eventname string, traceid string, spanid string, flags bigint, " +
 			"resource " + attributes + ", scope struct<name:string,version:string,attributes:" + attributes + ">, " +
 			"attributes " + attributes + ", body string"},
-		{Format: envelope.CRI, what: "a container's log", sign: beginWithTimes},
+		{Format: envelope.CRI, what: "a container's log", sign: beginWithTimes, outline: outline{has: " std"}},
 		{Format: envelope.TimedCompose, what: "the output of docker compose logs", sign: areTimedServices},
 		{Format: envelope.Compose, what: "the output of docker compose logs", sign: areServices},
-		{Format: envelope.AWSTail, what: "the output of aws logs tail", sign: areStreams},
-		{Format: envelope.Timed, what: "events that follow a time", sign: wrapLog},
+		{Format: envelope.AWSTail, what: "the output of aws logs tail", sign: areStreams, outline: timed},
+		{Format: envelope.Timed, what: "events that follow a time", sign: wrapLog, outline: timed},
 	}
 }
 
@@ -146,11 +148,11 @@ func firstLines(text []byte) []line {
 	return unindented(linesOf(text[:end]))
 }
 
-var prefixPatterns = sync.OnceValue(func() map[*envelope.Format]*javaregex.Regexp {
-	all := map[*envelope.Format]*javaregex.Regexp{}
+var prefixPatterns = sync.OnceValue(func() map[*envelope.Format]func() *javaregex.Regexp {
+	all := map[*envelope.Format]func() *javaregex.Regexp{}
 	for _, w := range wrappings() {
 		if w.Prefix != "" {
-			all[w.Format] = compile(w.Prefix + `(.*)`)
+			all[w.Format] = compileOnce(w.Prefix + `(.*)`)
 		}
 	}
 	return all
@@ -162,16 +164,30 @@ func (w wrapping) hasPrefixes(samples []Sample) bool {
 	var all []line
 	for _, s := range samples {
 		lines := firstLines(s.Text)
+		if 2*w.countPlausible(lines) < len(lines) {
+			return false
+		}
 		all = append(all, lines...)
-		if _, others := groupsOf(re, lines); len(lines) == 0 || 2*len(others) > len(lines) {
+		if _, others := groupsOf(re(), lines); len(lines) == 0 || 2*len(others) > len(lines) {
 			return false
 		}
 	}
 	if w.Format == envelope.Timed && !slices.ContainsFunc(samples, isNoExport) {
 		return true
 	}
-	groups, _ := groupsOf(re, all)
+	groups, _ := groupsOf(re(), all)
 	return w.sign(all, groups)
+}
+
+// countPlausible returns an upper bound on the lines with the prefix of w, without the cost of compiling its pattern.
+func (w wrapping) countPlausible(lines []line) (n int) {
+	needsBar := w.Format == envelope.Compose || w.Format == envelope.TimedCompose // an outline cannot express that
+	for _, l := range lines {
+		if w.outline.fits(l) && (!needsBar || strings.Contains(l.text, "|")) {
+			n++
+		}
+	}
+	return n
 }
 
 // isNoExport reports whether s lacks the name or the times of a file that CloudWatch Logs has exported.

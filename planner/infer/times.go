@@ -29,9 +29,23 @@ func newTimeFormat(day, twin, text string) timeFormat {
 
 // timeFamily holds the formats that add a time of day to one format. Few are ever needed, so they are made on demand.
 type timeFamily struct {
-	base    timeFormat
-	formats func() []timeFormat
+	separators uint8 // the result of separatorsOf for the base format
+	isNamed    bool  // the base format begins with the name of a month or a weekday
+	base       func() timeFormat
+	formats    func() []timeFormat
 }
+
+// separatorsOf returns a bit for each separator of times that occurs in text. A time has all those of its pattern.
+func separatorsOf(text string) (set uint8) {
+	for i, c := range []byte("-/.,: ") {
+		if strings.IndexByte(text, c) >= 0 {
+			set |= 1 << i
+		}
+	}
+	return set
+}
+
+func beginsWithLetter(text string) bool { return text != "" && text[0]|0x20-'a' < 26 }
 
 // mayRead reports whether text begins with a time in the base format.
 func (f timeFamily) mayRead(text []byte) bool {
@@ -39,7 +53,7 @@ func (f timeFamily) mayRead(text []byte) bool {
 		if end < len(text) && strings.IndexByte(" ,T", text[end]) < 0 {
 			continue
 		}
-		if _, _, ok := f.base.pattern.ParseExact(text[:end]); ok {
+		if _, _, ok := f.base().pattern.ParseExact(text[:end]); ok {
 			return true
 		}
 	}
@@ -49,9 +63,10 @@ func (f timeFamily) mayRead(text []byte) bool {
 // timeFamilies returns all formats that are tried.
 var timeFamilies = sync.OnceValue(func() (all []timeFamily) {
 	add := func(day, twin, text string, clocks ...string) {
-		base := newTimeFormat(day, twin, text)
-		all = append(all, timeFamily{base, sync.OnceValue(func() []timeFormat {
-			formats := []timeFormat{base}
+		base := sync.OnceValue(func() timeFormat { return newTimeFormat(day, twin, text) })
+		isNamed := strings.HasPrefix(text, "MMM") || strings.HasPrefix(text, "EEE")
+		all = append(all, timeFamily{separatorsOf(text), isNamed, base, sync.OnceValue(func() []timeFormat {
+			formats := []timeFormat{base()}
 			for _, clock := range clocks {
 				formats = append(formats, newTimeFormat(day, twin, text+clock))
 			}
@@ -97,8 +112,10 @@ func formatsOf(text string) (found []timeFormat) {
 		return nil
 	}
 	var tried []timeFormat
+	separators, isNamed := separatorsOf(text), beginsWithLetter(text)
 	for _, family := range timeFamilies() {
-		if family.mayRead(b) {
+		isPlausible := family.separators&^separators == 0 && (family.isNamed || !isNamed)
+		if isPlausible && family.mayRead(b) {
 			tried = append(tried, family.formats()...)
 		}
 	}
@@ -113,6 +130,11 @@ func formatsOf(text string) (found []timeFormat) {
 		}
 	}
 	return found
+}
+
+// isAnyTime reports whether text is a time in ISO 8601 or in one of the formats.
+func isAnyTime(text string) bool {
+	return newReader(datatype.Timestamp, nil).reads(text) || len(formatsOf(text)) > 0
 }
 
 // timeColumn infers a date or timestamp column, including its formats, from values. ok is false if the values are not all times. The order of day and
