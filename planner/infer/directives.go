@@ -54,7 +54,9 @@ func directives(s Sample) *Guess {
 			g.misfits = append(g.misfits, Misfit{l.no, fmt.Sprintf("%d fields, not %d", len(fields), len(places))})
 		}
 		for i, f := range fields[:min(len(fields), len(places))] {
-			values[places[i]] = withCell(values[places[i]], cell{f, l.no}, len(lines))
+			if !isPlaceholder(f) {
+				values[places[i]] = withCell(values[places[i]], cell{f, l.no}, len(lines))
+			}
 		}
 	}
 	if g.Records == 0 {

@@ -15,6 +15,9 @@ import (
 // mostlyTyped returns a column with the type that the majority of values have, or nil.
 func mostlyTyped(name string, parts []part, values []cell) *Column {
 	for _, fits := range []func(text string, point byte) bool{isTrueOrFalse, isWrittenNumber, isOtherTime} {
+		if !mayHaveType(parts, len(values), fits) {
+			continue
+		}
 		misfits := 0
 		for _, p := range parts {
 			isFit := false
@@ -40,6 +43,21 @@ func mostlyTyped(name string, parts []part, values []cell) *Column {
 		}
 	}
 	return nil
+}
+
+// mayHaveType reports whether those of the n values that fit can be a majority with a type. It judges by the first of
+// them, which rules out addresses and IDs.
+func mayHaveType(parts []part, n int, fits func(text string, point byte) bool) bool {
+	left := (n + 1) / 2
+	for _, p := range parts {
+		cells := p.cells[:min(len(p.cells), left)]
+		if i := firstMisfit(cells, func(text string) bool { return !fits(text, p.point) }); i >= 0 {
+			text := cells[i].text
+			return isTrueOrFalse(text, 0) || isWrittenNumber(text, p.point) || isAnyTime(text)
+		}
+		left -= len(cells)
+	}
+	return false
 }
 
 // areQuantities reports whether the n values of a column, most of which are numbers, can be ordered as such. Codes such

@@ -40,7 +40,8 @@ func numberColumn(name string, parts []part, values []cell) (c Column, ok bool) 
 	var parser textvalue.Parser
 	var text []byte
 	places, placesVary := 0, false
-	longer := false // a double would be shown with fewer digits than a value has
+	longer := false    // a double would be shown with fewer digits than a value has
+	areDoubles := true // that is certain without a second pass over the values
 	for _, p := range parts {
 		for i, v := range p.cells {
 			if repeats(p.cells, i) {
@@ -60,6 +61,7 @@ func numberColumn(name string, parts []part, values []cell) (c Column, ok bool) 
 				}
 			}
 			hasExponent := bytes.IndexByte(plain, 'e') >= 0 || bytes.IndexByte(plain, 'E') >= 0
+			areDoubles = areDoubles && ok && p.point == 0 && !hasExponent && isExactDouble(plain, n)
 			if point := bytes.IndexByte(plain, '.'); point >= 0 && !hasExponent {
 				placesVary = placesVary || (places != 0 && places != len(plain)-point)
 				places = len(plain) - point
@@ -79,18 +81,39 @@ func numberColumn(name string, parts []part, values []cell) (c Column, ok bool) 
 	for i := range parts {
 		parts[i].currency = currency
 	}
-	c, ok = narrowestNumbers(name, parts, values, widest, longer && !placesVary)
+	areAmounts := longer && !placesVary
+	if areDoubles && !widest.Whole && !areAmounts {
+		return doubleColumn(values), true
+	}
+	c, ok = narrowestNumbers(name, parts, values, widest, areAmounts)
 	if c.Type != "string" {
 		c.Currency = currency
 	}
 	return c, ok
 }
 
+func doubleColumn(values []cell) Column { return Column{Type: "double", Note: epoch(values, 10, 1)} }
+
+// isBelow52Bits reports whether the digits of number, which has no exponent, are certain to form an integer below 2^52,
+// which is 4.5e15. Doubles are denser than those. That covers Unix times with microseconds.
+func isBelow52Bits(number []byte, n textvalue.Number) bool {
+	digits := n.Before + n.After
+	return digits <= textvalue.SafeDigits || (digits == textvalue.SafeDigits+1 && number[0] >= '1' && number[0] <= '3')
+}
+
+// isExactDouble reports whether textvalue.ExactDouble accepts number, which has no exponent. It parses only long ones.
+func isExactDouble(number []byte, n textvalue.Number) bool {
+	const usualLength = 32 // n does not count trailing zeros, of which there can be too many
+	if len(number) <= usualLength && isBelow52Bits(number, n) {
+		return true
+	}
+	_, ok := textvalue.ExactDouble(number)
+	return ok
+}
+
 // losesDigits reports whether a double is shown with other digits than number, which has no exponent.
 func losesDigits(number []byte, n textvalue.Number) bool {
-	// Doubles are denser than integers below 2^52, which is 4.5e15. That covers Unix times with microseconds.
-	isBelow52Bits := n.Before+n.After == textvalue.SafeDigits+1 && number[0] >= '1' && number[0] <= '3'
-	if n.Significant <= textvalue.SafeDigits || isBelow52Bits {
+	if n.Significant <= textvalue.SafeDigits || isBelow52Bits(number, n) {
 		return false
 	}
 	double, _ := textvalue.ExactDouble(number)
@@ -105,7 +128,7 @@ func isCounter(text string) bool {
 			return false
 		}
 	}
-	return len(text) <= safeDigits && (text >= "1" || text == "0")
+	return text != "" && len(text) <= safeDigits && (text[0] != '0' || len(text) == 1)
 }
 
 // narrowestNumbers is like numberColumn, but considers only types up to widest. amounts is set if the values have the same number of decimal places, and
@@ -118,7 +141,7 @@ func narrowestNumbers(name string, parts []part, values []cell, widest textvalue
 	case amounts && firstUnread(decimal, nil, parts) == nil:
 		return Column{Type: datatype.Name(decimal)}, true
 	case !widest.Whole && firstUnread(datatype.Double, nil, parts) == nil:
-		return Column{Type: "double", Note: epoch(values, 10, 1)}, true
+		return doubleColumn(values), true
 	case firstUnread(decimal, nil, parts) == nil:
 		return Column{Type: datatype.Name(decimal)}, true
 	case widest.Before+widest.After > datatype.MaxPrecision:
@@ -178,7 +201,10 @@ func areVersions(name string, values []cell) bool {
 func wholeColumn(name string, values []cell) Column {
 	longest, same := 0, true
 	for _, v := range values {
-		n := len(strings.TrimLeft(v.text, "+-"))
+		n := len(v.text)
+		if mayHaveSign := n > 0 && v.text[0] < '0'; mayHaveSign {
+			n = len(strings.TrimLeft(v.text, "+-"))
+		}
 		same = same && (longest == 0 || n == longest)
 		longest = max(longest, n)
 	}
@@ -213,6 +239,9 @@ func epoch(values []cell, digits, perSecond int) string {
 // numberNote returns a note if the values of a string column look like numbers, and "" otherwise. The second argument holds the first values of the
 // column.
 func numberNote(parts []part, some []cell) string {
+	if all(some, beginsWithLetter) { // spares most columns the patterns
+		return ""
+	}
 	numbers := 0
 	for _, v := range some {
 		if _, ok := textvalue.ScanNumber([]byte(v.text)); ok {

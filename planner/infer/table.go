@@ -49,10 +49,11 @@ func showTables(samples []Sample, o Options) bool {
 		if o.Delimiter == 0 && !slices.ContainsFunc(s.Text, isClearDelimiter) {
 			return true
 		}
-		f := sniff(s, o)
+		f := sniffDialect(s, o)
 		if f.found.Width < 2 || f.found.Even < 1 && (f.found.Sep >= ' ' || f.found.Even < 0.95 || f.found.Width < manyFields) || strings.IndexByte(" :^~", f.found.Sep) >= 0 {
 			return true
 		}
+		f.findHeader(o)
 		named := f.layout.Sure && f.layout.Header != nil && !slices.ContainsFunc(f.layout.Header, hasClock().MatchString)
 		quoted := slices.ContainsFunc(f.rows, func(r csvform.Row) bool { return r.Quoted > 0 }) && !slices.ContainsFunc(f.rows, func(r csvform.Row) bool { return r.Flaws > 0 })
 		return !named && !quoted && (f.found.Sep >= ' ' || f.found.Sep == '\t' && f.found.Width < manyFields)
@@ -92,11 +93,24 @@ func table(samples []Sample, o Options) *Guess {
 
 // sniff detects the parts of one sample's format that the options do not specify.
 func sniff(s Sample, o Options) delimitedFile {
+	f := sniffDialect(s, o)
+	f.findHeader(o)
+	return f
+}
+
+// sniffDialect is the first half of sniff. It leaves the rows and the layout unset.
+func sniffDialect(s Sample, o Options) delimitedFile {
 	f := delimitedFile{Sample: s, hints: csvform.HintsOf(s.Path)}
 	f.hints.Sep, f.hints.Quote, f.hints.Escape, f.hints.Tabular = o.Delimiter, o.Quote, o.Escape, f.hints.Tabular || o.Format == FormatCSV
 	text := csvform.Text{Bytes: s.Text, Whole: s.Whole, Comment: o.Comment}
 	f.found = csvform.Sniff(text, f.hints)
 	f.found.Dialect = csvform.Revised(f.found.Dialect, append([][]byte{s.Text}, s.More...), f.hints)
+	return f
+}
+
+// findHeader sets the rows and the layout of f.
+func (f *delimitedFile) findHeader(o Options) {
+	text := csvform.Text{Bytes: f.Text, Whole: f.Whole, Comment: o.Comment}
 	f.rows = f.found.Rows(text, layoutRows)
 	if o.Skip == nil {
 		f.layout = csvform.FindLayout(f.rows, f.hints.Tabular)
@@ -122,7 +136,6 @@ func sniff(s Sample, o Options) delimitedFile {
 	default:
 		f.layout.Sure = true
 	}
-	return f
 }
 
 // entryStart matches the start of a log line whose time contains a comma.

@@ -253,7 +253,7 @@ func (t *delimitedTable) noteRow(r csvform.Row, form csvform.Form, width int) {
 	}
 }
 
-// cellsOf returns the values of rows in each of width columns, without those that the user has declared to be NULL.
+// cellsOf returns the values of rows in each of width columns, without those that can only be NULL.
 func (t *delimitedTable) cellsOf(rows []csvform.Row, width int) [][]cell {
 	columns := make([][]cell, width)
 	for i := range columns {
@@ -261,7 +261,7 @@ func (t *delimitedTable) cellsOf(rows []csvform.Row, width int) [][]cell {
 	}
 	for _, r := range rows {
 		for i, text := range r.Fields[:min(len(r.Fields), width)] {
-			if t.options.Null == nil || text != *t.options.Null {
+			if isNull := isPlaceholder(text) || (t.options.Null != nil && text == *t.options.Null); !isNull {
 				columns[i] = append(columns[i], cell{text, r.Line})
 			}
 		}

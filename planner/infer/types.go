@@ -26,6 +26,9 @@ func withCell(column []cell, c cell, total int) []cell {
 	if len(column) == cap(column) && 32*len(column) >= total {
 		column = slices.Grow(column, max(1, total-len(column)))
 	}
+	if n := len(column); n > 0 && column[n-1].text == c.text {
+		c.text = column[n-1].text // the passes over the column then compare addresses, and touch less of the sample
+	}
 	return append(column, c)
 }
 
@@ -66,9 +69,7 @@ func typedParts(name string, parts []part) Column {
 		c, ok = timeColumn(name, values)
 	}
 	if !ok {
-		c = Column{Type: "string", Note: textNote(parts, values)}
-		c.Harmless = all(values, isYesNo) || yearlessTime().MatchString(values[0].text) ||
-			(c.Note != "" && all(values, isLabelled))
+		c = textColumn(parts, values)
 	}
 	if c.Name, c.Sure = name, 100; c.Type != "string" && word != "" {
 		c.Harmless = !c.Tell // unless there is another doubt
@@ -105,8 +106,10 @@ func joinNotes(a, b string) string {
 // present returns the cells that are not missing-value markers, with surrounding spaces trimmed.
 func present(cells []cell) []cell {
 	first := slices.IndexFunc(cells, func(v cell) bool {
-		text := []byte(v.text)
-		return textvalue.IsMissing(text) || len(datatype.TrimBlanks(text)) < len(text)
+		if v.text == "" || v.text[0] <= ' ' || v.text[len(v.text)-1] <= ' ' {
+			return true
+		}
+		return v.text[0]-'0' > 9 && textvalue.IsMissing([]byte(v.text))
 	})
 	if first < 0 {
 		return cells
@@ -123,11 +126,15 @@ func present(cells []cell) []cell {
 	return values
 }
 
+// isPlaceholder reports whether text stands for a missing value and can have no other meaning. It has no effect on the
+// inferred column, so it needs no cell.
+func isPlaceholder(text string) bool { return text == "" || text == "-" || text == `\N` }
+
 // missingWord returns a word in cells that is read as a missing value but could also be real data, or "" if there is none. It ignores markers that can
 // have no other meaning, such as \N.
 func missingWord(cells []cell) string {
 	for _, v := range cells {
-		if w := strings.TrimSpace(v.text); w != "" && w != "-" && w != `\N` && textvalue.IsMissing([]byte(w)) {
+		if w := strings.TrimSpace(v.text); !isPlaceholder(w) && textvalue.IsMissing([]byte(w)) {
 			return w
 		}
 	}
@@ -195,22 +202,30 @@ func firstMisfit(values []cell, fits func(string) bool) int {
 func repeats(values []cell, i int) bool { return i > 0 && values[i].text == values[i-1].text }
 
 func isYesNo(s string) bool {
-	return slices.Contains([]string{"y", "n", "yes", "no", "t", "f", "on", "off"}, strings.ToLower(s))
+	if len(s) == 1 {
+		return strings.IndexByte("yntf", s[0]|0x20) >= 0
+	}
+	return slices.Contains([]string{"yes", "no", "on", "off"}, strings.ToLower(s))
 }
 
-// notedValues is the number of values that textNote examines.
+// notedValues is the number of values that textColumn examines.
 const notedValues = 200
 
-// textNote returns a note that suggests another possible type for a string column, or "" if there is none.
-func textNote(parts []part, values []cell) string {
+// textColumn returns a string column, with a note if its values suggest another type.
+func textColumn(parts []part, values []cell) Column {
+	c := Column{Type: "string", Harmless: true}
 	some := values[:min(len(values), notedValues)]
 	switch {
 	case all(values, isYesNo):
-		return "unsure: might be a boolean; compare it as a string, as in x = '" + values[0].text + "'"
+		c.Note = "unsure: might be a boolean; compare it as a string, as in x = '" + values[0].text + "'"
+		return c
 	case most(some, yearlessTime().MatchString):
-		return "unsure: a time without a year"
+		c.Note = "unsure: a time without a year"
+	default:
+		c.Note = numberNote(parts, some)
 	}
-	return numberNote(parts, some)
+	c.Harmless = yearlessTime().MatchString(values[0].text) || (c.Note != "" && all(values, isLabelled))
+	return c
 }
 
 // typeColumns adds a column to g for each name, typed by its values.
