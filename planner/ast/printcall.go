@@ -8,7 +8,7 @@ func (p *printer) call(e *Call) {
 		return
 	}
 	p.when(e.Semantics != "", e.Semantics+" ")
-	if n := e.Name.Parts; len(n) == 1 && callable[n[0].Name] {
+	if n := e.Name.Parts; len(n) == 1 && callable.Has(n[0].Name) {
 		p.WriteString(n[0].Name)
 	} else {
 		p.qname(e.Name)

@@ -1,29 +1,25 @@
 package ast
 
 import (
+	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/proto/wordset"
 )
 
 // Reserved reports whether word, in lower case, must be in backticks to be used as a name.
-func Reserved(word string) bool { return reserved[word] }
+func Reserved(word string) bool { return reserved.Has(word) }
 
 // Callable reports whether word, in lower case, is both reserved and the name of a function.
-func Callable(word string) bool { return callable[word] }
+func Callable(word string) bool { return callable.Has(word) }
 
 // ReservedWords returns the reserved words, in no order.
-func ReservedWords() []string {
-	words := make([]string, 0, len(reserved))
-	for w := range reserved {
-		words = append(words, w)
-	}
-	return words
-}
+func ReservedWords() []string { return slices.Collect(reserved.All()) }
 
 // reserved is the set of reserved words of Hive 4. Hive's grammar defines them indirectly, by listing the keywords that are not reserved.
-var reserved = words(`all alter and any array as authorization between bigint binary boolean both by
+var reserved = wordset.New(`all alter and any array as authorization between bigint binary boolean both by
 	case cast char column commit conf constraint create cross cube current current_date
 	current_timestamp cursor database date decimal delete describe distinct double drop else end
 	exchange except exists extended external extract false fetch float following for foreign from
@@ -35,25 +31,17 @@ var reserved = words(`all alter and any array as authorization between bigint bi
 	timestamplocaltz to trailing transform trigger true truncate unbounded union unique uniquejoin
 	update user using values varchar when where window with`)
 
-var callable = words(`if array map bigint binary boolean current_date current_timestamp date double float grouping
+var callable = wordset.New(`if array map bigint binary boolean current_date current_timestamp date double float grouping
 	int integer smallint timestamp decimal char varchar user left right floor current any some transform reduce merge`)
 
 // shy is the set of non-reserved words that Print quotes anyway, because they can begin a clause, a call or a literal.
-var shy = words(`anti cluster column distribute escape fetch filter for ignore ilike limit match_recognize natural nulls
+var shy = wordset.New(`anti cluster column distribute escape fetch filter for ignore ilike limit match_recognize natural nulls
 	offset pivot position recursive respect semi sort try_cast unnest within _utf8
 	year quarter month week day hour minute second years quarters months weeks days hours minutes seconds`)
 
-func words(s string) map[string]bool {
-	m := map[string]bool{}
-	for w := range strings.FieldsSeq(s) {
-		m[w] = true
-	}
-	return m
-}
-
 // bare reports whether name needs no backticks.
 func bare(name string) bool {
-	return datatype.IsWord(name) && name == strings.ToLower(name) && !reserved[name] && !shy[name]
+	return datatype.IsWord(name) && name == strings.ToLower(name) && !reserved.Has(name) && !shy.Has(name)
 }
 
 // Quotable reports whether a statement can contain name at all, if need be in backticks.

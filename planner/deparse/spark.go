@@ -14,6 +14,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/wordset"
 )
 
 //go:embed spark.tsv
@@ -44,14 +45,14 @@ func Spark() *Target {
 }
 
 // sparkReserved are the words that must be quoted to be usable as names under every Spark setting.
-var sparkReserved = words(`all and anti any array as between both case cast check collate column constraint create cross cube current_date
+var sparkReserved = wordset.New(`all and anti any array as between both case cast check collate column constraint create cross cube current_date
 	current_time current_timestamp current_user distinct else end escape except exists extract false fetch filter for foreign from full grant group
 	grouping having in inner intersect interval into is join lateral leading left like map minus natural not null offset on only or order outer
 	overlaps primary references right rollup select semi session_user set some struct table then time to trailing true union unique unknown user
 	using values when where window with within`)
 
 func sparkIdentifier(name string) string {
-	if plainName().MatchString(name) && !sparkReserved[name] {
+	if plainName().MatchString(name) && !sparkReserved.Has(name) {
 		return name
 	}
 	return ast.HiveName(name)

@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
+	"github.com/winnowdb/winnow/proto/wordset"
 )
 
 //go:embed trino.tsv
@@ -64,22 +65,14 @@ func athenaAnswer(t arrow.DataType) string {
 var plainName = lazyregexp.New(`^[a-z_][a-z0-9_]*$`)
 
 // trinoReserved are the words that must be quoted to be used as names.
-var trinoReserved = words(`alter and as between by case cast constraint create cross cube current_catalog current_date current_path current_role
+var trinoReserved = wordset.New(`alter and as between by case cast constraint create cross cube current_catalog current_date current_path current_role
 	current_schema current_time current_timestamp current_user deallocate delete describe distinct drop else end escape except execute exists
 	extract false for from full group grouping having in inner insert intersect into is join json_array json_exists json_object json_query
 	json_table json_value left like listagg localtime localtimestamp natural normalize not null on or order outer prepare recursive right rollup
 	select skip table then trim true uescape union unnest using values when where with`)
 
-func words(text string) map[string]bool {
-	out := map[string]bool{}
-	for w := range strings.FieldsSeq(text) {
-		out[w] = true
-	}
-	return out
-}
-
 func trinoIdentifier(name string) string {
-	if plainName().MatchString(name) && !trinoReserved[name] {
+	if plainName().MatchString(name) && !trinoReserved.Has(name) {
 		return name
 	}
 	return ast.StandardName(name)

@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/wordset"
 )
 
 // engines maps each engine name to the function that writes its table definition, without a semicolon after the last statement.
@@ -98,7 +99,7 @@ func decisiveProps(t *catalog.Table) map[string]string {
 	out := map[string]string{}
 	for _, props := range []map[string]string{t.Props, t.Format.Props} {
 		for key, value := range props {
-			if key = strings.ToLower(key); decisive[key] || strings.HasPrefix(key, "mapping.") || strings.HasPrefix(key, "projection.") {
+			if key = strings.ToLower(key); decisive.Has(key) || strings.HasPrefix(key, "mapping.") || strings.HasPrefix(key, "projection.") {
 				out[key] = value
 			}
 		}
@@ -146,21 +147,13 @@ func addInferredProps(t *catalog.Table, out map[string]string) {
 }
 
 // decisive lists the properties that affect the rows read from files, in addition to those with the prefix "mapping." or "projection.".
-var decisive = set(`field.delim serialization.format collection.delim colelction.delim mapkey.delim escape.delim line.delim
+var decisive = wordset.New(`field.delim serialization.format collection.delim colelction.delim mapkey.delim escape.delim line.delim
 	textinputformat.record.delimiter serialization.null.format serialization.last.column.takes.rest serialization.encoding timestamp.formats
 	decimal.separator skip.header.line.count skip.footer.line.count record.start comment.prefix skip.blank.lines
 	hive.serialization.extend.nesting.levels hive.serialization.extend.additional.nesting.levels hive.lazysimple.extended_boolean_literal
 	extended_booleans separatorchar quotechar escapechar multiline typed use.null.for.invalid.data input.regex input.regex.case.insensitive
 	input.regex.groups input.regex.others input.format input.grokcustompatterns dots.in.keys case.insensitive ignore.malformed.json
 	winnow.exclude`)
-
-func set(words string) map[string]bool {
-	out := map[string]bool{}
-	for word := range strings.FieldsSeq(words) {
-		out[word] = true
-	}
-	return out
-}
 
 // table is a table that is being exported to an engine.
 type table struct {

@@ -36,7 +36,7 @@ func (p *parser) hint(want string) string {
 // reservedHint is like hint, but for a reserved word.
 func (p *parser) reservedHint(t, prev token, want string) string {
 	quoted := ast.HiveName(t.text)
-	if p.d.TrinoWords && bothReserve[t.text] && reading(p.d, p.src).TrinoWords {
+	if p.d.TrinoWords && bothReserve.Has(t.text) && reading(p.d, p.src).TrinoWords {
 		quoted = ast.StandardName(t.text)
 	}
 	switch {

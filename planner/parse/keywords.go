@@ -1,24 +1,24 @@
 package parse
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/wordset"
 )
 
 // softReserved are reserved words that winnow accepts as column names where they cannot mean anything else. Columns of logs often have these names.
-var softReserved = set(`date timestamp user`)
+var softReserved = wordset.New(`date timestamp user`)
 
 // bothReserve holds the words that both Hive and Trino reserve. Hive's other reserved words can be used as names in queries in Trino's dialect.
-var bothReserve = set(`alter and as between by case cast constraint create cross cube current_date current_timestamp delete describe distinct
+var bothReserve = wordset.New(`alter and as between by case cast constraint create cross cube current_date current_timestamp delete describe distinct
 	drop else end except exists extract false for from full group grouping having in inner insert intersect into is join left like not null on
 	or order outer right rollup select table then true union using values when where with`)
 
 // soft reports whether t is a soft reserved word: one that is accepted as a column name wherever it cannot mean anything else.
 func (p *parser) soft(t token) bool {
-	return t.kind == kWord && (softReserved[t.text] || p.d.TrinoWords && (!bothReserve[t.text] || t.text == "cube" || t.text == "table"))
+	return t.kind == kWord && (softReserved.Has(t.text) || p.d.TrinoWords && (!bothReserve.Has(t.text) || t.text == "cube" || t.text == "table"))
 }
 
 // beginsOperand reports whether an expression can begin with t.
@@ -29,13 +29,13 @@ func beginsOperand(t token) bool {
 	case kSym:
 		return strings.Contains("(?{-+~!*", t.text)
 	case kWord:
-		return isName(t) || operandWords[t.text]
+		return isName(t) || operandWords.Has(t.text)
 	}
 	return true
 }
 
 // operandWords are the reserved words with which an expression can begin.
-var operandWords = set(`case cast cube current_date current_timestamp exists extract false grouping left not null right table true`)
+var operandWords = wordset.New(`case cast cube current_date current_timestamp exists extract false grouping left not null right table true`)
 
 // acceptModifier consumes a modifier before an expression, such as ALL in count(ALL x), and returns it. It returns "" if the next token is not one of
 // words. A word that the dialect does not reserve is treated as a name if no expression follows it.
@@ -64,10 +64,10 @@ func (p *parser) acceptAll() bool {
 
 // clauseWords are the words that Trino does not reserve and that are ambiguous after a table or expression: they can either be an alias or begin a
 // clause.
-var clauseWords = set(`anti asof fetch lateral limit map match_recognize minus offset pivot qualify reduce tablesample window`)
+var clauseWords = wordset.New(`anti asof fetch lateral limit map match_recognize minus offset pivot qualify reduce tablesample window`)
 
 // afterAlias are the reserved words that can follow an alias.
-var afterAlias = set(`cross except from full group having inner intersect join natural on order union using where with`)
+var afterAlias = wordset.New(`cross except from full group having inner intersect join natural on order union using where with`)
 
 // endsAlias reports whether the token n positions ahead shows that the preceding word is an alias. That is the case if the token can follow an alias,
 // but cannot continue a clause that begins with the word.
@@ -88,18 +88,18 @@ func (p *parser) endsAlias(n int) bool {
 	case "tablesample":
 		return next.is("bernoulli") || next.is("system")
 	}
-	return afterAlias[t.text]
+	return afterAlias.Has(t.text)
 }
 
 // notAlias holds the words that are valid names in Hive but need AS to be used as an alias, because they can begin a clause. The words in beforeBy need
 // AS only if they are followed by BY.
 var (
-	notAlias = set(`qualify window fetch natural minus except intersect anti limit offset tablesample for pivot match_recognize`)
-	beforeBy = set(`cluster distribute sort`)
+	notAlias = wordset.New(`qualify window fetch natural minus except intersect anti limit offset tablesample for pivot match_recognize`)
+	beforeBy = wordset.New(`cluster distribute sort`)
 )
 
 // unreserved are the words of the grammar that can also be names.
-var unreserved = set(`add after analyze archive asc ast bucket buckets cascade cbo change cluster clustered
+var unreserved = wordset.New(`add after analyze archive asc ast bucket buckets cascade cbo change cluster clustered
 	collection columns comment compact compute concatenate cron data databases day dbproperties
 	deallocate defined delimited dependency desc dfs directories directory disabled distribute enabled
 	escape escaped every execute executed explain fields file fileformat filter first format formatted
@@ -111,20 +111,9 @@ var unreserved = set(`add after analyze archive asc ast bucket buckets cascade c
 	tables tblproperties temporary terminated textfile time tinyint touch try_cast undrop uniontype unknown
 	unload unnest unset use view views week within year zone limit`)
 
-func set(words string) map[string]bool {
-	m := map[string]bool{}
-	for i := 0; i < len(words); {
-		i = skipBlanks(words, i)
-		n := wordEnd(words, i)
-		m[words[i:n]] = true
-		i = n
-	}
-	return m
-}
-
 // Keywords returns the keywords of the grammar, sorted and in lower case, for use in auto-completion.
 func Keywords() []string {
-	all := append(ast.ReservedWords(), slices.Collect(maps.Keys(unreserved))...)
+	all := append(ast.ReservedWords(), slices.Collect(unreserved.All())...)
 	slices.Sort(all)
 	return slices.Compact(all)
 }

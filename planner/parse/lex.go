@@ -193,7 +193,7 @@ func (l *lexer) word(start, tkEnd int) bool {
 	word := lower(l.src[start:end])
 	l.inPattern = l.inPattern && word != "define"
 	l.push(kWord, start, end, word)
-	l.out[len(l.out)-1].free = l.read.TrinoWords && ast.Reserved(word) && !bothReserve[word]
+	l.out[len(l.out)-1].free = l.read.TrinoWords && ast.Reserved(word) && !bothReserve.Has(word)
 	l.take(end, tkEnd)
 	return true
 }

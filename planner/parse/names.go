@@ -217,19 +217,19 @@ func (p *parser) canAlias() bool {
 	switch n := p.ahead(1); {
 	case t.is("asof") && (n.is("join") || n.is("left") || n.is("inner")):
 		return false
-	case p.d.TrinoWords && clauseWords[t.text] && (p.endsAlias(1) || p.namesAhead(1)):
+	case p.d.TrinoWords && clauseWords.Has(t.text) && (p.endsAlias(1) || p.namesAhead(1)):
 		return true
 	case t.free:
-		return !clauseWords[t.text]
+		return !clauseWords.Has(t.text)
 	case t.text == "limit" || t.text == "offset":
 		return !(n.kind == kNumber || n.kind == kString || n.is("?") || n.is("-") || n.is("null") || n.is("all") ||
 			n.kind == kEOF || n.is(";") || n.is(")"))
-	case beforeBy[t.text]:
+	case beforeBy.Has(t.text):
 		return !n.is("by")
 	case t.text == "pivot" || t.text == "match_recognize":
 		return !n.is("(")
 	}
-	return !notAlias[t.text]
+	return !notAlias.Has(t.text)
 }
 
 // namesAhead reports whether a list of names in parentheses begins n tokens ahead.

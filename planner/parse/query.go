@@ -283,7 +283,7 @@ func (p *parser) groupBy() *ast.GroupBy {
 	p.i += 2
 	g := &ast.GroupBy{}
 	distinct := p.accept("distinct")
-	if p.peek().free && beginsOperand(p.ahead(1)) && !p.allIsName && !p.endsAlias(1) && !clauseWords[p.ahead(1).text] || p.groupingAhead(1) {
+	if p.peek().free && beginsOperand(p.ahead(1)) && !p.allIsName && !p.endsAlias(1) && !clauseWords.Has(p.ahead(1).text) || p.groupingAhead(1) {
 		p.accept("all") // the opposite of DISTINCT, and the default
 	}
 	switch {

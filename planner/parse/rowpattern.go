@@ -3,6 +3,7 @@ package parse
 import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/wordset"
 )
 
 // matchRecognize parses MATCH_RECOGNIZE (…) [AS m] after its input.
@@ -68,10 +69,10 @@ func (p *parser) patternExpr() ast.Expr {
 }
 
 // wordOperators are the words that can stand between a column and a parenthesis, although they can be names.
-var wordOperators = set(`div rlike regexp ilike like escape`)
+var wordOperators = wordset.New(`div rlike regexp ilike like escape`)
 
 func (p *parser) atRunningOrFinal() bool {
-	isCall := isName(p.ahead(1)) && !wordOperators[p.ahead(1).text] && p.ahead(2).is("(")
+	isCall := isName(p.ahead(1)) && !wordOperators.Has(p.ahead(1).text) && p.ahead(2).is("(")
 	return isCall && (p.at("running") || p.at("final"))
 }
 

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/winnowdb/winnow/proto/wordset"
 )
 
 // span is the byte range [from, to) of a secret in a string.
@@ -242,10 +244,10 @@ func (f *finder) names(bare bool) {
 }
 
 // operators is the set of keywords that can appear between a column name and a string in a comparison.
-var operators = words("in like ilike rlike regexp is by not between and using")
+var operators = wordset.New("in like ilike rlike regexp is by not between and using")
 
 // keyed are the SQL functions that take a cryptographic key as an argument.
-var keyed = words("aes_encrypt aes_decrypt encrypt decrypt hmac hmac_md5 hmac_sha1 hmac_sha256 hmac_sha512")
+var keyed = wordset.New("aes_encrypt aes_decrypt encrypt decrypt hmac hmac_md5 hmac_sha1 hmac_sha256 hmac_sha512")
 
 // value looks for a secret value after name, which ends at offset i. It returns the offset at which to continue scanning.
 func (f *finder) value(name string, i int, bare bool) int {
@@ -271,7 +273,7 @@ func (f *finder) value(name string, i int, bare bool) int {
 			break
 		}
 		if c == '(' {
-			if keyed[strings.ToLower(name)] {
+			if keyed.Has(strings.ToLower(name)) {
 				return f.arguments(v)
 			}
 			list = true
@@ -282,7 +284,7 @@ func (f *finder) value(name string, i int, bare bool) int {
 		for end < len(t) && t[end]|0x20 >= 'a' && t[end]|0x20 <= 'z' {
 			end++
 		}
-		if !operators[strings.ToLower(t[v:end])] {
+		if !operators.Has(strings.ToLower(t[v:end])) {
 			break
 		}
 		v = end
@@ -323,14 +325,14 @@ func (f *finder) value(name string, i int, bare bool) int {
 }
 
 // typeNames is the set of words with which the type of a field of a struct can begin.
-var typeNames = words("array bigint binary boolean char date decimal double float int map smallint string struct " +
+var typeNames = wordset.New("array bigint binary boolean char date decimal double float int map smallint string struct " +
 	"timestamp tinyint uniontype varchar void")
 
 // beginsFieldType reports whether t begins like the text after a colon in struct<private:boolean,token:char(8)>.
 func beginsFieldType(t string) bool {
 	const longest = "timestamp with local time zone"
 	end := strings.IndexAny(t[:min(len(t), len(longest)+1)], ",<>(")
-	if isName := end >= 0 && (typeNames[t[:end]] || t[:end] == longest); !isName {
+	if isName := end >= 0 && (typeNames.Has(t[:end]) || t[:end] == longest); !isName {
 		return false
 	}
 	return t[end] != '(' || strings.HasPrefix(strings.TrimLeft(t[end+1:], "0123456789,"), ")")

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/winnowdb/winnow/proto/wordset"
 )
 
 // secretRoots are substrings that mark a name as denoting a secret, wherever they occur in it. Separators between the name's words are ignored.
@@ -14,9 +16,9 @@ var secretRoots = []string{
 
 // secretWords mark a name as denoting a secret if they occur in it as a whole word. secretEnds do so even as the suffix of a word.
 var (
-	secretWords = words("pwd pw passwort kennwort creds cred auth authorization bearer jwt otp psk private signature sig cookie sas identified pin")
+	secretWords = wordset.New("pwd pw passwort kennwort creds cred auth authorization bearer jwt otp psk private signature sig cookie sas identified pin")
 	secretEnds  = []string{"pass", "token", "tokens", "pwd"}
-	harmlessEnd = words("bypass compass overpass underpass trespass surpass")
+	harmlessEnd = wordset.New("bypass compass overpass underpass trespass surpass")
 )
 
 // hints are substrings that serve as a quick filter. Every name that secretName recognizes contains one, and so does every function or authentication
@@ -34,18 +36,18 @@ func hinted(text string) bool {
 }
 
 // about lists the words that, at the end of a name, show that the value only describes a secret, as in token_type or password.file.
-var about = words("type types count counts length len size file files path paths location expiry expires expiration ttl enabled provider class " +
+var about = wordset.New("type types count counts length len size file files path paths location expiry expires expiration ttl enabled provider class " +
 	"format method algorithm policy required max min at date time age endpoint mode level scope issuer audience column columns field rows interval hint")
 
 // keyBefore are the words after which "key" means a database key, as in primary key, and not a secret.
-var keyBefore = words("primary sort partition partitions foreign bucket map row hash distribution cluster order unique natural surrogate business join group object prefix")
+var keyBefore = wordset.New("primary sort partition partitions foreign bucket map row hash distribution cluster order unique natural surrogate business join group object prefix")
 
 // urlKeys are URL parameters that hold keys although their names do not look like those of secrets.
-var urlKeys = words("key code hash hmac access awsaccesskeyid googleaccessid st sk x-goog-credential")
+var urlKeys = wordset.New("key code hash hmac access awsaccesskeyid googleaccessid st sk x-goog-credential")
 
 // harmless is the set of words that are considered safe in a property name. If a name contains any other word, the property's value is hidden, provided
 // that the value could be a secret.
-var harmless = words("a access after age agg analyzed application app area array as at attach author auto avro background batch bad before bloom boolean " +
+var harmless = wordset.New("a access after age agg analyzed application app area array as at attach author auto avro background batch bad before bloom boolean " +
 	"bom booleans bucket bucketing buckets business by bytes cache case cast catch category chart charset class classification codec collection column columns " +
 	"comment comments compact compaction compress compression contact content cost count country created creator crawler csv customer data database " +
 	"dataset date datetime day days decimal default delay delim delimiter delta department depth description detected digits dimension discover display " +
@@ -78,14 +80,6 @@ var harmlessSpaces = []string{
 
 // receivers is the property of scheduled queries that lists webhooks, whose paths are secret.
 const receivers = "notify"
-
-func words(list string) map[string]bool {
-	m := map[string]bool{}
-	for _, w := range strings.Fields(list) {
-		m[w] = true
-	}
-	return m
-}
 
 // split returns the words of a name in lower case: fs.s3a.accessKey has fs, s3a, access and key.
 func split(name string) []string {
@@ -120,7 +114,7 @@ func secretName(name string) bool {
 		return false
 	}
 	parts := split(name)
-	if len(parts) == 0 || len(parts) > 1 && about[parts[len(parts)-1]] {
+	if len(parts) == 0 || len(parts) > 1 && about.Has(parts[len(parts)-1]) {
 		return false
 	}
 	whole := strings.Join(parts, "")
@@ -130,11 +124,11 @@ func secretName(name string) bool {
 		}
 	}
 	for _, w := range parts {
-		if secretWords[w] {
+		if secretWords.Has(w) {
 			return true
 		}
 		for _, end := range secretEnds {
-			if strings.HasSuffix(w, end) && !harmlessEnd[w] {
+			if strings.HasSuffix(w, end) && !harmlessEnd.Has(w) {
 				return true
 			}
 		}
@@ -146,7 +140,7 @@ func secretName(name string) bool {
 func keyName(name string) bool {
 	parts := split(name)
 	n := len(parts)
-	return n > 1 && (parts[n-1] == "key" || parts[n-1] == "keys") && !keyBefore[parts[n-2]]
+	return n > 1 && (parts[n-1] == "key" || parts[n-1] == "keys") && !keyBefore.Has(parts[n-2])
 }
 
 // secretSetting reports whether the value of a setting or variable is a secret.
@@ -169,7 +163,7 @@ func secretProperty(name, value string) bool {
 		}
 	}
 	for _, w := range split(name) {
-		if !harmless[w] && !number(w) && len(w) > 1 {
+		if !harmless.Has(w) && !number(w) && len(w) > 1 {
 			return !short(value)
 		}
 	}

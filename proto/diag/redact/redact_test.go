@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/winnowdb/winnow/proto/wordset"
 )
 
 // TestSQL: each statement has the secret "Hu5h-x7", and nothing else that is to be hidden.
@@ -220,8 +222,8 @@ func BenchmarkSQL(b *testing.B) {
 // TestHints: no name of a secret is passed over.
 func TestHints(t *testing.T) {
 	names := append(append([]string{}, secretRoots...), secretEnds...)
-	for _, m := range []map[string]bool{secretWords, keyed} {
-		for w := range m {
+	for _, m := range []*wordset.Set{secretWords, keyed} {
+		for w := range m.All() {
 			names = append(names, w)
 		}
 	}

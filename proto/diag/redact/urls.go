@@ -68,7 +68,7 @@ func (f *finder) parameters(from, end int) {
 		if plain, err := url.QueryUnescape(name); err == nil {
 			name = plain
 		}
-		if ok && (secretName(name) || keyName(name) || urlKeys[strings.ToLower(name)] || random(value)) {
+		if ok && (secretName(name) || keyName(name) || urlKeys.Has(strings.ToLower(name)) || random(value)) {
 			f.add(next-len(value), next)
 		}
 		from = next + 1
