@@ -248,6 +248,9 @@ var broadcastHint = lazyregexp.New(`(?i)(?:mapjoin|broadcast|broadcastjoin)\s*\(
 
 // broadcastHints returns the aliases in hints such as MAPJOIN(a, b), in lower case.
 func broadcastHints(hint string) []string {
+	if hint == "" {
+		return nil // without compiling the pattern
+	}
 	var tables []string
 	for _, m := range broadcastHint().FindAllStringSubmatch(hint, -1) {
 		for _, t := range strings.Split(m[1], ",") {

@@ -168,12 +168,13 @@ func (e *Env) warnConstraints(columns []ast.ColumnDef, texts ...string) {
 	texts = slices.Clone(texts)
 	for _, c := range columns {
 		texts = append(texts, c.Constraints)
-		if hasDefault().MatchString(c.Constraints) {
+		if c.Constraints != "" && hasDefault().MatchString(c.Constraints) {
 			e.Warn(warning.NoEffect.Newf("the DEFAULT of %s has no effect: an INSERT that leaves the column out writes NULL", c.Name.Name))
 		}
 	}
 	var kinds []string
-	for _, text := range slices.DeleteFunc(texts, unenforced().MatchString) {
+	promisesNothing := func(text string) bool { return text == "" || unenforced().MatchString(text) }
+	for _, text := range slices.DeleteFunc(texts, promisesNothing) {
 		kinds = append(kinds, constraint().FindAllString(strings.ToUpper(text), -1)...)
 	}
 	if slices.Sort(kinds); len(kinds) > 0 {

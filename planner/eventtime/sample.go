@@ -134,6 +134,9 @@ func (s Sample) embedded(t *catalog.Table) *Time {
 		}
 		f := Field{Column: c.Name, Type: c.Type}
 		texts, _ := s.Values(f)
+		if !slices.ContainsFunc(texts, func(text string) bool { return strings.ContainsAny(text, "0123456789") }) {
+			continue // without compiling the patterns
+		}
 		for _, re := range embeddedTimes {
 			if others := slices.DeleteFunc(slices.Clone(texts), re().MatchString); 10*len(others) < len(texts) {
 				return &Time{Sources: []Source{{f}}, Regex: re().String()}
