@@ -78,12 +78,24 @@ func (d *Detector) match(header []string) (names []string, known int) {
 	return names, known
 }
 
+func keysOf(header []string) map[string]bool {
+	keys := make(map[string]bool, len(header))
+	for _, field := range header {
+		keys[Key(field)] = true
+	}
+	return keys
+}
+
 // distinctNames returns the fields of a header without surrounding spaces. Empty and repeated ones get a number.
 func distinctNames(header []string) []string {
 	names, seen := make([]string, len(header)), make(map[string]int, len(header))
+	var keys map[string]bool // only empty fields need them
 	for i, h := range header {
 		if names[i] = strings.TrimSpace(h); names[i] == "" {
-			if names[i] = Unnamed(i); slices.ContainsFunc(header, func(other string) bool { return len(other) >= len(names[i]) && Key(other) == names[i] }) {
+			if keys == nil {
+				keys = keysOf(header)
+			}
+			if names[i] = Unnamed(i); keys[names[i]] {
 				names[i] += repeatMark
 			}
 		}

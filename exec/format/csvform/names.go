@@ -11,16 +11,17 @@ const longestName = 120
 
 // Names makes column names from a header. Empty and repeated names get a number.
 func Names(header []string) []string {
-	out, seen := make([]string, len(header)), map[string]bool{}
+	out, seen := make([]string, len(header)), map[string]int{} // with the last number that was tried after a name
 	for i, h := range header {
 		name := Name(h)
 		if name == "" {
 			name = Unnamed(i)
 		}
-		for n, base := 2, name; seen[name]; n++ {
-			name = fmt.Sprintf("%s_%d", base, n)
+		for base := name; seen[name] > 0; {
+			seen[base]++
+			name = fmt.Sprintf("%s_%d", base, seen[base])
 		}
-		seen[name] = true
+		seen[name] = 1
 		out[i] = name
 	}
 	return out
