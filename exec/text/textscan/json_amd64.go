@@ -49,7 +49,7 @@ var jsonTables = func() classTables {
 func jsonAVX2(s *jsonState, b []byte, blocks []jsonBlock, events, words []uint32, kinds []Kind) (n, w int) {
 	m, count := (*jsonMasks)(unsafe.Pointer(s.planes)), len(blocks)
 	_ = b[count*BlockSize-1]
-	classifyBlocks(m, s, &b[0], count)
+	classifyBlocks(m, s, &b[0], count, &jsonTables)
 	last := count - 1
 	plain := ^(m.quotes[last] | m.hidden[last] | m.between[last])
 	letters := plain &^ m.kind0[last]
@@ -67,7 +67,7 @@ func jsonAVX2(s *jsonState, b []byte, blocks []jsonBlock, events, words []uint32
 // classifyBlocks finds the strings and classes of n blocks, and the events at escapes and control characters.
 //
 //go:noescape
-func classifyBlocks(m *jsonMasks, s *jsonState, b *byte, n int)
+func classifyBlocks(m *jsonMasks, s *jsonState, b *byte, n int, tables *classTables)
 
 // combineMasks computes the tokens, the words and the other events of n blocks, four blocks at a time.
 //

@@ -59,12 +59,12 @@ GLOBL jsonSpread<>(SB), RODATA|NOPTR, $48
 	VMOVQ      X2, BX          \
 	XORQ       R8, BX
 
-// func classifyBlocks(m *jsonMasks, s *jsonState, b *byte, n int)
+// func classifyBlocks(m *jsonMasks, s *jsonState, b *byte, n int, tables *classTables)
 //
 // Of 64 bytes: AX are the quotes that count, BX what is within strings, DX the control characters, R15 the events. What
 // is rare is looked at only where it is: backslashes, and control characters. R8 is jsonState.inString, and R9 is not
 // zero if the block continues an escape, or a string with one.
-TEXT ·classifyBlocks(SB), NOSPLIT, $0-32
+TEXT ·classifyBlocks(SB), NOSPLIT, $0-40
 	MOVQ m+0(FP), R12
 	MOVQ s+8(FP), DI
 	MOVQ b+16(FP), SI
@@ -84,9 +84,10 @@ TEXT ·classifyBlocks(SB), NOSPLIT, $0-32
 	MOVL $0x0f, AX
 	VMOVQ AX, X11
 	VPBROADCASTB X11, Y11
-	VBROADCASTI128 ·jsonTables+classTables_byLow(SB), Y12
-	VBROADCASTI128 ·jsonTables+classTables_byHigh(SB), Y13
-	VBROADCASTI128 ·jsonTables+classTables_bySum(SB), Y14
+	MOVQ tables+32(FP), AX
+	VBROADCASTI128 classTables_byLow(AX), Y12
+	VBROADCASTI128 classTables_byHigh(AX), Y13
+	VBROADCASTI128 classTables_bySum(AX), Y14
 	VPCMPEQB X15, X15, X15
 	PCALIGN $32
 
