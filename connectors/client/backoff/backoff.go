@@ -37,11 +37,12 @@ func New(retryable func(err error) bool, delay func(err error, attempts int) tim
 			if err == nil || !retryable(err) {
 				return err
 			}
-			if p.ElapsedTime() >= lasting {
+			pause := delay(err, p.attempts)
+			if p.ElapsedTime()+pause >= lasting {
 				hide = show(ctx, err)
 			}
 			select {
-			case <-time.After(delay(err, p.attempts)):
+			case <-time.After(pause):
 			case <-ctx.Done():
 			}
 			if ctx.Err() != nil {

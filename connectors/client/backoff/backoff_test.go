@@ -35,3 +35,24 @@ func TestLoop(t *testing.T) {
 		}
 	})
 }
+
+func TestWatchShowsAFailureDuringALongPause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var w Watch
+		pauses := []time.Duration{1: lasting / 2, 2: time.Minute}
+		loop := New(func(error) bool { return true }, func(_ error, attempts int) time.Duration { return pauses[attempts] })
+		ctx, cancel := context.WithCancel(w.Context(t.Context()))
+		ended := make(chan error)
+		go func() { ended <- loop(ctx, func(Progress) error { return io.EOF }) }()
+		for _, want := range []error{nil, io.EOF} {
+			time.Sleep(lasting / 3)
+			if got := w.Failure(); !errors.Is(got, want) {
+				t.Errorf("the failure is %v, want %v", got, want)
+			}
+		}
+		cancel()
+		if err := <-ended; w.Failure() != nil {
+			t.Errorf("after %v, the failure is still %v", err, w.Failure())
+		}
+	})
+}

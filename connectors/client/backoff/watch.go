@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// lasting is how long a request must fail before a Watch shows it. Single failures are normal.
+// lasting is how long failures must hold up a request for a Watch to show them. Single failures are normal.
 const lasting = 500 * time.Millisecond
 
 // Watch shows why requests are being retried, long before they give up. The zero value is ready for use.
