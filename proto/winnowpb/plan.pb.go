@@ -2307,7 +2307,8 @@ type Caching struct {
 	Summaries []*WantedSummary       `protobuf:"bytes,1,rep,name=summaries,proto3" json:"summaries,omitempty"` // what the task returns about the ranges that are marked with summarize
 	// again is true if an earlier query has read these columns of the table. Plain local files are cheap to read, so they are cached only then.
 	Again         bool `protobuf:"varint,2,opt,name=again,proto3" json:"again,omitempty"`
-	Analyze       bool `protobuf:"varint,3,opt,name=analyze,proto3" json:"analyze,omitempty"` // the scan is for ANALYZE: it builds all summaries whatever they cost, and caches no columns
+	Analyze       bool `protobuf:"varint,3,opt,name=analyze,proto3" json:"analyze,omitempty"`                             // the scan is for ANALYZE: it builds all summaries whatever they cost, and caches no columns
+	ListsHashes   bool `protobuf:"varint,95,opt,name=lists_hashes,json=listsHashes,proto3" json:"lists_hashes,omitempty"` // for a shared index: the task returns a summary.List in the place of each Bloom filter
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2359,6 +2360,13 @@ func (x *Caching) GetAgain() bool {
 func (x *Caching) GetAnalyze() bool {
 	if x != nil {
 		return x.Analyze
+	}
+	return false
+}
+
+func (x *Caching) GetListsHashes() bool {
+	if x != nil {
+		return x.ListsHashes
 	}
 	return false
 }
@@ -7043,11 +7051,12 @@ const file_plan_proto_rawDesc = "" +
 	"\n" +
 	"MergedName\x12\x14\n" +
 	"\x05start\x18\x01 \x01(\tR\x05start\x12\x10\n" +
-	"\x03end\x18\x02 \x01(\tR\x03end\"q\n" +
+	"\x03end\x18\x02 \x01(\tR\x03end\"\x94\x01\n" +
 	"\aCaching\x126\n" +
 	"\tsummaries\x18\x01 \x03(\v2\x18.winnow.v1.WantedSummaryR\tsummaries\x12\x14\n" +
 	"\x05again\x18\x02 \x01(\bR\x05again\x12\x18\n" +
-	"\aanalyze\x18\x03 \x01(\bR\aanalyze\"S\n" +
+	"\aanalyze\x18\x03 \x01(\bR\aanalyze\x12!\n" +
+	"\flists_hashes\x18_ \x01(\bR\vlistsHashes\"S\n" +
 	"\rWantedSummary\x12\x16\n" +
 	"\x06column\x18\x01 \x01(\rR\x06column\x12\x12\n" +
 	"\x04need\x18\x02 \x01(\rR\x04need\x12\x16\n" +

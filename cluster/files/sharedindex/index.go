@@ -223,25 +223,46 @@ type filter struct {
 	entry   int
 }
 
-// MayHave implements summary.Filter.
-func (f filter) MayHave(hash uint64) bool {
+// mostAlternatives limits what is looked up in stripes. With more, most files would pass by chance.
+const mostAlternatives = 256
+
+// MayMatch implements summary.Filter.
+func (f filter) MayMatch(l *summary.Lookup) bool {
+	if len(l.AnyOf) > mostAlternatives {
+		return true
+	}
 	f.segment.index.mu.Lock()
 	defer f.segment.index.mu.Unlock()
-	return f.segment.mayHave(f.entry, hash)
+	for _, hashes := range l.AnyOf {
+		f.segment.expect(hashes[:min(1, len(hashes))])
+	}
+	return slices.ContainsFunc(l.AnyOf, f.mayHaveAll)
 }
 
-// Expect implements summary.Filter.
-func (f filter) Expect(hash uint64) {
-	s := f.segment
-	s.index.mu.Lock()
-	defer s.index.mu.Unlock()
-	if len(s.expected) < mostExpected && !slices.Contains(s.expected, hash) {
-		s.expected = append(s.expected, hash)
-		go s.prefetch(hash)
+// mayHaveAll tests each hash. Chance rarely lets two pass, so the stripes of the others are then fetched together.
+func (f filter) mayHaveAll(hashes []uint64) bool {
+	for i, hash := range hashes {
+		if i == hashesAhead {
+			f.segment.expect(hashes[i:])
+		}
+		if !f.segment.mayHave(f.entry, hash) {
+			return false
+		}
+	}
+	return true
+}
+
+// expect starts to read the stripes of some hashes.
+func (s *segment) expect(hashes []uint64) {
+	for _, hash := range hashes {
+		if len(s.expected) < mostExpected && !slices.Contains(s.expected, hash) {
+			s.expected = append(s.expected, hash)
+			go s.prefetch(hash)
+		}
 	}
 }
 
-// mostExpected limits the requests that Expect makes for one segment.
+// mostExpected limits the requests that expect makes for one segment.
 const mostExpected = 32
 
 // hashesAhead is the number of hashes that are read ahead. Nearly all files fail the first two.

@@ -93,11 +93,15 @@ func (s site) verify(from, to int, hashes ...uint64) {
 	for file := from; file < to; file++ {
 		found, ok := x.Find(Kind{}, keyOf(file))
 		want := filterOf(file)
-		differs := func(h uint64) bool { return found.Filter.MayHave(h) != want.MayHave(h) }
+		differs := func(h uint64) bool { return mayHave(found, h) != want.MayHave(h) }
 		if !ok || string(found.Data) != fmt.Sprint(file) || slices.ContainsFunc(hashes, differs) {
 			s.Fatalf("file %d is missing or differs; %v", file, x.Warnings())
 		}
 	}
+}
+
+func mayHave(found Summary, hashes ...uint64) bool {
+	return found.Filter.MayMatch(summary.NewLookup(hashes))
 }
 
 func someHashes() []uint64 {
@@ -182,7 +186,7 @@ func TestUnreadableStripeExcludesNothing(t *testing.T) {
 	if err := x.Commit(true); err != nil {
 		t.Fatal(err)
 	}
-	if found, ok := s.open().Find(Kind{}, keyOf(1)); !ok || found.Filter.MayHave(1) {
+	if found, ok := s.open().Find(Kind{}, keyOf(1)); !ok || mayHave(found, 1) {
 		t.Fatal("the intact filter excludes nothing")
 	}
 	paths, size := s.stored()
@@ -196,7 +200,7 @@ func TestUnreadableStripeExcludesNothing(t *testing.T) {
 	}
 	x = s.open()
 	found, ok := x.Find(Kind{}, keyOf(1))
-	if !ok || !found.Filter.MayHave(1) || !found.Filter.MayHave(2) || len(x.Warnings()) != 1 {
+	if !ok || !mayHave(found, 1) || !mayHave(found, 2) || len(x.Warnings()) != 1 {
 		t.Errorf("a damaged filter must pass each hash, and warn; found: %t, warnings: %v", ok, x.Warnings())
 	}
 }

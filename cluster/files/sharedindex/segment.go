@@ -24,7 +24,7 @@ type segment struct {
 	opened   bool
 	places   map[diskcache.Member]int // of its entries; nil if it cannot be read
 	used     []bool                   // by entry: a listed file has needed it
-	expected []uint64                 // see filter.Expect
+	expected []uint64                 // see expect
 	probed   []uint64                 // the hashes for which the next segments were read ahead
 }
 

@@ -52,6 +52,7 @@ func (s *scan) openCaches() error {
 	s.missed = missed.(*atomic.Bool)
 	s.cache = newColumnCache(s.env.Cache, s.spec, s.columns.need, s.memory, s.sharedIdentity)
 	s.unfiltered.reset(s)
+	s.text.lists = s.caching.ListsHashes
 	if err := s.summaries.open(s); err != nil {
 		return err
 	}

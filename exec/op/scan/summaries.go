@@ -40,6 +40,9 @@ func (m *summaries) open(s *scan) error {
 		if b == nil {
 			return diag.Errorf(diag.Internal, "plan: column %d of the scan of %s has no summary of kind %d", w.Column, s.spec.Table, w.Need)
 		}
+		if s.caching.ListsHashes {
+			b.ListHashes()
+		}
 		input := scantimes.Field{Column: int(w.Column), Path: w.Fields}
 		m.all = append(m.all, &summarizer{wanted: w, builder: b, inputs: []scantimes.Field{input}})
 	}

@@ -11,6 +11,7 @@ import (
 // which records and columns the scan decodes.
 type textFilter struct {
 	on        bool
+	lists     bool                // see Caching.lists_hashes
 	verbatim  bool                // so far; see FileSummary.verbatim
 	objects   bool                // so far; see serde.AreObjects
 	converter *textfile.Converter // nil: the text is UTF-8
@@ -27,6 +28,9 @@ func (w *textFilter) begin(t *serde.Table, f *openFile) {
 	w.converter = t.NewConverter()
 	if w.builder == nil {
 		w.builder = &summary.Text{}
+	}
+	if w.lists {
+		w.builder.ListHashes()
 	}
 	w.builder.Reset()
 }

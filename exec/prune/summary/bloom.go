@@ -11,13 +11,6 @@ const (
 	bytesPerValue = 2 // a lookup of an absent value then succeeds about once in 800 times
 )
 
-// Filter is a Bloom filter, which need not be in memory.
-type Filter interface {
-	MayHave(hash uint64) bool
-	// Expect announces a call of MayHave, so that several blocks can be fetched at once.
-	Expect(hash uint64)
-}
-
 // Bloom is a Bloom filter of hashes. A hash sets eight bits, all in one block, so a lookup reads one CPU cache line. A filter without blocks excludes
 // nothing.
 type Bloom []byte
@@ -70,27 +63,8 @@ func (f Bloom) MayHave(h uint64) bool {
 	return a&^le.Uint64(p[0:])|b&^le.Uint64(p[8:])|c&^le.Uint64(p[16:])|d&^le.Uint64(p[24:]) == 0
 }
 
-// Expect implements Filter.
-func (Bloom) Expect(uint64) {}
-
-// mayHaveAll reports whether f may have each hash. Chance rarely lets two pass, so the others are then fetched together.
-func mayHaveAll(f Filter, hashes []uint64) bool {
-	for i, h := range hashes {
-		if i == 2 {
-			expect(f, hashes[i:])
-		}
-		if !f.MayHave(h) {
-			return false
-		}
-	}
-	return true
-}
-
-func expect(f Filter, hashes []uint64) {
-	for _, h := range hashes {
-		f.Expect(h)
-	}
-}
+// MayMatch implements Filter.
+func (f Bloom) MayMatch(l *Lookup) bool { return l.Matches(f.MayHave) }
 
 // halved returns a filter that contains the same hashes as f in half as many blocks. It overwrites f, which must have an even number of blocks.
 func (f Bloom) halved() Bloom {

@@ -37,20 +37,22 @@ func Column(t arrow.DataType, ranges int, extent func(i int) []byte, filter func
 	c.Least, c.Largest = least.Finish(), largest.Finish()
 
 	var asked arrow.Array // the same values are looked up in one range after the other
-	var hashes []uint64
+	var ofValues *Lookup
 	var hashed bool
 	c.Has = func(i int, values arrow.Array) bool {
 		if values != asked {
-			asked = values
+			var hashes []uint64
 			hashes, hashed = hashesOf(values)
+			asked, ofValues = values, NewLookup(slices.Collect(slices.Chunk(hashes, 1))...)
 		}
-		f := filter(bounds.Values, i)
-		expect(f, hashes)
-		return !hashed || slices.ContainsFunc(hashes, f.MayHave)
+		return !hashed || filter(bounds.Values, i).MayMatch(ofValues)
 	}
 	c.HasWords = func(i int, sought []words.Sought) bool {
-		f := filter(bounds.Words, i)
-		return slices.ContainsFunc(sought, func(s words.Sought) bool { return mayHaveAll(f, s.Words) })
+		var anyOf [][]uint64
+		for _, s := range sought {
+			anyOf = append(anyOf, s.Words)
+		}
+		return filter(bounds.Words, i).MayMatch(NewLookup(anyOf...))
 	}
 	return c
 }

@@ -34,7 +34,15 @@ type distinct struct {
 
 	large Bloom
 	count int // of the hashes in large
+
+	lists  bool // the result is a List, and a full set is emptied into lister
+	lister lister
 }
+
+func (d *distinct) isOverfull() bool { return d.count > mostValues || d.lister.distinct > mostListed }
+
+// IsOverfull reports whether a Bloom filter or a List was given up, because the range has too many distinct hashes.
+func IsOverfull(data []byte) bool { return len(data) == 1 }
 
 func (d *distinct) reset() {
 	if len(d.slots) > max(leastSlots, 32*len(d.hashes)) {
@@ -42,11 +50,12 @@ func (d *distinct) reset() {
 	}
 	clear(d.slots)
 	clear(d.recent[:])
+	d.lister.reset()
 	d.hashes, d.zero, d.large, d.count = d.hashes[:0], false, nil, 0
 }
 
 func (d *distinct) add(c *colbuf.Column, from, to int) {
-	for ; from < to && d.count <= mostValues; from += stepValues {
+	for ; from < to && !d.isOverfull(); from += stepValues {
 		d.step = d.hash(d.step[:0], c, from, min(to, from+stepValues))
 		d.addHashes(d.step)
 	}
@@ -89,7 +98,8 @@ func (d *distinct) withoutRecent(hashes []uint64) []uint64 {
 func nonZero(n uint64) uint64 { return (n | -n) >> 63 }
 
 func (d *distinct) memory() int64 {
-	return int64(8*(cap(d.slots)+cap(d.hashes)+cap(d.step)+recentSlots) + len(d.large))
+	listed := d.lister.distinct + d.lister.added
+	return int64(8*(cap(d.slots)+cap(d.hashes)+cap(d.step)+recentSlots) + len(d.large) + 4*listed)
 }
 
 // insert adds hashes to the set, which has room for them. Only a collision takes a branch.
@@ -115,6 +125,12 @@ func (d *distinct) insert(hashes []uint64) {
 
 // grow enlarges the hash set. If the set has reached its size limit, grow replaces it with a Bloom filter of the maximum size.
 func (d *distinct) grow() {
+	if len(d.hashes) >= mostExact && d.lists {
+		d.lister.add(d.hashes)
+		clear(d.slots)
+		d.hashes = d.hashes[:0]
+		return
+	}
 	if len(d.hashes) >= mostExact {
 		d.large, d.count = d.filled(make(Bloom, largestBloom)), len(d.hashes)
 		return
@@ -138,10 +154,16 @@ func (d *distinct) filled(f Bloom) Bloom {
 
 func (d *distinct) encode() []byte {
 	switch {
+	case d.isOverfull():
+		return []byte{0} // shorter than a block
+	case d.lists:
+		if d.zero {
+			d.hashes = append(d.hashes, 0)
+		}
+		d.lister.add(d.hashes)
+		return d.lister.encode()
 	case d.large == nil:
 		return d.filled(newBloom(len(d.hashes)))
-	case d.count > mostValues:
-		return []byte{0} // shorter than a block
 	}
 	f := d.large
 	for len(f)/2 >= d.count*bytesPerValue {

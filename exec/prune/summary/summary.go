@@ -72,6 +72,13 @@ func (b *Builder) Add(c *colbuf.Column, from, to int) {
 	}
 }
 
+// ListHashes makes Finish return a List in the place of a Bloom filter.
+func (b *Builder) ListHashes() {
+	if d, ok := b.of.(*distinct); ok {
+		d.lists = true
+	}
+}
+
 // Finish returns the summary of the values that were added, and makes the builder ready for the next range.
 func (b *Builder) Finish() []byte {
 	defer b.Reset()

@@ -1,8 +1,6 @@
 package summary
 
 import (
-	"slices"
-
 	"github.com/winnowdb/winnow/exec/text/words"
 )
 
@@ -20,7 +18,7 @@ const textStep = 8 << 10
 
 // Add adds whole records.
 func (t *Text) Add(text []byte) {
-	for d := &t.set; len(text) > 0 && d.count <= mostValues; {
+	for d := &t.set; len(text) > 0 && !d.isOverfull(); {
 		n := words.EndOfRun(text, textStep)
 		d.step = t.hasher.AppendTerms(d.step[:0], text[:n])
 		d.addHashes(d.step)
@@ -31,8 +29,11 @@ func (t *Text) Add(text []byte) {
 // MarkIrregular notes that the text is not just JSON objects. See IsRegular.
 func (t *Text) MarkIrregular() { t.set.addHashes([]uint64{irregular}) }
 
-// Finish returns the filter.
-func (t *Text) Finish() Bloom { return t.set.encode() }
+// ListHashes makes Finish return a List.
+func (t *Text) ListHashes() { t.set.lists = true }
+
+// Finish returns the Bloom filter.
+func (t *Text) Finish() []byte { return t.set.encode() }
 
 // Reset discards what was added.
 func (t *Text) Reset() { t.set.reset() }
@@ -41,13 +42,13 @@ func (t *Text) Reset() { t.set.reset() }
 func (t *Text) Memory() int64 { return t.set.memory() }
 
 // IsRegular reports whether the filter of a text was certainly built without MarkIrregular.
-func IsRegular(f Filter) bool { return !f.MayHave(irregular) }
+func IsRegular(f Filter) bool { return !f.MayMatch(NewLookup([]uint64{irregular})) }
 
 // TextMayHave reports whether the text with the filter f may yield one of the sought strings by the given change.
 func TextMayHave(f Filter, sought []words.Sought, change words.Change) bool {
+	var anyOf [][]uint64
 	for _, s := range sought {
-		terms := s.Terms[change]
-		expect(f, terms[:min(1, len(terms))])
+		anyOf = append(anyOf, s.Terms[change])
 	}
-	return slices.ContainsFunc(sought, func(s words.Sought) bool { return mayHaveAll(f, s.Terms[change]) })
+	return f.MayMatch(NewLookup(anyOf...))
 }
