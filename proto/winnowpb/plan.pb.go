@@ -2306,11 +2306,12 @@ type Caching struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Summaries []*WantedSummary       `protobuf:"bytes,1,rep,name=summaries,proto3" json:"summaries,omitempty"` // what the task returns about the ranges that are marked with summarize
 	// again is true if an earlier query has read these columns of the table. Plain local files are cheap to read, so they are cached only then.
-	Again         bool `protobuf:"varint,2,opt,name=again,proto3" json:"again,omitempty"`
-	Analyze       bool `protobuf:"varint,3,opt,name=analyze,proto3" json:"analyze,omitempty"`                             // the scan is for ANALYZE: it builds all summaries whatever they cost, and caches no columns
-	ListsHashes   bool `protobuf:"varint,95,opt,name=lists_hashes,json=listsHashes,proto3" json:"lists_hashes,omitempty"` // for a shared index: the task returns a summary.List in the place of each Bloom filter
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Again           bool `protobuf:"varint,2,opt,name=again,proto3" json:"again,omitempty"`
+	Analyze         bool `protobuf:"varint,3,opt,name=analyze,proto3" json:"analyze,omitempty"`                                         // the scan is for ANALYZE: it builds all summaries whatever they cost, and caches no columns
+	SupplementsText bool `protobuf:"varint,85,opt,name=supplements_text,json=supplementsText,proto3" json:"supplements_text,omitempty"` // the task returns a summary.Supplement with each word filter of a text
+	ListsHashes     bool `protobuf:"varint,95,opt,name=lists_hashes,json=listsHashes,proto3" json:"lists_hashes,omitempty"`             // for a shared index: the task returns a summary.List in the place of each Bloom filter
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Caching) Reset() {
@@ -2360,6 +2361,13 @@ func (x *Caching) GetAgain() bool {
 func (x *Caching) GetAnalyze() bool {
 	if x != nil {
 		return x.Analyze
+	}
+	return false
+}
+
+func (x *Caching) GetSupplementsText() bool {
+	if x != nil {
+		return x.SupplementsText
 	}
 	return false
 }
@@ -2440,9 +2448,10 @@ type FileSummary struct {
 	Offset        int64                  `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
 	Of            *WantedSummary         `protobuf:"bytes,4,opt,name=of,proto3" json:"of,omitempty"` // not set for the word filter of the text
 	Data          []byte                 `protobuf:"bytes,5,opt,name=data,proto3" json:"data,omitempty"`
-	Flaws         []*Warning             `protobuf:"bytes,6,rep,name=flaws,proto3" json:"flaws,omitempty"`        // what is wrong with the records or values that it summarizes: only code and column
-	Header        *Header                `protobuf:"bytes,7,opt,name=header,proto3" json:"header,omitempty"`      // of the file, without the table and the file
-	Verbatim      bool                   `protobuf:"varint,8,opt,name=verbatim,proto3" json:"verbatim,omitempty"` // the word filter of the text serves all tables for which serde.ReadsVerbatim holds
+	Flaws         []*Warning             `protobuf:"bytes,6,rep,name=flaws,proto3" json:"flaws,omitempty"`             // what is wrong with the records or values that it summarizes: only code and column
+	Header        *Header                `protobuf:"bytes,7,opt,name=header,proto3" json:"header,omitempty"`           // of the file, without the table and the file
+	Verbatim      bool                   `protobuf:"varint,8,opt,name=verbatim,proto3" json:"verbatim,omitempty"`      // the word filter of the text serves all tables for which serde.ReadsVerbatim holds
+	Supplement    bool                   `protobuf:"varint,85,opt,name=supplement,proto3" json:"supplement,omitempty"` // it is not the word filter of the text, but its summary.Supplement
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2529,6 +2538,13 @@ func (x *FileSummary) GetHeader() *Header {
 func (x *FileSummary) GetVerbatim() bool {
 	if x != nil {
 		return x.Verbatim
+	}
+	return false
+}
+
+func (x *FileSummary) GetSupplement() bool {
+	if x != nil {
+		return x.Supplement
 	}
 	return false
 }
@@ -7051,16 +7067,17 @@ const file_plan_proto_rawDesc = "" +
 	"\n" +
 	"MergedName\x12\x14\n" +
 	"\x05start\x18\x01 \x01(\tR\x05start\x12\x10\n" +
-	"\x03end\x18\x02 \x01(\tR\x03end\"\x94\x01\n" +
+	"\x03end\x18\x02 \x01(\tR\x03end\"\xbf\x01\n" +
 	"\aCaching\x126\n" +
 	"\tsummaries\x18\x01 \x03(\v2\x18.winnow.v1.WantedSummaryR\tsummaries\x12\x14\n" +
 	"\x05again\x18\x02 \x01(\bR\x05again\x12\x18\n" +
-	"\aanalyze\x18\x03 \x01(\bR\aanalyze\x12!\n" +
+	"\aanalyze\x18\x03 \x01(\bR\aanalyze\x12)\n" +
+	"\x10supplements_text\x18U \x01(\bR\x0fsupplementsText\x12!\n" +
 	"\flists_hashes\x18_ \x01(\bR\vlistsHashes\"S\n" +
 	"\rWantedSummary\x12\x16\n" +
 	"\x06column\x18\x01 \x01(\rR\x06column\x12\x12\n" +
 	"\x04need\x18\x02 \x01(\rR\x04need\x12\x16\n" +
-	"\x06fields\x18\x03 \x03(\rR\x06fields\"\x81\x02\n" +
+	"\x06fields\x18\x03 \x03(\rR\x06fields\"\xa1\x02\n" +
 	"\vFileSummary\x12\x17\n" +
 	"\ascan_id\x18\x01 \x01(\rR\x06scanId\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x16\n" +
@@ -7069,7 +7086,10 @@ const file_plan_proto_rawDesc = "" +
 	"\x04data\x18\x05 \x01(\fR\x04data\x12(\n" +
 	"\x05flaws\x18\x06 \x03(\v2\x12.winnow.v1.WarningR\x05flaws\x12)\n" +
 	"\x06header\x18\a \x01(\v2\x11.winnow.v1.HeaderR\x06header\x12\x1a\n" +
-	"\bverbatim\x18\b \x01(\bR\bverbatim\"\xee\x03\n" +
+	"\bverbatim\x18\b \x01(\bR\bverbatim\x12\x1e\n" +
+	"\n" +
+	"supplement\x18U \x01(\bR\n" +
+	"supplement\"\xee\x03\n" +
 	"\tFileRange\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x12\n" +
