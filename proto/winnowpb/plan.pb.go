@@ -2451,6 +2451,7 @@ type FileSummary struct {
 	Flaws         []*Warning             `protobuf:"bytes,6,rep,name=flaws,proto3" json:"flaws,omitempty"`             // what is wrong with the records or values that it summarizes: only code and column
 	Header        *Header                `protobuf:"bytes,7,opt,name=header,proto3" json:"header,omitempty"`           // of the file, without the table and the file
 	Verbatim      bool                   `protobuf:"varint,8,opt,name=verbatim,proto3" json:"verbatim,omitempty"`      // the word filter of the text serves all tables for which serde.ReadsVerbatim holds
+	Edition       uint32                 `protobuf:"varint,80,opt,name=edition,proto3" json:"edition,omitempty"`       // the words.Edition of the word filter of the text
 	Supplement    bool                   `protobuf:"varint,85,opt,name=supplement,proto3" json:"supplement,omitempty"` // it is not the word filter of the text, but its summary.Supplement
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2540,6 +2541,13 @@ func (x *FileSummary) GetVerbatim() bool {
 		return x.Verbatim
 	}
 	return false
+}
+
+func (x *FileSummary) GetEdition() uint32 {
+	if x != nil {
+		return x.Edition
+	}
+	return 0
 }
 
 func (x *FileSummary) GetSupplement() bool {
@@ -7077,7 +7085,7 @@ const file_plan_proto_rawDesc = "" +
 	"\rWantedSummary\x12\x16\n" +
 	"\x06column\x18\x01 \x01(\rR\x06column\x12\x12\n" +
 	"\x04need\x18\x02 \x01(\rR\x04need\x12\x16\n" +
-	"\x06fields\x18\x03 \x03(\rR\x06fields\"\xa1\x02\n" +
+	"\x06fields\x18\x03 \x03(\rR\x06fields\"\xbb\x02\n" +
 	"\vFileSummary\x12\x17\n" +
 	"\ascan_id\x18\x01 \x01(\rR\x06scanId\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x16\n" +
@@ -7086,7 +7094,8 @@ const file_plan_proto_rawDesc = "" +
 	"\x04data\x18\x05 \x01(\fR\x04data\x12(\n" +
 	"\x05flaws\x18\x06 \x03(\v2\x12.winnow.v1.WarningR\x05flaws\x12)\n" +
 	"\x06header\x18\a \x01(\v2\x11.winnow.v1.HeaderR\x06header\x12\x1a\n" +
-	"\bverbatim\x18\b \x01(\bR\bverbatim\x12\x1e\n" +
+	"\bverbatim\x18\b \x01(\bR\bverbatim\x12\x18\n" +
+	"\aedition\x18P \x01(\rR\aedition\x12\x1e\n" +
 	"\n" +
 	"supplement\x18U \x01(\bR\n" +
 	"supplement\"\xee\x03\n" +
