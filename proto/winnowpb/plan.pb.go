@@ -2442,17 +2442,20 @@ func (x *WantedSummary) GetFields() []uint32 {
 
 // FileSummary is the statistics of one column in one range.
 type FileSummary struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	ScanId        uint32                 `protobuf:"varint,1,opt,name=scan_id,json=scanId,proto3" json:"scan_id,omitempty"`
-	Path          string                 `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"`
-	Offset        int64                  `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
-	Of            *WantedSummary         `protobuf:"bytes,4,opt,name=of,proto3" json:"of,omitempty"` // not set for the word filter of the text
-	Data          []byte                 `protobuf:"bytes,5,opt,name=data,proto3" json:"data,omitempty"`
-	Flaws         []*Warning             `protobuf:"bytes,6,rep,name=flaws,proto3" json:"flaws,omitempty"`             // what is wrong with the records or values that it summarizes: only code and column
-	Header        *Header                `protobuf:"bytes,7,opt,name=header,proto3" json:"header,omitempty"`           // of the file, without the table and the file
-	Verbatim      bool                   `protobuf:"varint,8,opt,name=verbatim,proto3" json:"verbatim,omitempty"`      // the word filter of the text serves all tables for which serde.ReadsVerbatim holds
-	Edition       uint32                 `protobuf:"varint,80,opt,name=edition,proto3" json:"edition,omitempty"`       // the words.Edition of the word filter of the text
-	Supplement    bool                   `protobuf:"varint,85,opt,name=supplement,proto3" json:"supplement,omitempty"` // it is not the word filter of the text, but its summary.Supplement
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	ScanId     uint32                 `protobuf:"varint,1,opt,name=scan_id,json=scanId,proto3" json:"scan_id,omitempty"`
+	Path       string                 `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"`
+	Offset     int64                  `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
+	Of         *WantedSummary         `protobuf:"bytes,4,opt,name=of,proto3" json:"of,omitempty"` // not set for the word filter of the text
+	Data       []byte                 `protobuf:"bytes,5,opt,name=data,proto3" json:"data,omitempty"`
+	Flaws      []*Warning             `protobuf:"bytes,6,rep,name=flaws,proto3" json:"flaws,omitempty"`             // what is wrong with the records or values that it summarizes: only code and column
+	Header     *Header                `protobuf:"bytes,7,opt,name=header,proto3" json:"header,omitempty"`           // of the file, without the table and the file
+	Verbatim   bool                   `protobuf:"varint,8,opt,name=verbatim,proto3" json:"verbatim,omitempty"`      // the word filter of the text serves all tables for which serde.ReadsVerbatim holds
+	Edition    uint32                 `protobuf:"varint,80,opt,name=edition,proto3" json:"edition,omitempty"`       // the words.Edition of the word filter of the text
+	Supplement bool                   `protobuf:"varint,85,opt,name=supplement,proto3" json:"supplement,omitempty"` // it is not the word filter of the text, but its summary.Supplement
+	// countable says that the summary can replace a scan of its column, which gives no warning but that of converted.
+	Countable     bool `protobuf:"varint,90,opt,name=countable,proto3" json:"countable,omitempty"`
+	Converted     bool `protobuf:"varint,91,opt,name=converted,proto3" json:"converted,omitempty"` // timestamps of the column were converted to UTC
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2553,6 +2556,20 @@ func (x *FileSummary) GetEdition() uint32 {
 func (x *FileSummary) GetSupplement() bool {
 	if x != nil {
 		return x.Supplement
+	}
+	return false
+}
+
+func (x *FileSummary) GetCountable() bool {
+	if x != nil {
+		return x.Countable
+	}
+	return false
+}
+
+func (x *FileSummary) GetConverted() bool {
+	if x != nil {
+		return x.Converted
 	}
 	return false
 }
@@ -7085,7 +7102,7 @@ const file_plan_proto_rawDesc = "" +
 	"\rWantedSummary\x12\x16\n" +
 	"\x06column\x18\x01 \x01(\rR\x06column\x12\x12\n" +
 	"\x04need\x18\x02 \x01(\rR\x04need\x12\x16\n" +
-	"\x06fields\x18\x03 \x03(\rR\x06fields\"\xbb\x02\n" +
+	"\x06fields\x18\x03 \x03(\rR\x06fields\"\xf7\x02\n" +
 	"\vFileSummary\x12\x17\n" +
 	"\ascan_id\x18\x01 \x01(\rR\x06scanId\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x16\n" +
@@ -7098,7 +7115,9 @@ const file_plan_proto_rawDesc = "" +
 	"\aedition\x18P \x01(\rR\aedition\x12\x1e\n" +
 	"\n" +
 	"supplement\x18U \x01(\bR\n" +
-	"supplement\"\xee\x03\n" +
+	"supplement\x12\x1c\n" +
+	"\tcountable\x18Z \x01(\bR\tcountable\x12\x1c\n" +
+	"\tconverted\x18[ \x01(\bR\tconverted\"\xee\x03\n" +
 	"\tFileRange\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x12\n" +
