@@ -1,25 +1,39 @@
 // Package sharedindex keeps file statistics in a folder of any store, where every process finds them. It is the second
 // place of the summaries that package skipping keeps in the disk cache, under the same kinds and versions of files.
 //
-// Read Index first, then segment and Index.Commit.
+// Read Index first, then termSegment and Index.Commit.
 //
 // # Segments
 //
 // The folder holds segments, which are written once under a name of their own and never changed. Each has one kind of
 // summary for thousands of files. There is no manifest and no lock: a reader lists the folder, and the names tell which
 // segments can know a file, by its folder and by the time of its last change. Logs arrive in the order of time, so a
-// query for one day opens one segment.
+// query for one day opens one segment. A release ignores the names of formats that it does not know.
 //
-// Bloom filters are nearly all of the bytes, and a lookup needs one block of each. A segment therefore stores them in
-// stripes: stripe k has the blocks of all its filters for the k-th part of the hashes. One request tests a word against
-// all files of a segment.
+// A segment is a sequence of sections. Each ends with a checksum that is seeded with the segment's name and the
+// section's offset.
+//
+// Format 1 (encoding.go) has a few bytes for each file, such as the range of its times. Version 0.3.0 also stored Bloom
+// filters in it, which are still read (stripes.go).
+//
+// Format 2 is inverted. It leads from a term, which is the hash of a word or a value, to the blocks that have it. A
+// block is a file or a part of one. Its sections are:
+//
+//	pages of files  the versions of its files, in the order of their last change (roster.go)
+//	pages of terms  the sorted terms with their blocks (package postings)
+//	the head        the bounds and digests of the pages of files, the blocks of each file, and the length of each page
+//
+// The name has the length of the head. A lookup reads the heads of all segments at once, and then one page of each for
+// each term. It usually reads no page of files, because the digest shows that the listing has the same files. Segments
+// merge page by page, so their size does not depend on memory.
 //
 // # Why it cannot change a result
 //
 // An entry states a fact about one version of one file, and is found only by a query that has listed that version. So
 // entries are never outdated, only useless, and any subset of them is a valid index. Whatever is missing, fails its
-// checksum or has another Format counts as unknown, and the file is read. Two writers at once store some facts twice,
-// and a later one removes the repetitions. A reader whose segment is merged away meanwhile reads those files.
+// checksum or has an unknown format counts as unknown, and the file is read. Two writers at once store some facts twice,
+// and a later one removes the repetitions. A merge removes its inputs after its output is complete. A reader whose
+// segment is merged away meanwhile reads those files.
 //
 // The entries of package timeindex are the exception. They are found before the listing, and can only add files to it.
 //

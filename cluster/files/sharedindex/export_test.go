@@ -16,14 +16,19 @@ func Digests(t *testing.T, folder string) string {
 	x.of(Kind{})
 	var kinds, summaries []string
 	for kind, segments := range x.segments {
-		entries, err := segments[0].readAll()
-		if err != nil {
-			t.Fatal(err)
-		}
-		if e := entries[0]; e.member.Version != 0 { // the entries of package timeindex have paths in them
+		if e := segments[0].open().entries[0]; e.member.Version != 0 { // the entries of package timeindex have paths in them
 			kinds = append(kinds, fmt.Sprint(kind))
-			summaries = append(summaries, fmt.Sprint(e.data, e.filter))
+			summaries = append(summaries, fmt.Sprint(e.data))
 		}
+	}
+	for kind, segments := range x.terms {
+		if !segments[0].open() {
+			t.Fatal(segments[0].err)
+		}
+		page, err := segments[0].read(segments[0].termPages[0])
+		s.check(err)
+		kinds = append(kinds, fmt.Sprint(kind))
+		summaries = append(summaries, fmt.Sprint(segments[0].roster.runs[0].blocks[0].notes, page))
 	}
 	if len(kinds) == 0 {
 		t.Fatal("the index has no summaries")

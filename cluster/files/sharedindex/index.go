@@ -13,6 +13,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/winnowdb/winnow/cluster/files/postings"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/prune/summary"
@@ -54,14 +55,20 @@ type Index struct {
 	rootPath    string
 	root, owner uint64
 	mayBeEmpty  bool
-	room        int64        // for the stripes in memory, and for the entries that are not yet written
-	held        atomic.Int64 // bytes of those stripes
-	read        atomic.Int64 // see TakeBytes
+	room        int64         // for each of: the stripes in memory, the blocks of found terms, and what is not yet written
+	held        atomic.Int64  // bytes of those stripes
+	read        atomic.Int64  // see TakeBytes
+	requests    chan struct{} // a semaphore; see requestsAtOnce
+
+	decoding   sync.Mutex // guards these and termSegment.found among the requests of a lookup
+	decoded    []postings.Posting
+	foundBytes int64
 
 	mu       sync.Mutex
-	unlisted error               // why the folder cannot be listed
-	segments map[Kind][]*segment // nil before the listing
-	first    *segment            // whose filters were tested first
+	unlisted error                   // why the folder cannot be listed
+	segments map[Kind][]*segment     // nil before the listing
+	terms    map[Kind][]*termSegment // likewise
+	first    *segment                // whose filters were tested first
 	warnings warning.List
 	writer
 }
@@ -78,8 +85,9 @@ func (p *Place) Open(ctx context.Context) *Index {
 	x := &Index{
 		ctx: ctx, folder: strings.TrimSuffix(strings.TrimSuffix(p.Folder, "/"), own) + own + "/",
 		rootPath: p.Root, root: rootOf(p.Root), owner: xxh3.HashString(p.Files), mayBeEmpty: p.MayBeEmpty,
-		room:   budget.Lower(segmentBytes, p.Memory/memoryPart),
-		writer: writer{batches: map[Kind]*batch{}},
+		room:     budget.Lower(segmentBytes, p.Memory/memoryPart),
+		requests: make(chan struct{}, requestsAtOnce),
+		writer:   writer{batches: map[Kind]*batch{}},
 	}
 	x.store, x.unlisted = p.Stores.Store(x.folder)
 	return x
@@ -94,7 +102,7 @@ func (x *Index) of(kind Kind) []*segment {
 		}
 		if x.unlisted != nil {
 			x.failed(x.folder, x.unlisted)
-		} else if len(x.segments) == 0 && !x.mayBeEmpty {
+		} else if len(x.segments)+len(x.terms) == 0 && !x.mayBeEmpty {
 			x.warnings.Add(warning.Statistics.Newf("%s has no index for this release: ANALYZE writes one", redact.Text(x.folder)))
 		}
 	}
@@ -102,21 +110,29 @@ func (x *Index) of(kind Kind) []*segment {
 }
 
 func (x *Index) list() error {
-	var all []*segment
+	var all []segmentFile
 	for o, err := range x.store.List(x.ctx, x.folder) {
 		if err != nil {
 			return err
 		}
 		if n, ok := parseName(path.Base(o.Path)); ok && !o.IsArchived() {
-			s := &segment{name: n, index: x, object: o}
-			s.directory = sync.OnceValues(s.readDirectory)
-			all = append(all, s)
+			all = append(all, segmentFile{n, x, o})
 		}
 	}
-	slices.SortFunc(all, func(a, b *segment) int {
+	slices.SortFunc(all, func(a, b segmentFile) int {
 		return cmp.Or(cmp.Compare(a.root, b.root), cmp.Compare(a.from, b.from), cmp.Compare(a.unique, b.unique))
 	})
-	for _, s := range all {
+	terms := map[Kind][]*termSegment{}
+	if x.terms == nil { // a second listing is only for During
+		x.terms = terms
+	}
+	for _, f := range all {
+		if f.format == termsFormat {
+			terms[f.kind] = append(terms[f.kind], &termSegment{segmentFile: f})
+			continue
+		}
+		s := &segment{segmentFile: f}
+		s.directory = sync.OnceValues(s.readDirectory)
 		before := x.segments[s.kind]
 		if last := len(before) - 1; last >= 0 && before[last].root == s.root {
 			before[last].next = s
@@ -132,7 +148,7 @@ type Summary struct {
 	Filter summary.Filter // excludes nothing if there is none, or if it cannot be read
 }
 
-// Find returns a summary of a file range. One that this Index has added comes without its filter.
+// Find returns a summary of a file range. Only those that version 0.3.0 has written have a filter.
 func (x *Index) Find(kind Kind, key Key) (_ Summary, ok bool) {
 	if x == nil {
 		return Summary{}, false
@@ -143,7 +159,7 @@ func (x *Index) Find(kind Kind, key Key) (_ Summary, ok bool) {
 		return Summary{data, summary.Bloom(nil)}, true
 	}
 	for _, s := range x.of(kind) {
-		if key.From < s.from || key.To > s.to || (s.root != x.root && !s.isAbove(key.Path)) {
+		if !s.mayKnow(key) {
 			continue
 		}
 		d := s.open()
@@ -215,76 +231,6 @@ func during[T any](all []T, spanOf func(T) Span, wanted func([]Span) ([]bool, er
 		}
 	}
 	return kept, err
-}
-
-// filter is the Bloom filter of an entry.
-type filter struct {
-	segment *segment
-	entry   int
-}
-
-// mostAlternatives limits what is looked up in stripes. With more, most files would pass by chance.
-const mostAlternatives = 256
-
-// MayMatch implements summary.Filter.
-func (f filter) MayMatch(l *summary.Lookup) bool {
-	if len(l.AnyOf) > mostAlternatives {
-		return true
-	}
-	f.segment.index.mu.Lock()
-	defer f.segment.index.mu.Unlock()
-	for _, hashes := range l.AnyOf {
-		f.segment.expect(hashes[:min(1, len(hashes))])
-	}
-	return slices.ContainsFunc(l.AnyOf, f.mayHaveAll)
-}
-
-// mayHaveAll tests each hash. Chance rarely lets two pass, so the stripes of the others are then fetched together.
-func (f filter) mayHaveAll(hashes []uint64) bool {
-	for i, hash := range hashes {
-		if i == hashesAhead {
-			f.segment.expect(hashes[i:])
-		}
-		if !f.segment.mayHave(f.entry, hash) {
-			return false
-		}
-	}
-	return true
-}
-
-// expect starts to read the stripes of some hashes.
-func (s *segment) expect(hashes []uint64) {
-	for _, hash := range hashes {
-		if len(s.expected) < mostExpected && !slices.Contains(s.expected, hash) {
-			s.expected = append(s.expected, hash)
-			go s.prefetch(hash)
-		}
-	}
-}
-
-// mostExpected limits the requests that expect makes for one segment.
-const mostExpected = 32
-
-// hashesAhead is the number of hashes that are read ahead. Nearly all files fail the first two.
-const hashesAhead = 2
-
-// prepareProbe makes room for the stripe of s with a hash, and reads ahead once a scan has gone beyond one segment.
-func (x *Index) prepareProbe(s *segment, hash uint64) {
-	if x.held.Load() > x.room {
-		x.held.Store(0)
-		for _, ofKind := range x.segments {
-			for _, other := range ofKind {
-				if other != s {
-					other.stripes.Clear()
-				}
-			}
-		}
-	}
-	x.first = cmp.Or(x.first, s)
-	if s != x.first && len(s.probed) < hashesAhead && !slices.Contains(s.probed, hash) {
-		s.probed = append(s.probed, hash)
-		s.ahead(func(next *segment) { next.prefetch(hash) })
-	}
 }
 
 // isGone reports whether err says that a writer has merged a segment since the listing.

@@ -2,40 +2,57 @@ package sharedindex
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"strings"
 
 	"github.com/zeebo/xxh3"
 )
 
-// Format is the version of segments, and of the hashes in the word filters that all releases share.
+// Format is the version of the hashes that all releases share, in the cache too, and of the segments of entries.
 const Format = 1
+
+// termsFormat is the version of the segments of terms.
+const termsFormat = 2
 
 // name is what the name of a segment says.
 type name struct {
+	format   int
 	kind     Kind
 	root     uint64 // a hash of the folder of the table that has written it
 	owner    uint64 // a hash of Place.Files of that table
 	from, to int64  // the union of Key.Span
-	head     int64  // the length of its directory
+	head     int64  // the length of its directory or head
 	unique   uint64
 }
 
 const namePattern = "_%d_%x_%x_%x_%d_%d_%d_%x"
 
 func (n name) String() string {
-	return fmt.Sprintf(namePattern, Format, n.kind[:], n.root, n.owner, n.from, n.to, n.head, n.unique)
+	return fmt.Sprintf(namePattern, n.format, n.kind[:], n.root, n.owner, n.from, n.to, n.head, n.unique)
 }
 
-// parseName returns false for a file that is not a segment of this Format.
+// parseName returns false for a file that is not a segment of a known format.
 func parseName(text string) (n name, ok bool) {
 	spaced := strings.NewReplacer("_", " ").Replace
-	var format int
 	var kind []byte
 	_, err := fmt.Sscanf(spaced(text), spaced(namePattern),
-		&format, &kind, &n.root, &n.owner, &n.from, &n.to, &n.head, &n.unique)
+		&n.format, &kind, &n.root, &n.owner, &n.from, &n.to, &n.head, &n.unique)
 	copy(n.kind[:], kind)
-	return n, err == nil && n.String() == text
+	isKnown := n.format == Format || n.format == termsFormat
+	return n, err == nil && isKnown && n.String() == text
 }
+
+// newName names a segment whose directory or head has contents of the given length.
+func (x *Index) newName(format int, kind Kind, span Span, head int) name {
+	return name{format, kind, x.root, x.owner, span.From, span.To, int64(head) + checksumBytes, rand.Uint64()}
+}
+
+// mayKnow reports whether the name of f allows it to have an entry for key.
+func (f *segmentFile) mayKnow(key Key) bool {
+	return key.From >= f.from && key.To <= f.to && f.hasFolderOf(key.Path)
+}
+
+func (f *segmentFile) hasFolderOf(path string) bool { return f.root == f.index.root || f.isAbove(path) }
 
 func rootOf(folder string) uint64 { return xxh3.HashString(strings.TrimSuffix(folder, "/")) }
 

@@ -4,25 +4,18 @@ import (
 	"cmp"
 	"errors"
 	"maps"
-	"math/rand/v2"
 	"slices"
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
-	"github.com/winnowdb/winnow/exec/prune/summary"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
 const (
-	// A segment is complete with so many bytes or entries.
+	// A batch is written when it has so many bytes or entries.
 	segmentBytes, segmentEntries = 64 << 20, 8192
 	mostSegmentBytes             = 2 * segmentBytes
-	// A segment is merged into a new one unless it is growth times as large. So there are few small segments, and
-	// each entry is rewritten only a few times.
-	growth = 4
-	// smallSegment is the size up to which a segment is always merged.
-	smallSegment = 1 << 20
 )
 
 // writer is the state of an Index that adds entries.
@@ -32,28 +25,28 @@ type writer struct {
 	err     error           // the first
 }
 
-// batch holds the entries of one kind that are not yet written.
+// batch holds the entries or terms of one kind that are not yet written.
 type batch struct {
 	kind    Kind
 	entries []entry
-	bytes   int64
 	added   map[diskcache.Member][]byte // the data of these, and of those that were written
+	lists   map[fileID][]listedBlock
+	bytes   int64
 }
 
 func (w *writer) batchOf(kind Kind) *batch {
 	if w.batches[kind] == nil {
-		w.batches[kind] = &batch{kind: kind, added: map[diskcache.Member][]byte{}}
+		w.batches[kind] = &batch{kind: kind, added: map[diskcache.Member][]byte{}, lists: map[fileID][]listedBlock{}}
 	}
 	return w.batches[kind]
 }
 
-// Add adds a summary, which consists of data and a filter. It retains both, and either may be empty. The summary is
-// stored by Commit at the latest, which also reports any error.
-func (x *Index) Add(kind Kind, key Key, data []byte, filter summary.Bloom) {
+// Add adds a summary, and retains its data. It is stored by Commit at the latest, which also reports any error.
+func (x *Index) Add(kind Kind, key Key, data []byte) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.of(kind) // a later listing would show the segments of this Index, as if no file needed them
-	x.add(x.batchOf(kind), entry{key.Member, key.Span, data, len(filter) / summary.BlockBytes, filter})
+	x.add(x.batchOf(kind), entry{member: key.Member, Span: key.Span, data: data})
 }
 
 func (x *Index) add(b *batch, e entry) {
@@ -62,8 +55,13 @@ func (x *Index) add(b *batch, e entry) {
 	}
 	b.added[e.member] = e.data
 	b.entries = append(b.entries, e)
-	b.bytes += e.bytes()
-	x.pending += e.bytes()
+	x.hold(b, e.bytes())
+}
+
+// hold counts the bytes that were added to b, and writes a batch if that is due.
+func (x *Index) hold(b *batch, bytes int64) {
+	b.bytes += bytes
+	x.pending += bytes
 	if len(b.entries) == segmentEntries {
 		x.flush(b)
 	}
@@ -90,11 +88,16 @@ func (x *Index) writeError() error {
 	return nil
 }
 
-// flush writes the entries of b as a segment.
+// flush writes b as a segment.
 func (x *Index) flush(b *batch) {
 	if len(b.entries) > 0 && x.writeError() == nil {
 		x.err = x.write(b.kind, b.entries)
 	}
+	if len(b.lists) > 0 && x.writeError() == nil {
+		x.err = x.writeLists(b)
+	}
+	clear(b.lists)
+	x.mergeNew(b.kind)
 	x.pending -= b.bytes
 	b.entries, b.bytes = nil, 0
 }
@@ -102,28 +105,24 @@ func (x *Index) flush(b *batch) {
 func (x *Index) write(kind Kind, entries []entry) error {
 	slices.SortFunc(entries, func(a, b entry) int { return cmp.Compare(a.From, b.From) })
 	last := slices.MaxFunc(entries, func(a, b entry) int { return cmp.Compare(a.To, b.To) })
-	d := newDirectory(entries)
-	head := d.encode()
-	n := name{
-		kind: kind, root: x.root, owner: x.owner, from: entries[0].From, to: last.To,
-		head: int64(len(head)) + checksumBytes, unique: rand.Uint64(),
-	}
-	w, err := x.store.Create(x.ctx, x.folder+n.String())
-	if err != nil {
-		return err
-	}
-	if err := d.write(w, n, head); err != nil {
-		if a, ok := w.(connectors.Aborter); ok {
-			return errors.Join(err, a.Abort())
-		}
-		return errors.Join(err, w.Close()) // readers notice that it is cut
-	}
-	return w.Close()
+	head := (&directory{entries: entries, ends: []int64{checksumBytes}}).encode()
+	return x.create(x.newName(Format, kind, Span{entries[0].From, last.To}, len(head)), func(w *sectionWriter) error {
+		w.write(head)
+		w.write(nil) // the empty stripe
+		return nil
+	})
 }
 
-// Commit writes what was added, together with the table's small segments, and removes those and the damaged ones. If
-// allFiles is set, Find was called for all files of the table, so the entries that it has not returned are useless:
-// segments that mostly consist of them are rewritten too.
+// remove removes a segment, unless its replacement may be missing.
+func (x *Index) remove(f *segmentFile) {
+	if remover, ok := x.store.(connectors.Remover); ok && x.writeError() == nil {
+		x.err = remover.Remove(x.ctx, f.object.Path)
+	}
+}
+
+// Commit writes what was added, merges the table's small segments, and removes the damaged ones. If allFiles is set,
+// all files of the table were looked up, so the entries that were not returned are useless: segments that mostly consist
+// of them are rewritten too.
 func (x *Index) Commit(allFiles bool) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -132,44 +131,41 @@ func (x *Index) Commit(allFiles bool) error {
 		replaced = append(replaced, x.absorb(b, allFiles)...)
 		x.flush(b)
 	}
-	remover, removes := x.store.(connectors.Remover)
 	for _, s := range replaced {
-		if removes && x.writeError() == nil {
-			x.err = remover.Remove(x.ctx, s.object.Path)
-		}
+		x.remove(&s.segmentFile)
+	}
+	for kind := range x.batches {
+		x.tidyTerms(kind, allFiles)
 	}
 	return x.writeError()
 }
 
-// absorb adds the useful entries of some segments to b, and returns those segments.
+// absorb adds the useful entries of some segments to b, and returns those segments. It takes those that have no more
+// entries than b, so an entry is written once more whenever its segment has doubled.
 func (x *Index) absorb(b *batch, allFiles bool) (replaced []*segment) {
 	own := slices.DeleteFunc(slices.Clone(x.of(b.kind)), func(s *segment) bool { return s.owner != x.owner })
 	slices.SortStableFunc(own, func(a, b *segment) int { return cmp.Compare(a.object.Size, b.object.Size) })
 	for _, s := range own {
-		isSmall := b.bytes > 0 && s.object.Size <= min(max(smallSegment, growth*b.bytes), x.room-b.bytes)
-		if !allFiles && !isSmall && !s.opened {
+		mayBeSmall := len(b.entries) > 0 && s.object.Size <= b.bytes
+		if !allFiles && !mayBeSmall && !s.opened {
 			continue
 		}
 		d := s.open()
+		if d == nil {
+			if _, err := s.directory(); errors.Is(err, errDamaged) {
+				replaced = append(replaced, s)
+			}
+			continue
+		}
 		isUseful := func(i int) bool { return !allFiles || s.used[i] }
-		useful, all := 0, 0
-		if d != nil {
-			useful, all = countOf(len(d.entries), isUseful), len(d.entries)
-		}
-		fits := isSmall && len(b.entries)+useful <= segmentEntries
-		if mostlyUseful := 2*useful > all; mostlyUseful && !fits {
+		useful := countOf(len(d.entries), isUseful)
+		isSmall := useful <= min(len(b.entries), segmentEntries-len(b.entries))
+		isMostlyUseful := 2*useful > len(d.entries)
+		hasUsefulFilters := useful > 0 && d.hasFilters() // which are no longer written
+		if hasUsefulFilters || (isMostlyUseful && !isSmall) {
 			continue
 		}
-		var entries []entry
-		var err error
-		if useful > 0 || d == nil {
-			entries, err = s.readAll()
-		}
-		if err != nil && !errors.Is(err, errDamaged) { // it stays as it is
-			x.failed(s.object.Path, err)
-			continue
-		}
-		for i, e := range entries {
+		for i, e := range d.entries {
 			if isUseful(i) {
 				x.add(b, e)
 			}

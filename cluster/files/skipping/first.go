@@ -5,7 +5,6 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"github.com/winnowdb/winnow/connectors/stores/listing"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/prune/bounds"
@@ -140,45 +139,6 @@ func (f *firstRows) excludes(c *bounds.Column, i int) bool {
 	}
 	early, _ := f.ends(c, i)
 	return c.Nulls[i] == bounds.All || early.known() && f.compare(early, f.last) > 0
-}
-
-// Lookahead holds splits back until their statistics have been examined together, so that Apply can skip the file
-// ranges that an ORDER BY with a LIMIT does not need. A long listing is examined in parts.
-type Lookahead struct {
-	s     *Scan
-	emit  func(*winnowpb.Split) error
-	held  []*winnowpb.Split
-	files int
-}
-
-// Lookahead returns a Lookahead that passes splits on to emit.
-func (s *Scan) Lookahead(emit func(*winnowpb.Split) error) *Lookahead {
-	return &Lookahead{s: s, emit: emit}
-}
-
-// Add takes the next split of the scan.
-func (l *Lookahead) Add(split *winnowpb.Split) error {
-	if l.s.first == nil {
-		return l.emit(split)
-	}
-	l.held, l.files = append(l.held, split), l.files+len(split.Files)
-	if l.files > listing.KeptFiles {
-		return l.Flush()
-	}
-	return nil
-}
-
-// Flush passes on the held splits. It must be called after the last one.
-func (l *Lookahead) Flush() error {
-	held := l.held
-	l.held, l.files = nil, 0
-	l.s.foresee(held)
-	for _, split := range held {
-		if err := l.emit(split); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 func (s *Scan) foresee(splits []*winnowpb.Split) {

@@ -50,8 +50,9 @@ func (r *rig) segments(index string) []string {
 func TestSharedIndexServesOtherMachines(t *testing.T) {
 	r := newRig(t)
 	r.requests(20)
-	r.run(r.cached, analyzeRequests) // into the cache, from which the next one copies
+	r.run(r.cached, analyzeRequests) // into the cache, whose filters are of no use to the index
 	r.run(r.cached, "alter table requests set tblproperties ('winnow.index'='$DIR/requests')")
+	r.run(r.cached, analyzeRequests)
 	r.hour(8, 20)
 	if _, sum := r.run(r.cached, analyzeRequests); sum.Stats.Files != 1 {
 		t.Errorf("ANALYZE has read %d files, want only the new one", sum.Stats.Files)
@@ -248,7 +249,7 @@ func (h *history) damage() {
 	case 3:
 		h.check(os.WriteFile(other, data, 0o600))
 	default: // as a newer release would name it
-		h.check(os.Rename(name, strings.Replace(name, "/_1_", "/_2_", 1)))
+		h.check(os.Rename(name, strings.NewReplacer("/_1_", "/_9_", "/_2_", "/_9_").Replace(name)))
 	}
 }
 

@@ -28,7 +28,7 @@ var (
 type stored struct {
 	notes  []byte         // see notesOf
 	data   []byte         // valid until the next lookup; nil for a filter in the shared index
-	filter summary.Filter // if it is a Bloom filter
+	filter summary.Filter // unless it is a range
 }
 
 // entryKey identifies the cache entry that holds one kind of summary of one column for a pack. A pack is a group of
@@ -115,21 +115,55 @@ func (z *zones) cached(c *column, need bounds.Need, i int) (found stored, _ disk
 	return found, m, err == nil
 }
 
+// asksIndex reports whether a summary is worth requests to the shared index.
+func (s *Scan) asksIndex(c *column, need bounds.Need) bool {
+	return s.index != nil && c.used&need != 0 && (c.decides || s.analyze)
+}
+
 // indexed returns a summary of file range i from the shared index.
 func (z *zones) indexed(c *column, need bounds.Need, i int) (found stored, ok bool) {
 	f := z.files[i]
-	isWorthRequests := c.used&need != 0 && (c.decides || z.s.analyze)
-	if z.s.index == nil || f.Pack == 0 || !isWorthRequests {
+	if f.Pack == 0 || !z.s.asksIndex(c, need) {
 		return found, false
 	}
-	for _, m := range z.s.members(f) {
-		if sum, ok := z.s.index.Find(c.kind(need), indexKey(f, m)); ok {
-			found.notes, found.data, _ = bytes.Cut(sum.Data, endOfNotes)
-			found.filter = sum.Filter
-			return found, true
+	var sum sharedindex.Summary
+	if need != bounds.Range {
+		sum, ok = z.s.termsOf(c.kind(need), f)
+	}
+	if !ok {
+		sum, ok = z.s.entryOf(c.kind(need), f)
+	} else if z.s.analyze { // which would drop a Bloom filter of the file that version 0.3.0 still needs
+		z.s.entryOf(c.kind(need), f)
+	}
+	found.notes, found.data, _ = bytes.Cut(sum.Data, endOfNotes)
+	found.filter = sum.Filter
+	return found, ok
+}
+
+// entryOf returns a range of f from the shared index, or a Bloom filter that version 0.3.0 has written.
+func (s *Scan) entryOf(kind sharedindex.Kind, f *winnowpb.FileRange) (sum sharedindex.Summary, ok bool) {
+	for _, m := range s.members(f) {
+		if sum, ok = s.index.Find(kind, indexKey(f, m)); ok {
+			break
 		}
 	}
-	return found, false
+	return sum, ok
+}
+
+// termsOf returns the terms of f from the shared index.
+func (s *Scan) termsOf(kind sharedindex.Kind, f *winnowpb.FileRange) (sum sharedindex.Summary, ok bool) {
+	listed, part := s.partOf(f)
+	for _, m := range s.members(listed) {
+		if sum, ok = s.index.FindTerms(kind, indexKey(listed, m), part); ok {
+			break
+		}
+	}
+	return sum, ok
+}
+
+// partOf returns the listed range of which f is a block, or else f and the zero Part.
+func (s *Scan) partOf(f *winnowpb.FileRange) (listed *winnowpb.FileRange, part sharedindex.Part) {
+	return f, sharedindex.Part{}
 }
 
 // find returns a summary of file range i from either place.
@@ -140,20 +174,20 @@ func (z *zones) find(c *column, need bounds.Need, i int) (stored, bool) {
 	return z.indexed(c, need, i)
 }
 
-// has reports whether a summary of file range i need not be built. ANALYZE copies it into the shared index if only the
-// cache has it.
+// has reports whether a summary of file range i need not be built. ANALYZE copies a range into the shared index if only
+// the cache has it. A Bloom filter does not tell its terms.
 func (z *zones) has(c *column, need bounds.Need, i int) bool {
 	if !z.s.fillsIndex() {
 		if e, _ := z.entry(c, need, i); e != nil {
 			return true
 		}
 	}
-	if _, ok := z.indexed(c, need, i); ok || !z.s.fillsIndex() {
+	if _, ok := z.indexed(c, need, i); ok || !z.s.fillsIndex() || need != bounds.Range {
 		return ok
 	}
 	found, m, ok := z.cached(c, need, i)
 	if ok {
-		z.s.share(c, need, indexKey(z.files[i], m), found.notes, bytes.Clone(found.data))
+		z.s.shareRange(c, indexKey(z.files[i], m), found.notes, found.data)
 	}
 	return ok
 }
@@ -161,11 +195,16 @@ func (z *zones) has(c *column, need bounds.Need, i int) bool {
 // fillsIndex reports whether new summaries go to the shared index, and not to the cache.
 func (s *Scan) fillsIndex() bool { return s.analyze && s.index != nil }
 
-// share adds a summary to the shared index, which retains data.
-func (s *Scan) share(c *column, need bounds.Need, key sharedindex.Key, notes, data []byte) {
+// share adds a task's summary of f to the shared index, which retains its data.
+func (s *Scan) share(c *column, need bounds.Need, f *winnowpb.FileRange, sum *winnowpb.FileSummary) {
 	if need == bounds.Range {
-		s.index.Add(c.kind(need), key, slices.Concat(notes, endOfNotes, data), nil)
-	} else {
-		s.index.Add(c.kind(need), key, bytes.Clone(notes), data)
+		s.shareRange(c, indexKey(f, s.memberFor(f, sum)), notesOf(sum), sum.Data)
+		return
 	}
+	listed, part := s.partOf(f)
+	s.index.AddTerms(c.kind(need), indexKey(listed, s.memberFor(listed, sum)), part, notesOf(sum), sum.Data)
+}
+
+func (s *Scan) shareRange(c *column, key sharedindex.Key, notes, data []byte) {
+	s.index.Add(c.kind(bounds.Range), key, slices.Concat(notes, endOfNotes, data))
 }

@@ -291,9 +291,10 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 		return nil, skipped, nil
 	}
 	cachesColumns := s.cache != nil && serde.HasRecords(s.spec.Format)
-	if cachesColumns || slices.ContainsFunc(out.Files, (*winnowpb.FileRange).GetSummarize) {
+	if cachesColumns || s.analyzesText || slices.ContainsFunc(out.Files, (*winnowpb.FileRange).GetSummarize) {
 		out.Caching = caching
 	}
+	caching.ListsHashes = s.fillsIndex() && len(s.kindsOfTerms()) > 0
 	caching.Again = cachesColumns && !s.analyze && s.readBefore(out.Files)
 	return out, skipped, nil
 }

@@ -44,7 +44,7 @@ func (s *Scan) Store(split *winnowpb.Split, summaries []*winnowpb.FileSummary) {
 			continue
 		}
 		if s.fillsIndex() {
-			s.share(c, need, indexKey(f, s.memberFor(f, sum)), notesOf(sum), sum.Data)
+			s.share(c, need, f, sum)
 			continue
 		}
 		k := entryKey{c, need, f.Pack}

@@ -48,7 +48,7 @@ func (x Index) Share(records []Record, allFiles bool) error {
 		return err
 	}
 	if allFiles && !x.IsShared() {
-		x.shared.Add(x.completeKind(), sharedindex.Key{}, nil, nil)
+		x.shared.Add(x.completeKind(), sharedindex.Key{}, nil)
 	}
 	return nil
 }
@@ -68,7 +68,7 @@ func (x Index) addShared(kind sharedindex.Kind, records []Record) error {
 			key.Span = sharedindex.Span{From: f.From, To: f.To}
 		}
 		if _, ok := x.shared.Find(kind, key); !ok {
-			x.shared.Add(kind, key, data, nil)
+			x.shared.Add(kind, key, data)
 		}
 	}
 	return nil

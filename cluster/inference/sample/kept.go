@@ -141,7 +141,7 @@ func (g *Guesses) Share(ctx context.Context, index *sharedindex.Index) error {
 			done[c.id()] = true
 			key := sharedindex.Key{Member: diskcache.Member{Name: c.id(), Version: xxh3.Hash(b)}, Path: c.File.Path}
 			if _, ok := index.Find(keptKind, key); !ok {
-				index.Add(keptKind, key, b, nil)
+				index.Add(keptKind, key, b)
 			}
 		}
 	}

@@ -11,6 +11,8 @@ import (
 const (
 	// ListedBits is the number of leading bits of a hash that a List keeps.
 	ListedBits = bucketBits + 32
+	// Buckets is the number of parts of a List, which divide the hashes by their first bits.
+	Buckets    = 1 << bucketBits
 	bucketBits = 4
 	// mostListed is the number of distinct hashes that a List can have. A task returns it in one message.
 	mostListed = 1 << 24
@@ -18,26 +20,34 @@ const (
 	compactEvery = mostListed / 4
 )
 
-// List has hashes in any order, some of them repeatedly. For each value of their first bits, it has their number and
-// then the next 32 bits of each.
+// List has hashes in any order, some of them repeatedly. For each bucket it has their number, and then the next
+// 32 bits of each.
 type List []byte
 
-// All yields the hashes. Their bits beyond ListedBits are zero.
-func (l List) All() iter.Seq[uint64] {
+// Bucket yields the hashes whose first bits are the given number. Their bits beyond ListedBits are zero.
+func (l List) Bucket(bucket int) iter.Seq[uint64] {
 	return func(yield func(uint64) bool) {
-		for bucket, rest := uint64(0), l; len(rest) >= 4; bucket++ {
-			count := binary.LittleEndian.Uint32(rest)
-			for rest = rest[4:]; count > 0 && len(rest) >= 4; count, rest = count-1, rest[4:] {
-				if !yield((bucket<<32 | uint64(binary.LittleEndian.Uint32(rest))) << (64 - ListedBits)) {
-					return
-				}
+		for rest := l.bytesOf(bucket); len(rest) >= 4; rest = rest[4:] {
+			if !yield((uint64(bucket)<<32 | uint64(binary.LittleEndian.Uint32(rest))) << (64 - ListedBits)) {
+				return
 			}
 		}
 	}
 }
 
+func (l List) bytesOf(bucket int) []byte {
+	for ; len(l) >= 4; bucket-- {
+		end := 4 + 4*int(binary.LittleEndian.Uint32(l))
+		if bucket == 0 {
+			return l[4:end]
+		}
+		l = l[end:]
+	}
+	return nil
+}
+
 // Len returns the number of hashes.
-func (l List) Len() int { return max(0, len(l)/4-1<<bucketBits) }
+func (l List) Len() int { return max(0, len(l)/4-Buckets) }
 
 // NewList returns the List of some hashes.
 func NewList(hashes ...uint64) List {
@@ -48,7 +58,7 @@ func NewList(hashes ...uint64) List {
 
 // lister builds a List.
 type lister struct {
-	buckets  [1 << bucketBits][]uint32
+	buckets  [Buckets][]uint32
 	distinct int // hashes that were left by the last compaction
 	added    int // since then
 }

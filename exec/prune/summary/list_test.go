@@ -19,7 +19,10 @@ func TestListHasExactlyTheAddedHashes(t *testing.T) {
 			d.addHashes(slices.Clone(hashes))
 		}
 		list := List(d.encode())
-		got := slices.Sorted(list.All())
+		var got []uint64
+		for bucket := range Buckets {
+			got = append(got, slices.Sorted(list.Bucket(bucket))...)
+		}
 		if list.Len() != len(got) || len(got) > 3*len(want) {
 			t.Errorf("%v: the list has %d hashes, and says %d", c, len(got), list.Len())
 		}

@@ -1,0 +1,169 @@
+package sharedindex
+
+import (
+	"math"
+	"slices"
+	"sync"
+)
+
+// This file finds the blocks of listed files in the segments of terms.
+
+// termsOf returns the segments of terms of a kind.
+func (x *Index) termsOf(kind Kind) []*termSegment {
+	x.of(kind)
+	return x.terms[kind]
+}
+
+// HasTerms reports whether there are segments of terms of a kind.
+func (x *Index) HasTerms(kind Kind) bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return len(x.termsOf(kind)) > 0
+}
+
+// inAll calls read for all segments at once, so that they cost one round trip.
+func (x *Index) inAll(segments []*termSegment, read func(*termSegment)) {
+	var reading sync.WaitGroup
+	for _, s := range segments {
+		reading.Go(func() {
+			if s.open() {
+				read(s)
+			}
+		})
+	}
+	reading.Wait()
+	for _, s := range segments {
+		s.warn()
+	}
+}
+
+func (s *termSegment) warn() {
+	if s.err != nil {
+		s.index.failed(s.object.Path, s.err)
+	}
+}
+
+// Listed is a range of a file that a scan has listed.
+type Listed struct {
+	Key
+	Bytes int64
+}
+
+// listing is a sorted list of files.
+type listing struct {
+	ids         []fileID
+	bytesBefore []int64 // for each file and for the end
+}
+
+// Announce says for which files FindTerms will be called, and reorders them. It only saves requests: their segments are
+// then asked at once, and the more complete the list is, the less is read of them.
+func (x *Index) Announce(kinds []Kind, files []Listed) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	slices.SortFunc(files, func(a, b Listed) int { return idOf(a.Key).compare(idOf(b.Key)) })
+	byRoot := map[uint64]*listing{}
+	var concerned []*termSegment
+	for _, kind := range kinds {
+		for _, s := range x.termsOf(kind) {
+			if byRoot[s.root] == nil {
+				byRoot[s.root] = s.below(files)
+			}
+			l := byRoot[s.root]
+			first, end := between(l.ids, fileID{s.from, 0}, fileID{s.to, math.MaxUint64})
+			if first < end && !slices.Contains(concerned, s) {
+				s.listedBytes += l.bytesBefore[end] - l.bytesBefore[first]
+				clear(s.answers) // more terms may be worth their requests now
+				concerned = append(concerned, s)
+			}
+		}
+	}
+	x.inAll(concerned, func(s *termSegment) { s.recognize(byRoot[s.root].ids) })
+}
+
+// below returns those of the sorted files that are in the folder of s.
+func (s *termSegment) below(files []Listed) *listing {
+	l := &listing{bytesBefore: []int64{0}}
+	for _, f := range files {
+		if s.hasFolderOf(f.Path) {
+			l.bytesBefore = append(l.bytesBefore, l.bytesBefore[len(l.ids)]+f.Bytes)
+			l.ids = append(l.ids, idOf(f.Key))
+		}
+	}
+	return l
+}
+
+// storedBlock is a block in its segment.
+type storedBlock struct {
+	block
+	segment      *termSegment // nil: it is not yet written
+	file, number int
+}
+
+// FindTerms returns the notes and the terms of a block of a listed range. For the zero Part it returns those of the
+// whole range, also if they were added as blocks with equal notes.
+func (x *Index) FindTerms(kind Kind, key Key, part Part) (_ Summary, ok bool) {
+	if x == nil {
+		return Summary{}, false
+	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	blocks := covering(x.blocksOf(kind, key), part)
+	if blocks == nil {
+		return Summary{}, false
+	}
+	for _, b := range blocks {
+		if b.segment != nil {
+			b.segment.used.add(b.file)
+		}
+	}
+	return Summary{[]byte(blocks[0].notes), blocks}, true
+}
+
+// blocksOf returns all known blocks of a range.
+func (x *Index) blocksOf(kind Kind, key Key) (all []storedBlock) {
+	id := idOf(key)
+	for _, s := range x.termsOf(kind) {
+		if !s.mayKnow(key) {
+			continue
+		}
+		file, ok := s.numberOf(id)
+		if !ok {
+			s.warn()
+			continue
+		}
+		blocks, first := s.roster.blocksOf(file)
+		for i, b := range blocks {
+			all = append(all, storedBlock{b, s, file, first + i})
+		}
+	}
+	for _, b := range x.batchOf(kind).lists[id] {
+		all = append(all, storedBlock{block: b.block})
+	}
+	return all
+}
+
+// covering returns blocks that make up a part, or nil.
+func covering(all []storedBlock, part Part) blockFilter {
+	if i := slices.IndexFunc(all, func(b storedBlock) bool { return b.Part == part }); i >= 0 {
+		return all[i : i+1]
+	}
+	if part != (Part{}) {
+		return nil
+	}
+	slices.SortStableFunc(all, func(a, b storedBlock) int { return a.Index - b.Index })
+	for _, first := range all {
+		if first.Index > 0 {
+			break
+		}
+		var cut blockFilter
+		for _, b := range all {
+			if b.Part == (Part{first.Cut, len(cut), first.Count}) && b.notes == first.notes {
+				cut = append(cut, b)
+			}
+		}
+		if len(cut) == first.Count {
+			return cut
+		}
+	}
+	return nil
+}
