@@ -178,14 +178,20 @@ func (p Pattern) condition(t *Table) (string, error) {
 			return "", err
 		}
 		match = "(" + match + " or " + decoded + ")"
-	} else if t.Records && p.NeedsWords() && !words.HasAddress(strings.ReplaceAll(p.Text, `\`, "")) {
-		// Older servers use word filters only for search. It would look up each number of an address, in vain.
+	} else if t.Records && p.NeedsWords() && !p.hasCompoundTerm() {
+		// Older servers use word filters only for search. It would look up each part of such a term, in vain.
 		match = "search(" + t.Text + ", " + t.Quote(p.wholeWords()) + ") and " + match
 	}
 	if p.Invert {
 		return "not " + match, nil
 	}
 	return match, nil
+}
+
+// hasCompoundTerm reports whether p has an address or a UUID.
+func (p Pattern) hasCompoundTerm() bool {
+	text := strings.ReplaceAll(p.Text, `\`, "")
+	return words.HasAddress(text) || words.HasUUID(text)
 }
 
 // anchor finds ^ and $, unless they are escaped or negate a class.
@@ -204,7 +210,7 @@ func (p Pattern) WordFlags() string {
 	isWhole := p.WholeWords || p.WholeLines
 	_, notAddress := netip.ParseAddr(p.Text)
 	switch {
-	case p.Invert || p.Text == "":
+	case p.Invert || p.Text == "" || words.HasLongID(p.Text):
 	case notAddress == nil && words.HasAddress(p.Text) && (!isWhole || p.Syntax != Fixed):
 		return "-wF"
 	case !isWhole && words.Whole(p.Text, true, true) == "":

@@ -17,8 +17,9 @@ import (
 // testdata/athena/functions.tsv accounts for the others. A value that cannot be computed is an error, not NULL.
 var athenas = slices.Concat(athenaWidths, athenaNumbers, athenaRounding, athenaEqual, athenaCasts, athenaTimes, athenaZoned, athenaJSON, sqlJSON, athenaTexts, athenaURLs, athenaMaps, []Scalar{
 	{Name: "split", Bind: strictBind(datatype.Array(datatype.String), splitByText, onlyText, onlyText, whole.optional()),
-		Traits: Traits{NeverFails: withConstants}},
-	{Name: "element_at", Bind: bindElementOrNull, Traits: Traits{NeverFails: withConstants, Cost: TextCost}},
+		Traits: Traits{NeverFails: withConstants, Keeps: delimitedText}},
+	{Name: "element_at", Bind: bindElementOrNull,
+		Traits: Traits{NeverFails: withConstants, Cost: TextCost, Keeps: anElement}},
 	{Name: "cardinality", Bind: func(args []Arg) (Bound, error) {
 		b, err := hiveScalar("size").Bind(args)
 		if err == nil && !isHyperLogLog(args[0].Type) {
@@ -27,12 +28,13 @@ var athenas = slices.Concat(athenaWidths, athenaNumbers, athenaRounding, athenaE
 		return b, err
 	}, Traits: Traits{NeverFails: always, Cost: CheapCost}},
 	{Name: "regexp_extract", Bind: withRegex(regexpFind, onlyText, onlyText, whole.optional()),
-		Traits: Traits{NeverFails: withConstants, Cost: PatternCost}},
+		Traits: Traits{NeverFails: withConstants, Cost: PatternCost, Keeps: aSubstring}},
 	{Name: "replace", Bind: defaulting(3, datatype.String, "", hiveBind("replace")),
 		Traits: Traits{NeverFails: always, Cost: TextCost, Order: replaceOrder}},
-	{Name: "substr", Bind: bindAthenaSubstr, Traits: Traits{NeverFails: always, Cost: TextCost, Order: prefixOrder(1)}},
+	{Name: "substr", Bind: bindAthenaSubstr,
+		Traits: Traits{NeverFails: always, Cost: TextCost, Order: prefixOrder(1), Keeps: aSubstring}},
 	{Name: "substring", Bind: bindAthenaSubstr,
-		Traits: Traits{NeverFails: always, Cost: TextCost, Order: prefixOrder(1)}},
+		Traits: Traits{NeverFails: always, Cost: TextCost, Order: prefixOrder(1), Keeps: aSubstring}},
 	{Name: "strpos", Bind: strict("strpos", "", datatype.BigInt, strposKernel[int64](datatype.BigInt), onlyText, onlyText, whole.optional()).Bind,
 		Traits: Traits{NeverFails: withConstants, Cost: TextCost, Implies: firstHasSecond}},
 	{Name: "map", Bind: bindMapOfArrays},
@@ -48,7 +50,7 @@ var athenas = slices.Concat(athenaWidths, athenaNumbers, athenaRounding, athenaE
 	{Name: "arrays_overlap", Bind: bindOverlapOrNull},
 	{Name: "array_intersect", Bind: bindArraySet("array_intersect", 2, keepPresent, true)},
 	{Name: "array_join", Bind: bindJoinAsCast},
-	{Name: "index", Bind: bindSubscript, Traits: Traits{Cost: TextCost}},
+	{Name: "index", Bind: bindSubscript, Traits: Traits{Cost: TextCost, Keeps: anElement}},
 	{Name: "md5", Bind: digestOf("md5")},
 	{Name: "sha1", Bind: digestOf("sha1")},
 	{Name: "try", Guards: true, Params: func([]Arg, int, int) ([]arrow.DataType, error) { return nil, nil }, Bind: bindTry,

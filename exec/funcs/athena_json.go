@@ -17,10 +17,10 @@ var athenaJSON = []Scalar{
 	{Name: "json_parse", Bind: failingBind("%[1]q is not JSON", strictBind(datatype.JSON, sortedJSON, onlyText))},
 	{Name: "json_extract", Bind: bindAtPath("json_extract", datatype.JSON, func(w *jsonWriter, dst, doc []byte, v span) ([]byte, bool) {
 		return w.value(dst, doc, v), true
-	})},
+	}), Traits: Traits{Keeps: aJSONValue}},
 	{Name: "json_extract_scalar", Bind: bindAtPath("json_extract_scalar", datatype.String, func(_ *jsonWriter, dst, doc []byte, v span) ([]byte, bool) {
 		return scalarAsWritten(dst, doc[v.from:v.to])
-	}), Traits: Traits{NeverFails: withConstants}},
+	}), Traits: Traits{NeverFails: withConstants, Keeps: aJSONValue}},
 	{Name: "json_size", Bind: bindJSONSize},
 	{Name: "json_array_length", Bind: strictBind(datatype.BigInt, textToFixed(datatype.BigInt, func(b []byte) (int64, bool) {
 		v, ok := jsonPlace(nil).find(b)

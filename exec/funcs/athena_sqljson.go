@@ -17,7 +17,7 @@ var sqlJSON = []Scalar{
 	{Name: JSONUniqueObject, Bind: bindJSONMade("json_object", '{', '}', true)},
 	{Name: "json_array", Bind: bindJSONMade("json_array", '[', ']', false)},
 	{Name: "json_exists", Bind: bindJSONExists},
-	{Name: "json_value", Bind: bindPlainPath("json_value")},
+	{Name: "json_value", Bind: bindPlainPath("json_value"), Traits: Traits{Keeps: selectedJSON}},
 	{Name: "json_query", Bind: bindPlainPath("json_query")},
 	{Name: JSONByPath, Bind: bindJSONByPath},
 }

@@ -19,16 +19,16 @@ var athenaStrings = []Scalar{
 	strict("codepoint", "", datatype.Int,
 		orFail(textToFixed(datatype.Int, firstCodePoint), "codepoint takes one character, not %[1]q"), onlyText),
 	strict("lower", "", datatype.String, simpleLowerCase.kernel, anyText).
-		with(Traits{NeverFails: always, Cost: TextCost}),
+		with(Traits{NeverFails: always, Cost: TextCost, Keeps: otherCase}),
 	strict("upper", "", datatype.String, simpleUpperCase.kernel, anyText).
-		with(Traits{NeverFails: always, Cost: TextCost}),
-	athenaTrim("trim", bytes.TrimFunc).with(Traits{NeverFails: always, Cost: TextCost}),
-	athenaTrim("ltrim", bytes.TrimLeftFunc).with(Traits{NeverFails: always, Cost: TextCost}),
-	athenaTrim("rtrim", bytes.TrimRightFunc).with(Traits{NeverFails: always, Cost: TextCost}),
+		with(Traits{NeverFails: always, Cost: TextCost, Keeps: otherCase}),
+	athenaTrim("trim", bytes.TrimFunc).with(Traits{NeverFails: always, Cost: TextCost, Keeps: trimmedText}),
+	athenaTrim("ltrim", bytes.TrimLeftFunc).with(Traits{NeverFails: always, Cost: TextCost, Keeps: trimmedText}),
+	athenaTrim("rtrim", bytes.TrimRightFunc).with(Traits{NeverFails: always, Cost: TextCost, Keeps: trimmedText}),
 	athenaPad("lpad", true),
 	athenaPad("rpad", false),
 	strict("split_part", "", datatype.String, splitPartOrNull, onlyText, onlyText, whole).
-		with(Traits{NeverFails: withConstants, Order: splitPartOrder}),
+		with(Traits{NeverFails: withConstants, Order: splitPartOrder, Keeps: delimitedText}),
 	{Name: "concat_ws", Bind: bindAthenaConcatWS, Traits: Traits{NeverFails: always}},
 	{Name: "format", Bind: bindFormat(true)},
 	strict("luhn_check", "", datatype.Bool,

@@ -13,7 +13,7 @@ var athenaWidths = []Scalar{
 		b, err := bindArrayContains("array_contains", args)
 		b.Plain = true
 		return b, err
-	}},
+	}, Traits: Traits{Implies: firstHasSecond}},
 	{Name: "field", Bind: func(args []Arg) (Bound, error) {
 		b, err := hiveScalar("field").Bind(args)
 		b.Casts, b.Plain = make([]arrow.DataType, len(args)), true

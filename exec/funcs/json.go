@@ -10,11 +10,11 @@ import (
 // jsonText are the functions that read JSON from strings.
 var jsonText = []Scalar{
 	atJSONPath(hiveQuery(jsonAny), strict("get_json_object", "get_json_object(json, path): the value at a JSON path ($.key, [n], [*]) as a string, or NULL if there is none. Objects and arrays are returned as JSON; get_json_object('{\"a\":[1,{\"b\":\"x\"}]}', '$.a[1].b') is 'x'",
-		datatype.String, nil, anyText, anyText)).with(Traits{NeverFails: always}),
+		datatype.String, nil, anyText, anyText)).with(Traits{NeverFails: always, Keeps: aJSONValue}),
 	atJSONPath(hiveQuery(jsonQuoted), strict("json_extract", "json_extract(json, path): like get_json_object, but strings keep their quotes; json_extract('{\"a\":\"x\"}', '$.a') is '\"x\"'", datatype.String, nil, anyText, anyText)).
-		with(Traits{NeverFails: withConstants}),
+		with(Traits{NeverFails: withConstants, Keeps: aJSONValue}),
 	atJSONPath(hiveQuery(jsonScalar), strict("json_extract_scalar json_extract_string", "json_extract_scalar(json, path): like get_json_object, but returns NULL for objects and arrays; json_extract_scalar('{\"a\":1}', '$.a') is '1'",
-		datatype.String, nil, anyText, anyText)).with(Traits{NeverFails: withConstants}),
+		datatype.String, nil, anyText, anyText)).with(Traits{NeverFails: withConstants, Keeps: aJSONValue}),
 	strict("json_array_length", "json_array_length(json[, path]): the number of elements of a JSON array, else NULL; json_array_length('[1,2]') is 2", datatype.Int, jsonLength, anyText, anyText.optional()),
 	strict("json_parse", "json_parse(s): s as compact JSON, NULL if it is not JSON; json_parse('{\"a\" : 1 }') is '{\"a\":1}'", datatype.String, jsonParse, anyText),
 	{Name: "json_format", Aliases: []string{"to_json"}, Doc: "json_format(x): x as a JSON string; json_format(array(1, 2)) is '[1,2]'", Bind: bindJSONFormat},

@@ -153,7 +153,7 @@ var jsonMembers = []Scalar{{Name: JSONMember, Bind: func(args []Arg) (Bound, err
 	}
 	q := membersQuery(keys)
 	return Bound{Casts: casts, Type: q.t, JSON: q, Kernel: q.kernel()}, nil
-}}}
+}, Traits: Traits{Keeps: aJSONValue}}}
 
 // membersQuery returns the JSONQuery that implements the function JSONMember for the given keys.
 func membersQuery(keys []string) *JSONQuery {

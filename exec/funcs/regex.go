@@ -18,7 +18,7 @@ var regexes = []Scalar{
 		with(Traits{NeverFails: withConstants, Cost: PatternCost}),
 	regexFunc("regexp_extract", "regexp_extract(s, re[, group = 1]): the given capturing group of the first match, or '' if there is no match; regexp_extract('key=value', '(\\\\w+)=(\\\\w+)', 2) is 'value'",
 		datatype.String, regexpExtract, anyText, anyText, whole.optional()).
-		with(Traits{NeverFails: hasGroup, Cost: PatternCost}),
+		with(Traits{NeverFails: hasGroup, Cost: PatternCost, Keeps: aSubstring}),
 	regexFunc("regexp_extract_all", "regexp_extract_all(s, re[, group]): an array of the given capturing group (default 0, the whole match) of every match; size(regexp_extract_all('a1b22', '\\\\d+')) is 2",
 		datatype.Array(datatype.String), regexpExtractAll, anyText, anyText, whole.optional()).
 		with(Traits{Cost: PatternCost}),
@@ -30,7 +30,7 @@ var regexes = []Scalar{
 	regexFunc("regexp_position", "regexp_position(s, re[, from[, nth]]): the position of the nth match at or after position from, or -1 if there is none; regexp_position('a1b2', '\\\\d', 3) is 4", datatype.Int, regexpPosition, anyText, anyText, whole.optional(), whole.optional()).
 		with(Traits{Cost: PatternCost}),
 	regexFunc("split regexp_split", "split(s, re): splits s around the matches of re; split('a1b22c', '[0-9]+')[1] is 'b'", datatype.Array(datatype.String), splitKernel, anyText, anyText).
-		with(Traits{NeverFails: withConstants}),
+		with(Traits{NeverFails: withConstants, Keeps: aSubstring}),
 	{Name: "ilike", Doc: "s ILIKE p: case-insensitive LIKE; ilike('ABC', 'a%') is true", Bind: bindLike("ilike", true),
 		Traits: Traits{NeverFails: withConstants, Implies: ilikeImplication}},
 	{Name: "str_to_map", Doc: "str_to_map(s[, d1 = ',', d2 = ':']): parses s into a map. The regular expression d1 separates the entries, and d2 separates each key from its value; str_to_map('a:1,b:2')['b'] is '2'", Bind: bindStrToMap},

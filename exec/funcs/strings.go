@@ -24,21 +24,21 @@ var stringFuncs = []Scalar{
 		textToFixed(datatype.Int, func(v []byte) (int32, bool) { return int32(len(v)), true }), textOrBinary).
 		with(Traits{NeverFails: always, Cost: CheapCost}),
 	bytesLike("substr substring mid", "substr(s, pos[, len]): the substring of s that starts at pos (counted from the end if negative) and is at most len long; substr('Facebook', -3, 2) is 'oo'", substrKernel, textOrBinary, whole, whole.optional()).
-		with(Traits{NeverFails: always, Cost: TextCost, Order: prefixOrder(0)}),
+		with(Traits{NeverFails: always, Cost: TextCost, Order: prefixOrder(0), Keeps: aSubstring}),
 	strict("substring_index", "substring_index(s, delim, n): the part of s before the nth delim, or after the nth delim from the end if n is negative; substring_index('a.b.c', '.', 2) is 'a.b'",
-		datatype.String, substringIndex, anyText, anyText, whole).with(Traits{NeverFails: always}),
+		datatype.String, substringIndex, anyText, anyText, whole).with(Traits{NeverFails: always, Keeps: delimitedText}),
 	strict("upper ucase", "upper(s): s in upper case; upper('get') is 'GET'", datatype.String, upperCase.kernel, anyText).
-		with(Traits{NeverFails: always, Cost: TextCost}),
+		with(Traits{NeverFails: always, Cost: TextCost, Keeps: otherCase}),
 	strict("lower lcase", "lower(s): s in lower case; lower('GET') is 'get'", datatype.String, lowerCase.kernel, anyText).
-		with(Traits{NeverFails: always, Cost: TextCost}),
+		with(Traits{NeverFails: always, Cost: TextCost, Keeps: otherCase}),
 	strict("initcap", "initcap(s): capitalizes the first letter of each space-separated word and converts the rest to lower case; initcap('foo-bar x') is 'Foo-bar X'", datatype.String,
 		mapText(datatype.String, appendInitcap), anyText),
 	strict("trim", "trim(s[, chars]): removes spaces, or the characters in chars, from both ends of s; trim('  a ') is 'a'", datatype.String, trimKernel(true, true), anyText, anyText.optional()).
-		with(Traits{NeverFails: always, Cost: TextCost}).using(Returned.sole),
+		with(Traits{NeverFails: always, Cost: TextCost, Keeps: trimmedText}).using(Returned.sole),
 	strict("ltrim", "ltrim(s[, chars]): removes spaces, or the characters in chars, from the start of s; ltrim('xxabc', 'x') is 'abc'", datatype.String, trimKernel(true, false), anyText, anyText.optional()).
-		with(Traits{NeverFails: always, Cost: TextCost}),
+		with(Traits{NeverFails: always, Cost: TextCost, Keeps: trimmedText}),
 	strict("rtrim", "rtrim(s[, chars]): removes spaces, or the characters in chars, from the end of s; rtrim('aba', 'a') is 'ab'", datatype.String, trimKernel(false, true), anyText, anyText.optional()).
-		with(Traits{NeverFails: always, Cost: TextCost}),
+		with(Traits{NeverFails: always, Cost: TextCost, Keeps: trimmedText}),
 	strict("lpad", "lpad(s, n[, pad]): s padded with pad on the left to n characters, or truncated to n; lpad('hi', 5, 'xy') is 'xyxhi'", datatype.String, padKernel(true), anyText, whole, anyText.optional()),
 	strict("rpad", "rpad(s, n[, pad]): s padded with pad on the right to n characters, or truncated to n; rpad('hi', 4, '-') is 'hi--'", datatype.String, padKernel(false), anyText, whole, anyText.optional()),
 	strict("repeat", "repeat(s, n): s repeated n times; repeat('ab', 2) is 'abab'", datatype.String, repeatKernel, anyText, whole),
@@ -49,7 +49,7 @@ var stringFuncs = []Scalar{
 	strict("translate", "translate(s, from, to): replaces each character of s that occurs in from with the character at the same position in to, or removes it if there is none; translate('abcab', 'ab', 'x') is 'xcx'",
 		datatype.String, translateKernel, anyText, anyText, anyText),
 	strict("split_part", "split_part(s, delim, n): field n of s split at delim (counted from the end if n is negative), or '' if there is none; split_part('a,b,c', ',', 2) is 'b'",
-		datatype.String, splitPart, anyText, anyText, whole).with(Traits{Order: splitPartOrder}),
+		datatype.String, splitPart, anyText, anyText, whole).with(Traits{Order: splitPartOrder, Keeps: delimitedText}),
 }
 
 func bindConcat(args []Arg) (Bound, error) {

@@ -24,6 +24,8 @@ type Traits struct {
 	Order OrderRule
 	// Implies says what the result reveals about the arguments. Joins on the call then look up their matches.
 	Implies ImplicationRule
+	// Keeps says what the result preserves of the first argument. Word filters then serve conditions on the call.
+	Keeps KeepRule
 	// IgnoresZone claims that only the instant of a timestamp with time zone matters.
 	IgnoresZone Claim
 	ResultZone  ZoneRule

@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/exec/prune/bounds"
 	"github.com/winnowdb/winnow/exec/prune/scantimes"
 	"github.com/winnowdb/winnow/exec/prune/summary"
+	"github.com/winnowdb/winnow/exec/text/words"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -36,6 +37,9 @@ type column struct {
 	inputs  []*winnowpb.ScanColumn // of a computed time
 	value   expr.Expr              // of a computed time, as filters have it; nil: they do not
 	shifted rowKinds               // the rows in which it differs from Scan.recorded, if it is derivable
+
+	edition  words.Edition // if it stands for a word filter of the text
+	verbatim bool          // that serves other tables too
 
 	used    bounds.Need // the summaries that are looked up
 	decides bool        // they can exclude files from this scan
@@ -81,7 +85,11 @@ func (c *column) possible() bounds.Need {
 // use records that a filter needs the given kinds of summaries of c. It returns the subset of those kinds that c supports. Word summaries are used if
 // they exist, but a query does not build those of a column, because that costs more than a scan.
 func (c *column) use(need bounds.Need) bounds.Need {
-	need &= c.possible()
+	usable := c.possible()
+	if c.formula == "" && c.source.Source == winnowpb.ScanColumn_DATA {
+		usable |= bounds.Words // the filter of the text also serves integers and nested values
+	}
+	need &= usable
 	c.used, c.wanted = c.used|need, c.wanted|need&^bounds.Words
 	return need
 }

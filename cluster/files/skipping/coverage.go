@@ -58,7 +58,7 @@ func (z *zones) byNulls(cond expr.Expr) Coverage {
 	given := func(nulls bounds.Verdict) []bounds.Verdict {
 		c := *known
 		c.Nulls = slices.Repeat([]bounds.Verdict{nulls}, len(z.files))
-		return bounds.Test(z.s.funcs, cond, len(z.files), func(*expr.Column) *bounds.Column { return &c })
+		return z.s.memo.Test(z.s.funcs, cond, len(z.files), func(*expr.Column) *bounds.Column { return &c })
 	}
 	ofValues, ofNulls := given(bounds.None), given(bounds.All)
 	for i := range z.files {

@@ -42,7 +42,7 @@ type entryKey struct {
 func (s *Scan) cacheKey(k entryKey) diskcache.Key {
 	return diskcache.Key{
 		Table: scan.CacheName(s.spec), Kind: diskcache.Statistics, Sum: k.column.sums[k.need], Pack: k.pack,
-		Common: k.column == s.verbatim, Revision: cacheRevision,
+		Common: k.column.verbatim, Revision: cacheRevision,
 	}
 }
 

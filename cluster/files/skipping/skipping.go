@@ -24,6 +24,7 @@ import (
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/exec/prune/bounds"
 	"github.com/winnowdb/winnow/exec/prune/scantimes"
+	"github.com/winnowdb/winnow/exec/prune/summary"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -65,10 +66,13 @@ type Scan struct {
 	first   []*firstRows // one for each order; nil: all rows that pass the filters are needed
 	trusted trust
 
+	memo    *bounds.Memo
+	lookups summary.Lookups
+	watched [][]*bounds.Search // the alternatives of each filter that may deserve a note
+
 	identity     scan.Identity
 	definition   uint64    // a hash of the whole table
 	texts        []*column // the kinds of word filters of the text that serve the table, if it needs any
-	verbatim     *column   // the first of them, if that serves other tables too
 	searches     bool      // a filter seeks words in $raw
 	analyzesText bool
 
@@ -126,6 +130,7 @@ func New(ctx context.Context, cfg Config, stage *winnowpb.Stage, src *winnowpb.S
 	if err != nil {
 		return nil, err
 	}
+	s.memo = bounds.NewMemo()
 	s.funcs = &funcs.Ctx{Context: ctx, Mem: memory.DefaultAllocator, Session: session}
 	if s.columns, err = outputColumns(n); err != nil {
 		return nil, err
@@ -168,7 +173,7 @@ func (s *Scan) identify() {
 	id := s.identity.OfValues()
 	whole := id.Whole()
 	s.definition = binary.LittleEndian.Uint64(whole[:])
-	usesWords := s.analyzesText
+	usesWords := s.analyzesText || s.watched != nil
 	for _, c := range s.columns {
 		c.identify(s.spec, id)
 		if c.used&bounds.Words != 0 {
@@ -205,7 +210,14 @@ func WhyNoStatistics(spec *winnowpb.Scan) NoStatistics {
 // decide.
 func (s *Scan) addFilter(index int, cond expr.Expr) {
 	f := filter{index: index, cond: s.overColumns(cond)}
-	bounds.Needs(f.cond, func(col *expr.Column, need bounds.Need) { f.needs |= s.use(s.columns[col.Index], need) })
+	s.watchSearch(f.cond)
+	var useless bounds.Need
+	if s.index == nil && s.cache != nil && s.hasWideSearch(f.cond) {
+		useless = bounds.Words
+	}
+	bounds.Needs(f.cond, func(col *expr.Column, need bounds.Need) {
+		f.needs |= s.use(s.columns[col.Index], need&^useless)
+	})
 	expr.Walk(f.cond, func(e expr.Expr) bool {
 		if col, ok := e.(*expr.Column); ok && s.columns[col.Index].ofFile() {
 			f.listed = true
@@ -281,6 +293,7 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 			skipped.add(f)
 		}
 	}
+	skipped.Warnings.AddNew(z.advice()...)
 	skipped.IndexBytes = s.index.TakeBytes()
 	if !s.analyze { // which mends what is damaged
 		skipped.Warnings.AddNew(s.index.Warnings()...)

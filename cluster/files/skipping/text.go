@@ -6,6 +6,9 @@ import (
 	"slices"
 	"unicode"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/exec/prune/bounds"
@@ -16,20 +19,28 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// This file uses and requests the word filter of a file's text. It answers for $raw, and for the string columns that
+// This file uses and requests the word filter of a file's text. It answers for $raw, and for the columns that
 // can only have words of their records. Most files are read as they stand, and their filter serves all tables.
 
-// addText prepares the two kinds of word filters of the text.
+// addText prepares the kinds of word filters of the text, the newest edition first. Each edition has its own kinds, so
+// that no version mistakes the filters of another.
 func (s *Scan) addText(id scan.Identity) {
-	ofText := func(what []byte) *column {
-		sum := sha256.Sum256(fmt.Append(what, " text ", unicode.Version))
-		return &column{used: bounds.Words, decides: true, sums: map[bounds.Need][sha256.Size]byte{bounds.Words: sum}}
+	for _, edition := range []words.Edition{words.WithIDs, words.OnlyWords} {
+		if serde.ReadsVerbatim(s.spec.Format, s.spec.Properties) {
+			s.texts = append(s.texts, textColumn("", edition))
+		}
+		s.texts = append(s.texts, textColumn(fmt.Sprintf("%s %s", id.Text(), decoders), edition))
 	}
-	if serde.ReadsVerbatim(s.spec.Format, s.spec.Properties) {
-		s.verbatim = ofText(nil)
-		s.texts = append(s.texts, s.verbatim)
+}
+
+// textColumn returns the column for the word filters of the given reader, or of all readers for "".
+func textColumn(reader string, edition words.Edition) *column {
+	name := fmt.Append(nil, reader, " text ", unicode.Version)
+	if edition != words.OnlyWords {
+		name = fmt.Append(name, " edition ", edition)
 	}
-	s.texts = append(s.texts, ofText(fmt.Appendf(nil, "%s %s", id.Text(), decoders)))
+	sums := map[bounds.Need][sha256.Size]byte{bounds.Words: sha256.Sum256(name)}
+	return &column{used: bounds.Words, decides: true, sums: sums, edition: edition, verbatim: reader == ""}
 }
 
 func (c *column) isRecord() bool { return c.source.Source == winnowpb.ScanColumn_LINE }
@@ -43,29 +54,79 @@ func (s *Scan) inText(c *column) (_ words.Change, ok bool) {
 		return words.Unchanged, true
 	}
 	change, ok := serde.ChangeOfStrings(s.spec.Format, s.spec.Properties)
-	return change, ok && datatype.Equal(c.t, datatype.String)
+	return change, ok && !cutsStrings(c.t)
+}
+
+// cutsStrings reports whether t has a string type with a length.
+func cutsStrings(t arrow.DataType) bool {
+	if nested, ok := t.(arrow.NestedType); ok {
+		return slices.ContainsFunc(nested.Fields(), func(f arrow.Field) bool { return cutsStrings(f.Type) })
+	}
+	return datatype.IsText(t) && !datatype.Equal(t, datatype.String)
+}
+
+// textLookup returns what a search of c asks of the filters of the text with an edition, or nil if they cannot tell.
+func (s *Scan) textLookup(c *column, sought *words.Sought, edition words.Edition) *summary.Lookup {
+	change, ok := s.inText(c)
+	if !ok || (sought.Steps&words.Numeric != 0 && !serde.ReadsPlainIntegers(s.spec.Format, s.spec.Properties)) {
+		return nil
+	}
+	from := words.Source{Edition: edition, Change: change, NoJSON: !serde.MayPrintJSON(s.spec.Format)}
+	mayBeOtherFormat := !c.isRecord() && property.DetectsFormat(s.spec.Properties)
+	return s.lookups.OfText(sought, from, mayBeOtherFormat)
+}
+
+// mostInCache limits the alternatives that are looked up without a shared index. With more, most files would pass
+// their Bloom filters by chance.
+const mostInCache = 256
+
+// hasWideSearch reports whether a part of cond has more.
+func (s *Scan) hasWideSearch(cond expr.Expr) (found bool) {
+	expr.Walk(cond, func(e expr.Expr) bool {
+		if call, ok := e.(*expr.Call); ok && !found {
+			search := s.memo.SearchOf(call)
+			found = search != nil && len(search.AnyOf) > mostInCache
+		}
+		return !found
+	})
+	return found
 }
 
 // withText lets the filter of the text answer for the words of c too, if it can.
 func (z *zones) withText(c *column, known *bounds.Column) *bounds.Column {
-	change, ok := z.s.inText(c)
-	if !ok {
+	if c.used&bounds.Words == 0 || z.onlyRanges {
+		known.HasWords = nil
 		return known
 	}
-	inColumn := known.HasWords
-	mayBeOtherFormat := !c.isRecord() && property.DetectsFormat(z.s.spec.Properties)
-	known.HasWords = func(i int, sought []words.Sought) bool {
-		if !c.isRecord() && !inColumn(i, sought) {
+	inColumn, hasOwn := known.HasWords, !c.isRecord() && datatype.IsText(c.t)
+	var asked *words.Sought // the same is sought in one range after the other
+	var lookups [words.Newest + 1]*summary.Lookup
+	known.HasWords = func(i int, sought *words.Sought) bool {
+		if hasOwn && !inColumn(i, sought) {
 			return false
 		}
-		for _, text := range z.s.texts {
-			if found, ok := z.load(text, bounds.Words, i); ok {
-				return summary.TextMayHave(found.filter, sought, change) || (mayBeOtherFormat && !summary.IsRegular(found.filter))
+		if sought != asked {
+			asked = sought
+			for edition := range words.Newest + 1 {
+				lookups[edition] = z.s.textLookup(c, sought, edition)
 			}
 		}
-		return true
+		return z.textMayMatch(i, lookups[:])
 	}
 	return known
+}
+
+// textMayMatch asks the best filter of the text of file range i. lookups has an entry for each edition.
+func (z *zones) textMayMatch(i int, lookups []*summary.Lookup) bool {
+	for _, text := range z.s.texts {
+		if lookups[text.edition] == nil {
+			continue
+		}
+		if found, ok := z.load(text, bounds.Words, i); ok {
+			return found.filter.MayMatch(lookups[text.edition])
+		}
+	}
+	return true
 }
 
 // lacksText reports whether the task should build the word filter of file range i. That costs about as much as
@@ -76,16 +137,22 @@ func (z *zones) lacksText(i int) bool {
 	if f.Pack == 0 || !(s.analyzesText || learns) {
 		return false
 	}
-	if slices.ContainsFunc(s.texts, func(text *column) bool { return z.has(text, bounds.Words, i) }) {
-		return false
-	}
-	return s.analyzesText || s.searchedBefore()
+	return !z.hasText(i) && (s.analyzesText || s.searchedBefore())
 }
 
-// textOf returns the column under which a task's word filter of a text is stored.
-func (s *Scan) textOf(sum *winnowpb.FileSummary) *column {
-	if sum.Verbatim {
-		return s.texts[0]
+// hasText reports whether file range i has a word filter of any edition.
+func (z *zones) hasText(i int) (found bool) {
+	for _, text := range z.s.texts {
+		if !found || z.s.analyze { // ANALYZE drops the entries that it does not ask for
+			found = z.has(text, bounds.Words, i) || found
+		}
 	}
-	return s.texts[len(s.texts)-1]
+	return found
+}
+
+// textOf returns the column under which a task's word filter of a text is stored. A later edition has all known terms.
+func (s *Scan) textOf(sum *winnowpb.FileSummary) *column {
+	return s.texts[slices.IndexFunc(s.texts, func(text *column) bool {
+		return text.edition <= words.Edition(sum.Edition) && (sum.Verbatim || !text.verbatim)
+	})]
 }

@@ -94,7 +94,7 @@ func (z *zones) vouchesFor(i int) bool {
 
 // test evaluates cond against the statistics. It returns one verdict per file range, which says whether rows in that range can satisfy cond.
 func (z *zones) test(cond expr.Expr) (verdicts []bounds.Verdict, err error) {
-	verdicts = bounds.Test(z.s.funcs, cond, len(z.files), func(col *expr.Column) *bounds.Column {
+	verdicts = z.s.memo.Test(z.s.funcs, cond, len(z.files), func(col *expr.Column) *bounds.Column {
 		c := z.s.columns[col.Index]
 		if _, ok := z.known[c]; !ok && err == nil {
 			z.known[c], err = z.describe(c)
@@ -124,7 +124,7 @@ func (z *zones) summarized(c *column) *bounds.Column {
 		}
 		return summary.Bloom(nil)
 	}
-	return summary.Column(c.t, len(z.files), func(i int) []byte { return z.extent(c, i) }, filter)
+	return z.s.lookups.Column(c.t, len(z.files), func(i int) []byte { return z.extent(c, i) }, filter)
 }
 
 // load returns a summary of column c for file range i, if that still needs one, and notes its flaws.

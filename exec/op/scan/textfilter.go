@@ -4,6 +4,7 @@ import (
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/exec/prune/summary"
+	"github.com/winnowdb/winnow/exec/text/words"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -65,6 +66,7 @@ func (w *textFilter) finish(scanID uint32, f *winnowpb.FileRange) *winnowpb.File
 	}
 	return &winnowpb.FileSummary{
 		ScanId: scanID, Path: f.Path, Offset: f.Offset, Data: w.builder.Finish(), Verbatim: w.verbatim,
+		Edition: uint32(words.Newest),
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/prune/zonemap"
-	"github.com/winnowdb/winnow/exec/text/words"
 )
 
 // The input and the result of Test.
@@ -28,11 +27,14 @@ const (
 // zone's rows. The column callback returns the statistics of a column, or nil if there are none. cond must not be prepared (see expr.Prepare). A
 // subexpression whose evaluation fails is treated as unknown.
 func Test(c *funcs.Ctx, cond expr.Expr, zones int, column func(*expr.Column) *Column) []Verdict {
-	verdicts := make([]Verdict, zones)
-	if zones == 0 {
+	return newTester(c, zones, column).verdicts(cond)
+}
+
+func (t *tester) verdicts(cond expr.Expr) []Verdict {
+	verdicts := make([]Verdict, t.zones)
+	if t.zones == 0 {
 		return verdicts
 	}
-	t := newTester(c, zones, column)
 	defer t.release()
 	for i, o := range t.outcomes(cond) {
 		switch {
@@ -89,28 +91,20 @@ func needsOfCall(e *expr.Call, each func(*expr.Column, Need)) {
 		for i, a := range e.Args {
 			n := Range
 			if other := e.Args[1-i]; (name == "=" || name == "<=>") && isConstant(other) {
-				n |= Values | wordsNeed(soughtValues(other))
+				n |= Values
 			}
 			need(a, n)
 		}
 	case "in":
 		if allConstant(e.Args[1:]) {
-			need(e.Args[0], Range|Values|wordsNeed(soughtValues(e.Args[1:]...)))
+			need(e.Args[0], Range|Values)
 		}
-	case "like", "starts_with", "search", "contains", "rlike", "regexp_like":
-		if p, ok := patternOf(e); ok {
-			n := wordsNeed(p.sought)
-			if p.prefix != "" {
-				n |= Range
-			}
-			need(e.Args[0], n)
+	case "like", "starts_with":
+		if prefix, _, _ := prefixOf(e); prefix != "" {
+			need(e.Args[0], Range)
 		}
 	}
-}
-
-func wordsNeed(sought []words.Sought) Need {
-	if len(sought) == 0 {
-		return 0
+	if s := searchOf(e); s != nil && s.MayHaveTerms() {
+		each(s.Column, Words)
 	}
-	return Words
 }

@@ -149,11 +149,12 @@ func (w *world) summarize(a arrow.Array, constant, iso bool) *Column {
 		}
 		return false
 	}
-	c.HasWords = func(z int, sought []words.Sought) bool {
-		return slices.ContainsFunc(rows[z], func(r int32) bool {
-			have := words.InAnyOrder(datatype.Text(a, int(r))).Words
+	c.HasWords = func(z int, sought *words.Sought) bool {
+		anyOf := sought.Words()
+		return anyOf == nil || slices.ContainsFunc(rows[z], func(r int32) bool {
+			have := new(words.Hasher).AppendWords(nil, []byte(datatype.Text(a, int(r))))
 			lacks := func(word uint64) bool { return !slices.Contains(have, word) }
-			return slices.ContainsFunc(sought, func(s words.Sought) bool { return !slices.ContainsFunc(s.Words, lacks) })
+			return slices.ContainsFunc(anyOf, func(all []uint64) bool { return !slices.ContainsFunc(all, lacks) })
 		})
 	}
 	return c
@@ -316,7 +317,13 @@ func TestVerdictsAgreeWithRows(t *testing.T) {
 func (w *world) test(t *testing.T, cond expr.Expr) []Verdict {
 	c, mem := *w.c, memory.NewCheckedAllocator(w.c.Mem)
 	c.Mem = mem
-	verdicts := Test(&c, cond, testZones, func(col *expr.Column) *Column { return w.known[col.Index] })
+	known := func(col *expr.Column) *Column { return w.known[col.Index] }
+	verdicts := Test(&c, cond, testZones, known)
+	if w.IntN(2) == 0 {
+		memo := NewMemo()
+		memo.Test(w.c, cond, testZones, known)
+		verdicts = memo.Test(w.c, cond, testZones, known)
+	}
 	if mem.CurrentAlloc() != 0 {
 		t.Fatalf("%s: %d bytes are not released", expr.Print(cond), mem.CurrentAlloc())
 	}

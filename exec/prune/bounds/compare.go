@@ -1,15 +1,12 @@
 package bounds
 
 import (
-	"slices"
-	"sort"
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
-	"github.com/winnowdb/winnow/exec/text/words"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -46,8 +43,8 @@ func (t *tester) compare(op string, x, y expr.Expr) []outcome {
 	}
 	if op == "=" || op == "<>" || op == "<=>" {
 		mayHave := func(int) bool { return true }
-		if b.exact && b.least.Const && has(b.least, 0) {
-			mayHave = t.lookup(x, b.least.Array, soughtValues(y))
+		if b.exact && b.least.Const && has(b.least, 0) && t.looksUp(x) {
+			mayHave = t.lookup(x, t.narrowed(b.least.Array, plainColumn(x).T))
 		}
 		values = func(i int) outcome {
 			apart := below(&a, &b, i, false) || below(&b, &a, i, false) || !mayHave(i)
@@ -109,26 +106,14 @@ func isNoTime(e expr.Expr) bool {
 	return ok && (year != len("2006") || rest != "" && rest[0] != '-' && rest[0] != '%')
 }
 
-// lookup returns a function that tests a zone for possible matches. A match is a value of x that equals one of the given values and contains all of the
-// given words. The function returns false only if Column.Has or Column.HasWords rules out a match. values may be nil.
-func (t *tester) lookup(x expr.Expr, values arrow.Array, sought []words.Sought) func(zone int) bool {
-	var c *Column
-	col := plainColumn(x)
-	if col != nil {
-		c = t.column(col)
-	}
-	if c == nil || c.Value != nil {
+// lookup returns a function that is false only for the zones in which Column.Has rules out that x equals one of the
+// values. Those are a result of narrowed.
+func (t *tester) lookup(x expr.Expr, values arrow.Array) func(zone int) bool {
+	if values == nil || !t.looksUp(x) {
 		return func(int) bool { return true }
 	}
-	if values != nil && c.Has != nil {
-		values = t.narrowed(values, col.T)
-	}
-	return func(zone int) bool {
-		if values != nil && c.Has != nil && !c.Has(zone, values) {
-			return false
-		}
-		return len(sought) == 0 || c.HasWords == nil || c.HasWords(zone, sought)
-	}
+	c := t.column(plainColumn(x))
+	return func(zone int) bool { return c.Has(zone, values) }
 }
 
 // looksUp reports whether x is a column with Column.Has.
@@ -138,7 +123,7 @@ func (t *tester) looksUp(x expr.Expr) bool {
 		return false
 	}
 	c := t.column(col)
-	return c != nil && c.Has != nil
+	return c != nil && c.Value == nil && c.Has != nil
 }
 
 // covers reports whether the only value of v is within the bounds of zone i.
@@ -159,42 +144,4 @@ func (t *tester) narrowed(values arrow.Array, to arrow.DataType) arrow.Array {
 		return nil
 	}
 	return v.Array
-}
-
-// in returns the possible truth values of x IN (list) in each zone.
-func (t *tester) in(x expr.Expr, list []expr.Expr) []outcome {
-	s := t.summarize(x)
-	found := make([]arrow.Array, 0, len(list))
-	otherwise := isFalse
-	for _, e := range list {
-		v, ok := t.evaluate(e)
-		switch {
-		case !ok || !v.Const || !ordered(x.Type(), e.Type()) || s.promised && isNoTime(e) || hidesErrors(x, e):
-			return t.unknown()
-		case has(v, 0):
-			found = append(found, v.Array)
-		default:
-			otherwise = isNull
-		}
-	}
-	if len(found) == 0 {
-		return t.each(func(int) outcome { return isNull })
-	}
-	if t.zones == 1 && !t.looksUp(x) { // one value decides, which saves sorting a long list
-		at := max(0, slices.IndexFunc(found, func(v arrow.Array) bool { return s.covers(v, 0) }))
-		found = found[at : at+1]
-	}
-	slices.SortFunc(found, func(a, b arrow.Array) int { return vec.Compare(a, 0, b, 0) })
-	values := t.keep(vec.Concat(t.c.Mem, found))
-	mayHave := t.lookup(x, values, soughtValues(list...))
-	order := func(k int, bound funcs.Vec, i int) int { return vec.Compare(values, k, bound.Array, bound.At(i)) }
-	return t.each(func(i int) outcome {
-		first := 0 // the least value that is not below the zone
-		if has(s.least, i) {
-			first = sort.Search(len(found), func(k int) bool { return order(k, s.least, i) >= 0 })
-		}
-		inside := first < len(found) && (!has(s.largest, i) || order(first, s.largest, i) <= 0)
-		always := inside && below(&s, &s, i, true)
-		return (when(inside && s.null(i) != All && mayHave(i), isTrue) | when(!always, otherwise)).strict(s.null(i))
-	})
 }

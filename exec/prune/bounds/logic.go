@@ -87,7 +87,7 @@ func (t *tester) call(e *expr.Call) []outcome {
 	case "isnotfalse":
 		return t.mapped(e.Args[0], isTrue, isFalse, isTrue)
 	}
-	return t.inAllAlternatives(e)
+	return t.withWords(e, t.inAllAlternatives(e))
 }
 
 // alternative divides the rows into two kinds that one pair of bounds would describe badly or wrongly. It reports which
@@ -124,8 +124,8 @@ func (t *tester) predicate(e *expr.Call) []outcome {
 	case "=", "<=>", "<>", "<", "<=", ">", ">=":
 		return t.compare(name, e.Args[0], e.Args[1])
 	case "in":
-		return t.in(e.Args[0], e.Args[1:])
-	case "like", "starts_with", "search", "contains", "rlike", "regexp_like":
+		return t.in(e)
+	case "like", "starts_with", "search", "contains":
 		return t.match(e)
 	}
 	return t.unknown()

@@ -11,34 +11,54 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 )
 
-// pattern holds what every string has that matches a call such as LIKE.
-type pattern struct {
-	prefix string
-	enough bool           // every text with the prefix matches
-	sought []words.Sought // it contains one of these; nil: nothing is known
+// patternOf returns the constant pattern of a call such as LIKE.
+func patternOf(e *expr.Call) (text string, ok bool) {
+	if len(e.Args) != 2 && !hasUnusedEscape(e) {
+		return "", false
+	}
+	text, ok = validText(e.Args[1])
+	return text, ok && datatype.IsText(e.Args[0].Type())
 }
 
-// patternOf returns the pattern of such a call. It returns false if the pattern argument is not a constant.
-func patternOf(e *expr.Call) (pattern, bool) {
-	if len(e.Args) != 2 && !hasUnusedEscape(e) {
-		return pattern{}, false
+// prefixOf returns how each string begins that matches such a call, and whether that is enough for a match.
+func prefixOf(e *expr.Call) (prefix string, enough, ok bool) {
+	text, ok := patternOf(e)
+	switch name := nameOf(e); {
+	case !ok:
+	case name == "starts_with":
+		return text, true, true
+	case name == "like":
+		prefix = likeParts(text)[0].Text
+		return prefix, text[len(prefix):] == "%", true
 	}
-	text, ok := textOf(e.Args[1])
-	if !ok || !utf8.ValidString(text) || !datatype.IsText(e.Args[0].Type()) {
-		return pattern{}, false
+	return "", false, ok
+}
+
+// soughtByPattern returns what such a call seeks in its first argument.
+func soughtByPattern(e *expr.Call) (sought words.Sought) {
+	text, ok := patternOf(e)
+	if !ok {
+		return sought
 	}
+	var p words.Pattern
 	switch nameOf(e) {
-	case "search":
-		return pattern{sought: anyOf(words.InAnyOrder(text))}, true
-	case "contains":
-		return pattern{sought: anyOf(words.InPieces(words.Whole(text, true, true)))}, true
-	case "rlike", "regexp_like":
-		sought := soughtByRegexp(text)
-		return pattern{sought: sought}, sought != nil
+	case "like":
+		p = likeParts(text)
+	case "ilike":
+		p, sought.Steps = likeParts(text), words.Cased
 	case "starts_with":
-		return pattern{prefix: text, enough: true, sought: anyOf(words.InPieces(words.Whole(text, false, true)))}, true
+		p = words.Pattern{{Text: text, Start: words.Anchored}}
+	case "ends_with":
+		p = words.Pattern{{Text: text, End: words.Anchored}}
+	case "search":
+		p, sought.AnyOrder = words.Pattern{{Text: text, Start: words.Bounded, End: words.Bounded}}, true
+	default:
+		sought.AnyOf = regexpPatterns(text, words.Open, words.Open)
 	}
-	return likePattern(text), true
+	if sought.AnyOf == nil {
+		sought.AnyOf = []words.Pattern{p}
+	}
+	return sought
 }
 
 // hasUnusedEscape reports whether e is a LIKE whose pattern lacks its ESCAPE. In Athena's dialect every LIKE has one.
@@ -51,51 +71,41 @@ func hasUnusedEscape(e *expr.Call) bool {
 	return ok && utf8.RuneCountInString(escape) <= 1 && !strings.ContainsAny(text, escape)
 }
 
-// likePattern extracts the prefix and the words from a LIKE pattern. It treats a backslash as a wildcard, which is safe whether or not the backslash
-// escapes the next character.
-func likePattern(text string) pattern {
-	var p pattern
-	var pieces []string
-	for first := true; ; first = false {
+// likeParts returns the texts between the wildcards of a LIKE pattern. It treats a backslash as a wildcard, which is
+// safe whether or not the backslash escapes the next character.
+func likeParts(text string) (parts words.Pattern) {
+	for start := words.Anchored; ; start = words.Open {
 		end := strings.IndexAny(text, `%_\`)
-		piece := text
-		if end >= 0 {
-			piece = text[:end]
-		}
-		if first {
-			p.prefix, p.enough = piece, text[len(piece):] == "%"
-		}
-		pieces = append(pieces, words.Whole(piece, !first, end >= 0))
 		if end < 0 {
-			p.sought = anyOf(words.InPieces(pieces...))
-			return p
+			return append(parts, words.Part{Text: text, Start: start, End: words.Anchored})
 		}
+		parts = append(parts, words.Part{Text: text[:end], Start: start})
 		text = text[end+1:]
 	}
 }
 
 // match returns the possible truth values of a call with a pattern in each zone.
 func (t *tester) match(e *expr.Call) []outcome {
-	p, ok := patternOf(e)
+	prefix, enough, ok := prefixOf(e)
 	if !ok {
 		return t.unknown()
 	}
-	s, mayHave := t.summarize(e.Args[0]), t.lookup(e.Args[0], nil, p.sought)
+	s := t.summarize(e.Args[0])
 	if s.promised && isNoTime(e.Args[1]) {
 		return t.unknown()
 	}
 	least, _ := s.least.Array.(*array.String)
 	largest, _ := s.largest.Array.(*array.String)
-	head := func(text string) string { return text[:min(len(text), len(p.prefix))] }
+	head := func(text string) string { return text[:min(len(text), len(prefix))] }
 	return t.each(func(i int) outcome {
 		from, to := -1, 1 // how the beginnings of the bounds compare with the prefix
 		if least != nil && has(s.least, i) {
-			from = strings.Compare(head(least.Value(s.least.At(i))), p.prefix)
+			from = strings.Compare(head(least.Value(s.least.At(i))), prefix)
 		}
 		if largest != nil && has(s.largest, i) {
-			to = strings.Compare(head(largest.Value(s.largest.At(i))), p.prefix)
+			to = strings.Compare(head(largest.Value(s.largest.At(i))), prefix)
 		}
-		possible := from <= 0 && to >= 0 && s.null(i) != All && mayHave(i)
-		return (when(possible, isTrue) | when(!p.enough || from != 0 || to != 0, isFalse)).strict(s.null(i))
+		possible := from <= 0 && to >= 0 && s.null(i) != All
+		return (when(possible, isTrue) | when(!enough || from != 0 || to != 0, isFalse)).strict(s.null(i))
 	})
 }

@@ -22,6 +22,7 @@ type tester struct {
 	zones  int
 	column func(*expr.Column) *Column
 	made   []arrow.Array // these are released at the end
+	memo   *Memo         // may be nil
 
 	locations map[string]*time.Location
 
@@ -164,15 +165,21 @@ func textOf(e expr.Expr) (string, bool) {
 // plainColumn returns e as a column reference. If e is a cast that cannot change any value, the cast is ignored. plainColumn returns nil for any other
 // expression.
 func plainColumn(e expr.Expr) *expr.Column {
-	if call, ok := e.(*expr.Call); ok && call.Name == expr.CastName {
-		from := call.Args[0].Type()
-		wider := datatype.IsInteger(from) && datatype.IsInteger(call.T) && bitsOf(from) <= bitsOf(call.T)
-		if wider || datatype.IsText(from) && datatype.Equal(call.T, datatype.String) {
-			e = call.Args[0]
-		}
+	if call, ok := e.(*expr.Call); ok && keepsValue(call) {
+		e = call.Args[0]
 	}
 	col, _ := e.(*expr.Column)
 	return col
+}
+
+// keepsValue reports whether call is a cast that cannot change any value.
+func keepsValue(call *expr.Call) bool {
+	if call.Name != expr.CastName {
+		return false
+	}
+	from := call.Args[0].Type()
+	wider := datatype.IsInteger(from) && datatype.IsInteger(call.T) && bitsOf(from) <= bitsOf(call.T)
+	return wider || datatype.IsText(from) && datatype.Equal(call.T, datatype.String)
 }
 
 // bitsOf returns the width of an integer type.

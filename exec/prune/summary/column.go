@@ -1,8 +1,6 @@
 package summary
 
 import (
-	"slices"
-
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
@@ -17,7 +15,9 @@ import (
 // Column decodes the summaries of a column of type t. ranges is the number of file ranges. extent returns the summary for bounds.Range of range i, or
 // nil, and filter one of its Bloom filters, or an empty one. Their results only need to stay valid until the next call. The Arrow arrays
 // in the result need not be released.
-func Column(t arrow.DataType, ranges int, extent func(i int) []byte, filter func(bounds.Need, int) Filter) *bounds.Column {
+func (l *Lookups) Column(
+	t arrow.DataType, ranges int, extent func(i int) []byte, filter func(bounds.Need, int) Filter,
+) *bounds.Column {
 	least, largest := colbuf.NewColumn(t, memory.DefaultAllocator), colbuf.NewColumn(t, memory.DefaultAllocator)
 	c := &bounds.Column{Nulls: make([]bounds.Verdict, ranges)}
 	times, others := false, false
@@ -38,21 +38,15 @@ func Column(t arrow.DataType, ranges int, extent func(i int) []byte, filter func
 
 	var asked arrow.Array // the same values are looked up in one range after the other
 	var ofValues *Lookup
-	var hashed bool
 	c.Has = func(i int, values arrow.Array) bool {
 		if values != asked {
-			var hashes []uint64
-			hashes, hashed = hashesOf(values)
-			asked, ofValues = values, NewLookup(slices.Collect(slices.Chunk(hashes, 1))...)
+			asked, ofValues = values, l.ofValues(values)
 		}
-		return !hashed || filter(bounds.Values, i).MayMatch(ofValues)
+		return ofValues == nil || filter(bounds.Values, i).MayMatch(ofValues)
 	}
-	c.HasWords = func(i int, sought []words.Sought) bool {
-		var anyOf [][]uint64
-		for _, s := range sought {
-			anyOf = append(anyOf, s.Words)
-		}
-		return filter(bounds.Words, i).MayMatch(NewLookup(anyOf...))
+	c.HasWords = func(i int, sought *words.Sought) bool {
+		lookup := l.OfWords(sought)
+		return lookup == nil || filter(bounds.Words, i).MayMatch(lookup)
 	}
 	return c
 }
@@ -73,8 +67,8 @@ func appendBound(c *colbuf.Column, bound []byte, known bool) {
 	}
 }
 
-// hashesOf returns the Bloom filter hashes of the non-NULL values of a. ok is false if Bloom filters do not support the type of a.
-func hashesOf(a arrow.Array) (hashes []uint64, ok bool) {
+// hashesOf returns the Bloom filter hashes of the non-NULL values of a. It returns nil if Bloom filters do not support the type of a.
+func hashesOf(a arrow.Array) (hashes []uint64) {
 	for i := range a.Len() {
 		if vec.IsNull(a, i) {
 			continue
@@ -87,10 +81,10 @@ func hashesOf(a arrow.Array) (hashes []uint64, ok bool) {
 		default:
 			n, ok := numberAt(a, i)
 			if !ok {
-				return nil, false
+				return nil
 			}
 			hashes = append(hashes, n.hash())
 		}
 	}
-	return hashes, true
+	return hashes
 }

@@ -26,7 +26,7 @@ func (t *Text) Add(text []byte) {
 	}
 }
 
-// MarkIrregular notes that the text is not just JSON objects. See IsRegular.
+// MarkIrregular notes that the text is not just JSON objects. See Lookups.OfText.
 func (t *Text) MarkIrregular() { t.set.addHashes([]uint64{irregular}) }
 
 // ListHashes makes Finish return a List.
@@ -40,15 +40,3 @@ func (t *Text) Reset() { t.set.reset() }
 
 // Memory returns about how many bytes t takes.
 func (t *Text) Memory() int64 { return t.set.memory() }
-
-// IsRegular reports whether the filter of a text was certainly built without MarkIrregular.
-func IsRegular(f Filter) bool { return !f.MayMatch(NewLookup([]uint64{irregular})) }
-
-// TextMayHave reports whether the text with the filter f may yield one of the sought strings by the given change.
-func TextMayHave(f Filter, sought []words.Sought, change words.Change) bool {
-	var anyOf [][]uint64
-	for _, s := range sought {
-		anyOf = append(anyOf, s.Terms[change])
-	}
-	return f.MayMatch(NewLookup(anyOf...))
-}

@@ -32,8 +32,8 @@ type Column struct {
 	Nulls []Verdict
 	// Has returns false if the zone has none of the values, which have the column's type and are not NULL. It may be nil.
 	Has func(zone int, values arrow.Array) bool
-	// HasWords returns false if no row of the zone has any of the sought strings. It may be nil.
-	HasWords func(zone int, sought []words.Sought) bool
+	// HasWords returns false if no row of the zone has what is sought. It may be nil.
+	HasWords func(zone int, sought *words.Sought) bool
 	// ISOTime promises that the values and the bounds are times in ISO 8601 of one layout: all have the same character between date and time, and either
 	// all or none have an offset. Both the wall-clock time of a value and the instant that it denotes are between those of the bounds. Functions that
 	// parse times then preserve the order. If both bounds have the same offset, all values have it.

@@ -54,6 +54,10 @@ const (
 	foreignClass
 	digitClass
 	dotClass
+	dashClass
+	zeroClass
+	numberLetterClass // see isNumberLetter
+	controlClass      // see isRareControl
 )
 
 var classes = sync.OnceValue(func() *textscan.Classes {
@@ -62,6 +66,10 @@ var classes = sync.OnceValue(func() *textscan.Classes {
 		func(c byte) bool { return c >= utf8.RuneSelf },
 		isDigit,
 		func(c byte) bool { return c == '.' },
+		func(c byte) bool { return c == '-' },
+		func(c byte) bool { return c == '0' },
+		isNumberLetter,
+		isRareControl,
 	)
 })
 
@@ -71,7 +79,8 @@ func isDigit(c byte) bool { return c-'0' < 10 }
 type Hasher struct {
 	blocks    []textscan.Block // of the last text
 	padded    []byte           // that text, with NUL bytes up to the end of a block and a chunk
-	unescaped []byte
+	unescaped [2][]byte        // for even and odd depths of escaping
+	respelled []byte
 }
 
 // paddedBlock is a block of text, with room to load a chunk from its last byte.

@@ -5,6 +5,8 @@ import (
 	"strings"
 )
 
+// This file describes what a condition seeks. lookup.go turns that into terms.
+
 // Regular expressions for the edges of a whole word. Package bounds recognizes literals between them.
 const (
 	Class  = `\p{L}\p{Nd}_`
@@ -15,12 +17,49 @@ const (
 	LookAfter  = `(?![` + Class + `])`
 )
 
-// Sought is what each string that meets a condition contains.
+// Sought describes the rows that can meet a condition: a string that comes from one of their columns matches one of
+// some patterns, apart from case.
 type Sought struct {
-	Words []uint64 // the hashes of its words
-	// Terms has, for each Change, the hashes that the record of such a string has, the most selective first.
-	Terms [Reprinted + 1][]uint64
+	AnyOf []Pattern
+	Steps Steps
+	// AnyOrder says that only the words of the patterns are in the string, and not what is between them.
+	AnyOrder bool
 }
+
+// Pattern lists parts that a string contains. An empty pattern matches every string.
+type Pattern []Part
+
+// Part is a substring.
+type Part struct {
+	Text       string
+	Start, End Edge
+}
+
+// Edge says what is next to a Part.
+type Edge uint8
+
+// The edges. Each says more than the one before.
+const (
+	Open     Edge = iota // anything
+	Bounded              // no word character
+	Anchored             // the start or the end of the string
+)
+
+// Equal returns the pattern of one string.
+func Equal(text string) Pattern { return Pattern{{text, Anchored, Anchored}} }
+
+// Steps is a set of ways in which a string is computed from a column. It is empty for the column itself.
+type Steps uint8
+
+// The steps.
+const (
+	Selected  Steps = 1 << iota // an element or a field is taken, or blanks are trimmed
+	Separated                   // a substring is taken whose ends are not within words
+	Cut                         // any substring is taken
+	Cased                       // it is converted to upper or lower case
+	Parsed                      // a value is taken from JSON text, and unescaped or printed anew
+	Numeric                     // an integer stands for the digits of its magnitude
+)
 
 // Change says how far a string can differ from the text of its record.
 type Change uint8
@@ -32,59 +71,39 @@ const (
 	Reprinted               // so are its numbers
 )
 
-// mostTerms limits the terms that are looked up for one string, since each can cost a request.
-const mostTerms = 8
-
-// InAnyOrder returns what the strings contain that have all words of text.
-func InAnyOrder(text string) Sought { return sought(Of(text), nil, Unchanged) }
-
-// InPieces returns what the strings contain that have all pieces, each with whole words at its ends.
-func InPieces(pieces ...string) Sought {
-	text := strings.Join(pieces, " ")
-	survives := Reprinted
-	if strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' || r == '\\' }) {
-		survives = Unchanged // printing may put an escape before a word
+// MayHaveTerms is a quick test that fails for most of the searches that no filter serves.
+func (s *Sought) MayHaveTerms() bool {
+	hasTerm := func(p Part) bool {
+		p = p.before(s.Steps)
+		return strings.ContainsFunc(p.whole(), inWord) || HasLongID(p.Text)
 	}
-	return sought(Of(text), addressesOf(text), survives)
+	return !slices.ContainsFunc(s.AnyOf, func(p Pattern) bool { return !slices.ContainsFunc(p, hasTerm) })
 }
 
-func sought(all []string, addresses []uint64, survives Change) (s Sought) {
-	for _, h := range addresses {
-		s.addTerm(h, survives)
-	}
-	slices.SortStableFunc(all, func(a, b string) int { return len(b) - len(a) })
-	for _, word := range all {
-		s.Words = append(s.Words, Hash(word))
-		if isOctet := len(addresses) > 0 && len(word) <= 3 && mayBeNumber(word); !isOctet {
-			s.addTerm(Hash(word), min(survives, survivedBy(word)))
+// before returns p with the edges that it had before the steps.
+func (p Part) before(steps Steps) Part {
+	weakened := func(e Edge) Edge {
+		if steps&Separated != 0 {
+			e = min(e, Bounded)
 		}
-	}
-	return s
-}
-
-// addTerm adds a term that the record still has after any change up to the given one.
-func (s *Sought) addTerm(hash uint64, survives Change) {
-	for change := range survives + 1 {
-		if len(s.Terms[change]) < mostTerms {
-			s.Terms[change] = append(s.Terms[change], hash)
+		mayBeAccent := steps&Cased != 0 && e == Bounded // the lower case of İ is an i and a combining dot
+		if steps&Cut != 0 || mayBeAccent {
+			return Open
 		}
+		return e
 	}
+	return Part{p.Text, weakened(p.Start), weakened(p.End)}
 }
 
-func survivedBy(word string) Change {
-	switch {
-	case slices.Contains([]string{"true", "false", "null", "nan", "infinity"}, word):
-		return Unchanged
-	case mayBeNumber(word):
-		return Decoded
-	}
-	return Reprinted
-}
+func (p Part) whole() string { return Whole(p.Text, p.Start == Open, p.End == Open) }
 
-// mayBeNumber reports whether word may be a part of a printed number, as 5e10 is of 1.5e10.
-func mayBeNumber(word string) bool {
-	rest := strings.Trim(word, "0123456789")
-	return rest == "" || rest == "e"
+// whole returns a text that has the whole words of all parts.
+func (p Pattern) whole() string {
+	texts := make([]string, len(p))
+	for i, part := range p {
+		texts[i] = part.whole()
+	}
+	return strings.Join(texts, " ")
 }
 
 // Whole returns a part of a string without the words that may go on beyond an open end.

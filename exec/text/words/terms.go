@@ -5,39 +5,116 @@ import (
 	"math/bits"
 	"unicode/utf8"
 
-	"github.com/zeebo/xxh3"
-
 	"github.com/winnowdb/winnow/exec/text/textscan"
 )
 
-// This file finds the terms of a text, which are what the filter of a file records: its words, its IPv4 addresses, and
-// those of both that JSON's escapes hide. Shared indexes store their hashes, so a change needs a new
-// sharedindex.Format.
+// This file finds the terms of a text, which are what the filter of a file records. Caches and shared indexes store
+// their hashes, so a change needs a new Edition.
+
+// Edition says which kinds of term a filter has recorded. It must not be asked for others.
+type Edition uint32
+
+// The editions. Each has the terms of the one before.
+const (
+	// OnlyWords has words and IPv4 addresses, also those behind one level of JSON's escapes. Version 0.3.0 records it.
+	OnlyWords Edition = iota
+	// WithIDs adds UUIDs, pieces of long words, the values of numbers, the marks below, and the terms that further
+	// levels of escapes or a change of case reveal.
+	WithIDs
+
+	Newest = WithIDs // of AppendTerms
+)
+
+// Marks are terms for the rare texts that may yield a string without having its terms.
+const (
+	// oddEscapes: there are more than mostEscapeLevels, or printing an escape such as \f may complete an ID.
+	oddEscapes = 0x3c6ef372fe94f82b
+	// oddAddress: the first or last number of an address is not an octet.
+	oddAddress = 0xa54ff53a5f1d36f1
+)
+
+// mostEscapeLevels is how deep JSON in the strings of JSON is decoded.
+const mostEscapeLevels = 4
 
 // AppendTerms appends the hash of each term of text to dst, with repetitions.
 func (w *Hasher) AppendTerms(dst []uint64, text []byte) []uint64 {
-	dst = w.appendAddresses(w.AppendWords(dst, text))
-	for {
-		at := bytes.IndexByte(text, '\\')
-		if at < 0 || at+1 == len(text) {
+	for level := 0; len(text) > 0; level++ {
+		if level > mostEscapeLevels {
+			return append(dst, oddEscapes)
+		}
+		dst = w.appendVisible(dst, text)
+		if respelled := w.respell(text); len(respelled) > 0 {
+			dst = w.appendVisible(dst, respelled)
+		}
+		text = appendEscapedRuns(w.unescaped[level%2][:0], text)
+		w.unescaped[level%2] = text
+	}
+	return dst
+}
+
+// appendVisible appends the terms that text has as it stands.
+func (w *Hasher) appendVisible(dst []uint64, text []byte) []uint64 {
+	dst = w.AppendWords(dst, text)
+	dst = w.appendAddresses(dst)
+	dst = w.appendIDs(dst, text)
+	dst = w.appendNumbers(dst)
+	if w.hasControlBeforeID(text) {
+		dst = append(dst, oddEscapes)
+	}
+	return dst
+}
+
+// position returns the place in the text of the lowest bit in a mask of the given block.
+func position(block int, mask uint64) int {
+	return block*textscan.BlockSize + bits.TrailingZeros64(mask)
+}
+
+// ahead returns the positions of a block that are n bytes before one in its mask, or in that of the next block.
+func ahead(mask, next uint64, n uint) uint64 { return mask>>n | next<<(64-n) }
+
+// isRareControl reports whether JSON prints c as an escape that ends with a hexadecimal digit.
+func isRareControl(c byte) bool { return c < ' ' && c != '\n' && c != '\r' && c != '\t' }
+
+// hasControlBeforeID reports whether such an escape could begin an ID or an address in text, the last text.
+func (w *Hasher) hasControlBeforeID(text []byte) bool {
+	const shortestRest = idLength - len("u001f")
+	find := func(from int) int { return textscan.Find(w.blocks, controlClass, from, len(text)) }
+	for at := find(0); at+1 < len(text); at = find(at + 1) {
+		rest := text[at+1:]
+		if isMantissa(rest[0]) || EndOfRun(rest[:min(len(rest), shortestRest)], 0) == shortestRest {
+			return true
+		}
+	}
+	return false
+}
+
+// appendEscapedRuns appends the decoded form of each run of text whose escapes may hide terms, and a space.
+func appendEscapedRuns(dst, text []byte) []byte {
+	for from := 0; ; {
+		at := from + bytes.IndexByte(text[from:], '\\')
+		if at < from || at+1 == len(text) {
 			return dst
 		}
 		if next := text[at+1]; next == '\\' || !inRun(next) { // it separates words, whether decoded or not
-			text = text[at+2:]
+			from = at + 1
 			continue
 		}
-		start, end := at, EndOfRun(text, at)
-		for start > 0 && inRun(text[start-1]) {
-			start--
-		}
-		w.unescaped = appendUnescaped(w.unescaped[:0], text[start:end])
-		dst = w.appendAddresses(w.AppendWords(dst, w.unescaped))
-		text = text[end:]
+		from = EndOfRun(text, at)
+		dst = append(appendUnescaped(dst, text[startOfRun(text, at):from]), ' ')
 	}
 }
 
 // inRun reports whether c can be in a term or an escape.
-func inRun(c byte) bool { return c >= utf8.RuneSelf || asciiInWord(c) || c == '.' || c == '\\' }
+func inRun(c byte) bool {
+	return c >= utf8.RuneSelf || asciiInWord(c) || c == '.' || c == '\\' || c == '-' || c == '+' || isRareControl(c)
+}
+
+func startOfRun(text []byte, at int) int {
+	for at > 0 && inRun(text[at-1]) {
+		at--
+	}
+	return at
+}
 
 // EndOfRun returns the first position from at on where text can be cut without changing its terms.
 func EndOfRun(text []byte, at int) int {
@@ -65,55 +142,3 @@ func appendUnescaped(dst, text []byte) []byte {
 	}
 	return dst
 }
-
-// appendAddresses appends a hash for each four numbers of the last text that are joined by dots, also within a longer
-// such chain. Their words alone are in nearly every file.
-func (w *Hasher) appendAddresses(dst []uint64) []uint64 {
-	var steps [3]numberStep
-	var lastDigit uint64
-	for i := range w.blocks {
-		digits, dots := w.blocks[i][digitClass], w.blocks[i][dotClass]
-		ends := digits<<1 | lastDigit // of the first numbers, then of the second and so on
-		lastDigit = digits >> 63
-		for k := range steps {
-			ends = steps[k].over(ends&dots, digits)
-		}
-		for ; ends != 0; ends &= ends - 1 {
-			end := i*textscan.BlockSize + bits.TrailingZeros64(ends)
-			dst = append(dst, xxh3.Hash(lastAddress(w.padded[:end])))
-		}
-	}
-	return dst
-}
-
-// numberStep moves positions over a dot and a number, from block to block.
-type numberStep struct{ lastDot, carry uint64 }
-
-// over returns the ends of the numbers that follow the given dots. Adding its first bit to a run of bits clears it
-// and sets the next.
-func (s *numberStep) over(dots, digits uint64) (ends uint64) {
-	ends, s.carry = bits.Add64((dots<<1|s.lastDot)&digits, digits, s.carry)
-	s.lastDot = dots >> 63
-	return ends &^ digits
-}
-
-// lastAddress returns the four numbers with which text ends.
-func lastAddress(text []byte) []byte {
-	start := len(text)
-	for dots := 0; dots < 3; dots += int(^text[start] >> 4 & 1) { // unlike a digit, a dot lacks this bit
-		start--
-	}
-	for start > 0 && isDigit(text[start-1]) {
-		start--
-	}
-	return text[start:]
-}
-
-func addressesOf(text string) []uint64 {
-	var w Hasher
-	w.AppendWords(nil, []byte(text))
-	return w.appendAddresses(nil)
-}
-
-// HasAddress reports whether text has an IPv4 address.
-func HasAddress(text string) bool { return len(addressesOf(text)) > 0 }

@@ -6,34 +6,136 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unicode"
+	"unicode/utf8"
+
+	textcases "golang.org/x/text/cases"
+	"golang.org/x/text/language"
 )
+
+const someID, someUUID = "9f86d081884c7d659a2feaa0c55ad015", "0c1d77aa-12e4-4b1e-9c07-d2a4e8f61b35"
+
+func matches(terms []uint64, anyOf [][]uint64) bool {
+	isAbsent := func(term uint64) bool { return !slices.Contains(terms, term) }
+	hasAll := func(all []uint64) bool { return !slices.ContainsFunc(all, isAbsent) }
+	return anyOf == nil || slices.ContainsFunc(anyOf, hasAll)
+}
 
 // TestTextHasTheTermsOfItsSubstrings is why a word filter never excludes a match.
 func TestTextHasTheTermsOfItsSubstrings(t *testing.T) {
 	pieces := []string{
-		"1", "23", ".", ".4", ".56.7", "10.0.0.1", "a", "É", "_", " ", `\n`, `\u0031`, `\u002e`, `\\`, `\"`, "–",
-		strings.Repeat("8", 70),
+		"1", "23", ".", ".4", ".56.7", "10.0.0.1", "a", "É", "_", " ", " ", `\n`, `\u0031`, `\u002e`, `\\`, `\"`, "–", "-",
+		strings.Repeat("8", 70), someID, someID[1:], someID[9:], someUUID, someUUID[1:], "ß", "İ", `\ufb00`, `\\n`,
+		`\\u0041`, `\u000c`, `\u0009`, "\x11", "0x", "e",
 	}
+	decoded := func(text string) string { return string(appendUnescaped(nil, []byte(text))) }
 	rnd := rand.New(rand.NewPCG(1, 2))
-	var w Hasher
-	for range 5000 {
-		var stored, decoded string
-		for range rnd.IntN(60) {
+	for range 10000 {
+		stored := strings.Repeat(" ", rnd.IntN(64))
+		start := len(stored)
+		for range rnd.IntN(12) {
 			stored += pieces[rnd.IntN(len(pieces))]
 		}
-		if err := json.Unmarshal([]byte(`"`+stored+`"`), &decoded); err != nil {
+		cut := EndOfRun([]byte(stored), rnd.IntN(len(stored)+1))
+		terms := hasher.AppendTerms(hasher.AppendTerms(nil, []byte(stored[:cut])), []byte(stored[cut:]))
+		value := decoded(stored[start:])
+		printed, err := json.Marshal(value)
+		if err != nil {
 			t.Fatal(err)
 		}
-		cut := EndOfRun([]byte(stored), rnd.IntN(len(stored)+1))
-		terms := w.AppendTerms(w.AppendTerms(nil, []byte(stored[:cut])), []byte(stored[cut:]))
-		for _, text := range [][]rune{[]rune(stored), []rune(decoded)} {
-			from := rnd.IntN(len(text) + 1)
-			to := min(len(text), from+rnd.IntN(120))
-			part := string(text[from:to])
-			isAbsent := func(term uint64) bool { return !slices.Contains(terms, term) }
-			if slices.ContainsFunc(InPieces(Whole(part, from > 0, to < len(text))).Terms[Unchanged], isAbsent) {
-				t.Fatalf("%q lacks a term of %q", stored, part)
+		for _, c := range []struct {
+			text   string
+			steps  Steps
+			change Change
+		}{
+			{stored[start:], 0, Unchanged}, {value, 0, Unchanged}, {string(printed), 0, Decoded},
+			{decoded(value), Parsed, Decoded}, {textcases.Upper(language.Und).String(value), Cased, Unchanged},
+			{textcases.Lower(language.Und).String(value), Cased, Unchanged},
+		} {
+			part := randomPart(rnd, []rune(c.text))
+			sought := Sought{AnyOf: []Pattern{{part}}, Steps: c.steps}
+			if !matches(terms, sought.Terms(Source{Edition: Newest, Change: c.change})) {
+				t.Fatalf("%q lacks a term of %#v in %#v", stored, part, c)
 			}
+		}
+	}
+}
+
+func randomPart(rnd *rand.Rand, text []rune) Part {
+	from := rnd.IntN(len(text)/2 + 1)
+	to := min(len(text), from+[]int{idLength, uuidLength, rnd.IntN(12), rnd.IntN(120)}[rnd.IntN(4)])
+	edge := func(neighbour int) Edge {
+		switch {
+		case neighbour < 0 || neighbour == len(text):
+			return Edge(rnd.IntN(3))
+		case inWord(text[neighbour]):
+			return Open
+		}
+		return Edge(rnd.IntN(2))
+	}
+	return Part{string(text[from:to]), edge(from - 1), edge(to)}
+}
+
+func TestEditionsAreAskedForTheirTerms(t *testing.T) {
+	for _, c := range []struct {
+		pattern    Pattern
+		steps      Steps
+		old, newer int // the number of terms
+	}{
+		{Equal(someID), 0, 1, 1}, {Pattern{{Text: someID}}, 0, 0, 2}, {Pattern{{Text: someID[1:]}}, 0, 0, 0},
+		{Equal(someUUID), 0, 5, 1}, {Pattern{{Text: someUUID}}, 0, 3, 1}, {Pattern{{Text: "10.1.2.99"}}, 0, 2, 4},
+		{OfInteger(-7000), Numeric, 0, 1}, {OfInteger(1), Numeric, 0, 0}, {Equal("a"), Cased, 0, 1},
+	} {
+		sought := Sought{AnyOf: []Pattern{c.pattern}, Steps: c.steps}
+		count := func(e Edition) int { return len(slices.Concat(sought.Terms(Source{Edition: e})...)) }
+		if count(OnlyWords) != c.old || count(WithIDs) != c.newer {
+			t.Errorf("%v: got %d and %d terms", c, count(OnlyWords), count(WithIDs))
+		}
+	}
+}
+
+// Stored filters have these hashes. A change needs a new Edition.
+func TestTermsArePinned(t *testing.T) {
+	text := line + someUUID + " dump_" + someID + ` 1.2.3.400 7e3 Maß a\\nb \f1`
+	var sum uint64
+	for _, term := range slices.Compact(slices.Sorted(slices.Values(hasher.AppendTerms(nil, []byte(text))))) {
+		sum += term
+	}
+	if sum != 0x64ae301f2cd0925a {
+		t.Errorf("the sum of the terms is %#x", sum)
+	}
+}
+
+func TestSpellingsOfIntegers(t *testing.T) {
+	for text := range strings.FieldsSeq(`007000 -07000.9 7e3 7.E+3 .7e4 70001e-1f 7000d 6999.99999999999999999D 0x1B58
+		0x00000000000000001b58 0x1.b58p12 0x36b0P-1d 7e0003 7\u0065+3 §07000§`) {
+		for before := range 70 {
+			if !slices.Contains(hasher.AppendTerms(nil, []byte(strings.Repeat(" ", before)+text)), Hash("7000")) {
+				t.Fatalf("%s after %d spaces lacks its value", text, before)
+			}
+		}
+	}
+}
+
+func TestDeepEscapesAreMarked(t *testing.T) {
+	sought := Sought{AnyOf: []Pattern{Equal("abc")}, Steps: Parsed}
+	for level := range 8 {
+		terms := hasher.AppendTerms(nil, []byte(strings.Repeat(`\`, 1<<level)+"u0061bc"))
+		if !matches(terms, sought.Terms(Source{Edition: Newest})) {
+			t.Errorf("level %d hides the word", level+1)
+		}
+	}
+}
+
+func TestASCIICaseIsComplete(t *testing.T) {
+	upper, lower := textcases.Upper(language.Und), textcases.Lower(language.Und)
+	for r := rune(utf8.RuneSelf); r <= 0x1ffff; r++ {
+		if !unicode.In(r, unicode.Upper, unicode.Lower, unicode.Title) {
+			continue
+		}
+		want := strings.TrimFunc(upper.String(lower.String(string(r))), func(r rune) bool { return r >= utf8.RuneSelf })
+		if !strings.EqualFold(asciiCase(r), want) {
+			t.Errorf("%c gives %q, want %q", r, asciiCase(r), want)
 		}
 	}
 }
