@@ -225,7 +225,7 @@ func (b *bounder) compute(ctx context.Context, plan, in logical.Node) (*logical.
 	if b.guess && b.env.Rows != nil && b.isOneFile(ctx, in) { // deriveKeys need not read it again
 		most = fewKeys
 	}
-	return evaluate(ctx, b.env, plan, in, most, func(arrow.DataType) bool { return false })
+	return evaluate(ctx, b.env, plan, in, most, usualCells(), func(arrow.DataType) bool { return false })
 }
 
 // isOneFile reports whether the conditions that have yet to be pushed down to in could not skip a part of its files.

@@ -28,11 +28,17 @@ const (
 	mostCellBytes = 1 << 20
 )
 
+// cellLimit is like mostCells and mostCellBytes.
+type cellLimit struct{ count, bytes int }
+
+func usualCells() cellLimit { return cellLimit{count: mostCells, bytes: mostCellBytes} }
+
 // evaluate returns the rows of a subtree of plan, or nil if it has more than most or must stay in the plan for another
 // reason. Columns that the plan does not use are not computed and become NULL. takesNested says which nested types the
 // others may have.
 func evaluate(
-	ctx context.Context, env *Env, plan, in logical.Node, most int, takesNested func(arrow.DataType) bool,
+	ctx context.Context, env *Env, plan, in logical.Node, most int, limit cellLimit,
+	takesNested func(arrow.DataType) bool,
 ) (*logical.Values, error) {
 	if env.Rows == nil || !mayRunApart(plan, in) {
 		return nil, nil
@@ -49,8 +55,8 @@ func evaluate(
 	if len(out) == 0 || slices.ContainsFunc(out, isRefused) {
 		return nil, nil
 	}
-	cells := min(mostCells, env.Meter.Spare())
-	allowed := Allowance{Rows: max(1, min(most, cells/len(out))), Bytes: int64(min(mostCellBytes, cells*effort.TermBytes))}
+	cells := min(limit.count, env.Meter.Spare())
+	allowed := Allowance{Rows: max(1, min(most, cells/len(out))), Bytes: int64(min(limit.bytes, cells*effort.TermBytes))}
 	var query logical.Node = &logical.Project{Input: in, Exprs: logical.Columns(out), Out: out}
 	if plainTable(in) != nil { // its scan can stop by itself
 		query = &logical.Limit{Input: query, Count: int64(allowed.Rows) + 1}

@@ -39,6 +39,8 @@ func (endless) Deferred(*catalog.Table) bool { return false }
 
 func (endless) KeepsStatistics(*catalog.Table) bool { return false }
 
+func (endless) HasIndex(*catalog.Table) bool { return false }
+
 func (endless) Peek(context.Context, *logical.Scan) optimize.Peek { return optimize.Peek{} }
 
 func (endless) Measure(context.Context, []*logical.Scan, int) {}

@@ -24,6 +24,8 @@ type keyRows struct {
 	fields  []logical.Field
 	columns []arrow.Array
 	count   int
+	// mostListed limits the values of an implied IN.
+	mostListed int
 	// parts has the values of the largest parts of the conditions that read only those columns.
 	parts map[expr.Expr]arrow.Array
 }
@@ -224,11 +226,11 @@ func (r *keyRows) hull(cond expr.Expr, rows []int) expr.Expr {
 	if values == nil || !datatype.Equal(x.Type(), values.DataType()) || datatype.IsNested(x.Type()) {
 		return nil
 	}
-	return compareWithAny(x, op, values, rows)
+	return r.compareWithAny(x, op, values, rows)
 }
 
 // compareWithAny returns the condition that x op v holds for the value v in one of the rows, or nil.
-func compareWithAny(x expr.Expr, op string, values arrow.Array, rows []int) expr.Expr {
+func (r *keyRows) compareWithAny(x expr.Expr, op string, values arrow.Array, rows []int) expr.Expr {
 	sorted := slices.DeleteFunc(slices.Clone(rows), func(row int) bool { return vec.IsNull(values, row) })
 	matchesNull := op == "<=>" && len(sorted) < len(rows)
 	compare := vec.Comparator(values, values)
@@ -243,7 +245,7 @@ func compareWithAny(x expr.Expr, op string, values arrow.Array, rows []int) expr
 		cond = b.Call(op, x, LiteralAt(values, sorted[0]))
 	case op == "<", op == "<=":
 		cond = b.Call(op, x, LiteralAt(values, sorted[len(sorted)-1]))
-	case len(sorted) > mostKeys:
+	case len(sorted) > r.mostListed:
 		return nil
 	default:
 		args := []expr.Expr{x}

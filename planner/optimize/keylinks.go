@@ -50,6 +50,7 @@ type skipping int
 const (
 	skipsRows skipping = iota
 	skipsFiles
+	skipsByIndex // it skips files even if it has thousands of keys
 	skipsPartitions
 )
 
@@ -201,7 +202,9 @@ func (d *deriver) skippingBy(s *logical.Scan, cond expr.Expr) skipping {
 		return skipsRows
 	case len(inFiles) == 0:
 		return skipsPartitions
-	case len(inFiles) < len(columns), suitsStatistics(cond) && d.skipsByStatistics(s):
+	case d.hasIndex(s) && suitsIndex(cond):
+		return skipsByIndex
+	case len(inFiles) < len(columns), statisticsFor(cond) != 0 && d.skipsByStatistics(s):
 		return skipsFiles
 	}
 	return skipsRows
@@ -218,8 +221,8 @@ func areFixed(s *logical.Scan, columns []uint32) bool {
 	return len(columns) > 0 && !slices.ContainsFunc(columns, func(id uint32) bool { return !fixed[id] })
 }
 
-// suitsStatistics reports whether the statistics of a column, or of a field of a struct, can decide cond.
-func suitsStatistics(cond expr.Expr) (suits bool) {
+// statisticsFor returns the kinds of statistics of columns, or of fields of structs, that can decide cond.
+func statisticsFor(cond expr.Expr) (kinds bounds.Need) {
 	cond = expr.Rewrite(cond, func(e expr.Expr) expr.Expr {
 		if call, ok := e.(*expr.Call); ok {
 			if _, isField := fieldName(call); isField {
@@ -228,8 +231,8 @@ func suitsStatistics(cond expr.Expr) (suits bool) {
 		}
 		return e
 	})
-	bounds.Needs(cond, func(*expr.Column, bounds.Need) { suits = true })
-	return suits
+	bounds.Needs(cond, func(_ *expr.Column, need bounds.Need) { kinds |= need })
+	return kinds
 }
 
 // severalFiles is the number of files from which skipping some is worth a filter on each row of the others.

@@ -22,6 +22,20 @@ const (
 	mostDerivedTerms = 20_000
 )
 
+// keyLimits holds the limits of deriveKeys for one plan.
+type keyLimits struct {
+	fewKeys, mostKeys int   // like the constants
+	terms             int   // like mostDerivedTerms
+	tableBytes        int64 // like smallBytes, for a table without partitions
+	cells             cellLimit
+}
+
+func usualKeyLimits() keyLimits {
+	return keyLimits{
+		fewKeys: fewKeys, mostKeys: mostKeys, terms: mostDerivedTerms, tableBytes: smallBytes, cells: usualCells(),
+	}
+}
+
 // deriveKeys widens computeBounds to inputs of several rows. It evaluates the small input from which a join takes its
 // keys or periods, puts the rows in its place, and filters the other side by what they imply. Pushdown then brings that
 // filter to the scans before their files are listed. The join keeps its condition.
@@ -29,13 +43,16 @@ const (
 // keylinks.go finds the join conditions for which that pays, keysources.go their inputs, and keyconditions.go the filter.
 func deriveKeys(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	d := &deriver{
-		env: env, plan: n, peeked: map[uint32]Peek{},
+		env: env, plan: n, limits: usualKeyLimits(), peeked: map[uint32]Peek{},
 		failed: map[nodeKey]bool{}, followed: map[leadKey]bool{}, served: map[linkKey]bool{},
 	}
 	if err := d.findReaches(ctx); err != nil || d.reaches == nil {
 		return n, err
 	}
 	d.plan = withStated(n)
+	if slices.ContainsFunc(d.links(), (*link).looksUp) {
+		d.limits = lookupLimits()
+	}
 	for range mostKeySteps {
 		next := d.nextLead()
 		if next == nil {
@@ -52,6 +69,7 @@ func deriveKeys(ctx context.Context, env *Env, n logical.Node) (logical.Node, er
 type deriver struct {
 	env      *Env
 	plan     logical.Node
+	limits   keyLimits
 	reaches  map[linkKey]*reach       // of single conditions
 	peeked   map[uint32]Peek          // by scan
 	extents  map[logical.Node]*extent // of the current plan
@@ -117,10 +135,11 @@ func (d *deriver) follow(ctx context.Context, l *lead) (err error) {
 		return err
 	}
 	d.served[l.link.key()] = true
+	rows.mostListed = d.limits.mostKeys
 	conds := rows.imply(ctx, d.env.Session, l)
 	conds = slices.DeleteFunc(conds, expr.SetOf(knowledge{}.predicates(l.target())).Has)
 	size := terms(conds) * len(l.scans)
-	if size == 0 || size > min(mostDerivedTerms, d.env.Meter.Spare()) {
+	if size == 0 || size > min(d.limits.terms, d.env.Meter.Spare()) {
 		return nil
 	}
 	d.plan, err = pushDerived(ctx, d.env, replace(d.plan, l.join, l.filteredBy(conds)))
@@ -129,16 +148,16 @@ func (d *deriver) follow(ctx context.Context, l *lead) (err error) {
 
 // evaluate replaces the source of l by its rows, or else the part of it that must come first.
 func (d *deriver) evaluate(ctx context.Context, l *lead) (err error) {
-	part, most := d.firstPart(l.source), fewKeys
-	isLarge := d.extentOf(part).large != nil
+	part, most := d.firstPart(l.source), d.limits.fewKeys
+	isLarge := d.largePart(part) != nil
 	if isLarge || l.unpruned {
-		most = mostKeys
+		most = d.limits.mostKeys
 	}
 	var values *logical.Values
 	switch {
 	case isLarge && sharesFiles(d.plan, part): // they would be read twice
 	case d.env.Rows != nil:
-		values, err = evaluate(ctx, d.env, d.plan, part, most, isListOfScalars)
+		values, err = evaluate(ctx, d.env, d.plan, part, most, d.limits.cells, isListOfScalars)
 	case l.skips == skipsPartitions:
 		d.plan = markNarrowed(d.plan, l.scans)
 	}

@@ -82,12 +82,15 @@ func (d *deriver) leadAt(l *link, n logical.Node, conds, chosen []expr.Expr) *le
 	}
 	groups, isAggregate := n.(*logical.Aggregate)
 	hasAllDays := isAggregate && len(groups.Keys) > 0 && len(groups.Calls) > 0 // a summary; its partitions say as much
+	savesMuch := l.skips == skipsPartitions || l.looksUp()
 	switch {
-	case e != nil && e.large == nil && (l.skips == skipsPartitions || e.bytes <= mostGuessed):
+	case e != nil && e.large == nil && (savesMuch || e.bytes <= mostGuessed):
 		found.bytes = e.bytes
-	case l.skips != skipsPartitions || d.served[l.key()]:
+	case !savesMuch || d.served[l.key()]:
 		return nil
 	case e != nil && !hasAllDays:
+		found.way = readLarge
+	case isScan && l.looksUp() && !d.failed[keyOf(s)] && d.isSearch(s):
 		found.way = readLarge
 	case found.chosen != nil:
 		found.way = listChosen
@@ -207,8 +210,10 @@ func (d *deriver) extentOf(n logical.Node) *extent {
 
 func (d *deriver) extentOfScan(s *logical.Scan) *extent {
 	isList := s.Source != nil || (s.Table.Handler != "" && d.env.IsSheet != nil && d.env.IsSheet(s))
-	files, most := d.peeked[s.ID], int64(smallBytes)
-	if len(s.Filters) > 0 && !s.Table.IsPartitioned() {
+	files, most := d.peeked[s.ID], d.limits.tableBytes
+	if s.Table.IsPartitioned() {
+		most = smallBytes
+	} else if len(s.Filters) > 0 {
 		most = smallFilteredBytes
 	}
 	if isSmall := isList || (files.Complete && files.Bytes <= most); !isSmall || d.failed[keyOf(s)] {
@@ -269,5 +274,13 @@ func (d *deriver) firstPart(source logical.Node) logical.Node {
 	if shared != nil {
 		return d.firstPart(shared)
 	}
-	return cmp.Or(d.extentOf(source).large, source)
+	return cmp.Or(d.largePart(source), source)
+}
+
+// largePart returns the node in the source of a lead that reads large tables, or nil. Only a search has no extent.
+func (d *deriver) largePart(source logical.Node) logical.Node {
+	if e := d.extentOf(source); e != nil {
+		return e.large
+	}
+	return source
 }

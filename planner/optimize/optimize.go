@@ -86,6 +86,8 @@ type Files interface {
 	Measure(ctx context.Context, scans []*logical.Scan, joins int)
 	// KeepsStatistics reports whether the files of t can have statistics by which the statement skips them.
 	KeepsStatistics(t *catalog.Table) bool
+	// HasIndex reports whether the statement looks up the words and values of t in a shared index.
+	HasIndex(t *catalog.Table) bool
 }
 
 // Peek describes the first files of a scan.

@@ -8,8 +8,10 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/cluster/files/filesource"
+	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
+	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -84,4 +86,10 @@ func (l lazyFiles) Peek(ctx context.Context, scan *logical.Scan) optimize.Peek {
 func (l lazyFiles) KeepsStatistics(t *catalog.Table) bool {
 	isCached := l.s.cache() != nil && !l.s.hidden && property.Cache.Get(t.Properties())
 	return isCached || t.Version != nil || l.s.indexOf(t) != nil
+}
+
+// HasIndex implements optimize.Files. Of columnar files, and for a strict session, an index only has the times.
+func (l lazyFiles) HasIndex(t *catalog.Table) bool {
+	isStrict := settings.Strict.Get(l.s.Session.Settings) || property.Strict.Get(t.Properties())
+	return !isStrict && t.Version == nil && serde.HasRecords(t.Format.Reader()) && l.s.indexOf(t) != nil
 }
