@@ -57,7 +57,7 @@ random_tests() {
   local costly=(BackupsDuringWrites WriteLaw KindsInRandomTrees PlainOperators ValuesComeBack
     Aggregates CorrelatedSubqueries GuardedExpressions RowPatterns AggregateOverJoin ExactlyOnce ListingOrders
     FilesAreThoseThatThePatternNames PathPrefixesChangeNoResult ArchivesAreExact WordsChangeNoOtherRows DeclaredOrders
-    ChangingArchives SharedIndexHistories WordFiltersKeepRows TermsKeepRows RequestOrders)
+    ChangingArchives SharedIndexHistories WordFiltersKeepRows SupplementsKeepRows TermsKeepRows RequestOrders)
   scaled "$(amount 4 75)" "${cheap[@]}"
   scaled "$(amount 4 15)" "${costly[@]}"
   [ -z "$WINNOW_LONG" ] || scaled 15 DamageIsReported

@@ -79,7 +79,11 @@ func (z *zones) whyUnserved(anyOf []*bounds.Search, edition words.Edition) strin
 	for _, search := range anyOf {
 		c, sought := z.s.columns[search.Column.Index], &search.Sought
 		switch {
-		case z.s.textLookup(c, sought, edition) != nil || z.columnServes(c, sought):
+		case z.s.textLookup(c, sought, edition) != nil:
+			if z.s.isSupplemented(c) && !z.has(z.s.supplement, bounds.Words, 0) && !z.columnServes(c, sought) {
+				return "they were indexed with another definition of the columns; run ANALYZE on this table or path"
+			}
+		case z.columnServes(c, sought):
 		case z.s.textLookup(c, sought, words.Newest) != nil:
 			return "an earlier version has indexed them; delete the folder _winnow-index and run ANALYZE again"
 		case !sought.MayHaveTerms():

@@ -71,6 +71,9 @@ func (s *Scan) kindsOfTerms() (all []sharedindex.Kind) {
 			}
 		}
 	}
+	if s.supplement != nil && s.asksIndex(s.supplement, bounds.Words) {
+		all = append(all, s.supplement.kind(bounds.Words))
+	}
 	return all
 }
 

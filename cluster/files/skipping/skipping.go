@@ -73,6 +73,7 @@ type Scan struct {
 	identity     scan.Identity
 	definition   uint64    // a hash of the whole table
 	texts        []*column // the kinds of word filters of the text that serve the table, if it needs any
+	supplement   *column   // the kind of their supplements; nil: the scan needs none
 	searches     bool      // a filter seeks words in $raw
 	analyzesText bool
 
@@ -182,6 +183,7 @@ func (s *Scan) identify() {
 	}
 	if usesWords {
 		s.addText(id)
+		s.addSupplement(id)
 	}
 }
 
@@ -308,6 +310,7 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 		out.Caching = caching
 	}
 	caching.ListsHashes = s.fillsIndex() && len(s.kindsOfTerms()) > 0
+	caching.SupplementsText = s.buildsSupplements()
 	caching.Again = cachesColumns && !s.analyze && s.readBefore(out.Files)
 	return out, skipped, nil
 }

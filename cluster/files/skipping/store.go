@@ -72,6 +72,9 @@ func (s *Scan) Store(split *winnowpb.Split, summaries []*winnowpb.FileSummary) {
 
 // requested returns the column and the kind of a task's summary, or nil if the scan does not want it.
 func (s *Scan) requested(sum *winnowpb.FileSummary) (*column, bounds.Need) {
+	if sum.Supplement {
+		return s.supplement, bounds.Words
+	}
 	if sum.Of == nil {
 		return s.textOf(sum), bounds.Words
 	}

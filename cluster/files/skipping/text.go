@@ -67,6 +67,9 @@ func cutsStrings(t arrow.DataType) bool {
 
 // textLookup returns what a search of c asks of the filters of the text with an edition, or nil if they cannot tell.
 func (s *Scan) textLookup(c *column, sought *words.Sought, edition words.Edition) *summary.Lookup {
+	if s.isSupplemented(c) {
+		return s.supplementedLookup(sought, edition)
+	}
 	change, ok := s.inText(c)
 	if !ok || (sought.Steps&words.Numeric != 0 && !serde.ReadsPlainIntegers(s.spec.Format, s.spec.Properties)) {
 		return nil
@@ -105,6 +108,9 @@ func (z *zones) withText(c *column, known *bounds.Column) *bounds.Column {
 		if hasOwn && !inColumn(i, sought) {
 			return false
 		}
+		if z.s.isSupplemented(c) && z.supplementMayMatch(i, sought) {
+			return true
+		}
 		if sought != asked {
 			asked = sought
 			for edition := range words.Newest + 1 {
@@ -137,7 +143,8 @@ func (z *zones) lacksText(i int) bool {
 	if f.Pack == 0 || !(s.analyzesText || learns) {
 		return false
 	}
-	return !z.hasText(i) && (s.analyzesText || s.searchedBefore())
+	lacksSupplement := z.lacksSupplement(i)
+	return (!z.hasText(i) || lacksSupplement) && (s.analyzesText || s.searchedBefore())
 }
 
 // hasText reports whether file range i has a word filter of any edition.

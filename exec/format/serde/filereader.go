@@ -229,6 +229,14 @@ func (t *Table) LastColumn(text []byte) (*colbuf.Column, error) {
 	return t.last.out.Cols[0], decodeEach(t.last.decoder, t.Framing, text, t.last.out)
 }
 
+// DecodeAll lets d, a decoder of t, decode text, which consists of whole records of the file opened last.
+func (t *Table) DecodeAll(d Decoder, text []byte, out *colbuf.Columns) error {
+	if chunks, ok := d.(ChunkDecoder); ok {
+		return chunks.DecodeChunk(text, out)
+	}
+	return decodeEach(d, t.Framing, text, out)
+}
+
 // decodeEach decodes the whole records of b one by one.
 func decodeEach(d Decoder, framing textfile.Framing, b []byte, out *colbuf.Columns) error {
 	for len(b) > 0 {

@@ -77,7 +77,8 @@ func startIn(c textfile.Chunk) []byte {
 }
 
 // ChangeOfStrings returns how the string columns of a table can differ from its records. ok is false if they can have
-// other words, as a group of a pattern can. For a table that detects formats it holds only where AreObjects does.
+// other words, as a group of a pattern can; ANALYZE then records those in a summary.Supplement.
+// For a table that detects formats it holds only where AreObjects does.
 func ChangeOfStrings(format string, properties map[string]string) (_ words.Change, ok bool) {
 	f, err := Lookup(format)
 	p := props(properties)

@@ -180,6 +180,7 @@ func (s *scan) begin(f *openFile, src io.Reader, rng textfile.Range) error {
 	s.reader.Memory, s.reader.ChunkRecords = s.memory, chunkRecords(s.cols.Cols)
 	s.reader.Reset(src, rng)
 	s.text.begin(s.table, f)
+	s.beginSupplement()
 	if err := s.beginShortlist(); err != nil || f.shortlisted {
 		return err
 	}

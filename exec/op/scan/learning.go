@@ -234,6 +234,7 @@ func (s *scan) learned() {
 	}
 	if f.rng.FilterText {
 		f.stats.Summaries = append(f.stats.Summaries, s.text.finish(s.spec.ScanId, f.rng))
+		f.stats.Summaries = s.text.supplement.appendSummary(f.stats.Summaries, s.spec.ScanId, f.rng)
 	}
 	s.noteReadThrough()
 	if f.matches == 0 {

@@ -17,6 +17,8 @@ type textFilter struct {
 	objects   bool                // so far; see serde.AreObjects
 	converter *textfile.Converter // nil: the text is UTF-8
 	builder   *summary.Text       // nil until a file needs it
+
+	supplement *supplementer
 }
 
 func (w *textFilter) begin(t *serde.Table, f *openFile) {
@@ -40,6 +42,7 @@ func (w *textFilter) add(c textfile.Chunk, framing textfile.Framing) {
 	if !w.on {
 		return
 	}
+	defer w.supplement.add(c)
 	w.verbatim = w.verbatim && serde.IsVerbatim(c)
 	w.objects = w.objects && serde.AreObjects(c)
 	if w.verbatim {
@@ -74,5 +77,5 @@ func (w *textFilter) memory() int64 {
 	if w.builder == nil {
 		return 0
 	}
-	return w.builder.Memory()
+	return w.builder.Memory() + w.supplement.memory()
 }

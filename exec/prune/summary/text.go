@@ -6,8 +6,9 @@ import (
 
 // Text builds the Bloom filter of the terms in a file's text, for one range after another. The zero value is ready.
 type Text struct {
-	set    distinct
-	hasher words.Hasher
+	set        distinct
+	hasher     words.Hasher
+	supplement *Supplement // nil: it has none
 }
 
 // irregular is a term that stands for MarkIrregular.
@@ -21,6 +22,7 @@ func (t *Text) Add(text []byte) {
 	for d := &t.set; len(text) > 0 && !d.isOverfull(); {
 		n := words.EndOfRun(text, textStep)
 		d.step = t.hasher.AppendTerms(d.step[:0], text[:n])
+		t.supplement.see(d.step)
 		d.addHashes(d.step)
 		text = text[n:]
 	}
