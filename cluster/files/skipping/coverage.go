@@ -44,13 +44,7 @@ func (s *Scan) Holds(split *winnowpb.Split) ([]Coverage, error) {
 // byNulls returns the coverage of a condition on a single column, by considering the column's NULLs separately from its other values. The condition must
 // already have been passed to z.test.
 func (z *zones) byNulls(cond expr.Expr) Coverage {
-	var columns []*column
-	expr.Walk(cond, func(e expr.Expr) bool {
-		if col, ok := e.(*expr.Column); ok && !slices.Contains(columns, z.s.columns[col.Index]) {
-			columns = append(columns, z.s.columns[col.Index])
-		}
-		return true
-	})
+	columns := z.s.inputsOf(cond)
 	if len(columns) != 1 || columns[0].ofFile() || z.known[columns[0]] == nil {
 		return Unknown
 	}

@@ -48,6 +48,11 @@ func (s *Scan) isSameTime(recorded, value expr.Expr) bool {
 // derive returns a range of c in file range i that follows from the recorded one.
 func (z *zones) derive(c *column, i int) (stored, bool) {
 	found, _ := z.find(z.s.recorded, bounds.Range, i)
+	return z.shifted(c, found)
+}
+
+// shifted returns the range of c that follows from a recorded one, which may be empty.
+func (z *zones) shifted(c *column, found stored) (stored, bool) {
 	times, ok := summary.DecodeTimes(found.data)
 	if !ok || bytes.Contains(found.notes, []byte(warning.UnknownZone)) { // that warning depends on the session
 		return stored{}, false

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/cluster/files/sharedindex"
@@ -64,6 +65,7 @@ type Scan struct {
 	columns []*column    // the output columns, and then the fields of structs and the computed times
 	filters []filter     // those that may be decided, the cheapest first
 	first   []*firstRows // one for each order; nil: all rows that pass the filters are needed
+	counts  *countPlan   // nil: the index cannot count for the stage
 	trusted trust
 
 	memo    *bounds.Memo
@@ -154,6 +156,9 @@ func New(ctx context.Context, cfg Config, stage *winnowpb.Stage, src *winnowpb.S
 		if err := s.findFirstRows(stage.Root); err != nil {
 			return nil, err
 		}
+	}
+	if err := s.planCounts(stage, conds); err != nil {
+		return nil, err
 	}
 	s.identify()
 	return s, nil
@@ -252,6 +257,9 @@ type Skipped struct {
 	IndexBytes   int64        // were read to decide that
 	Warnings     warning.List // that reading them would have given
 	Headers      []*winnowpb.Header
+	// Counts is the output of the stage for the ranges that the shared index has counted, or nil. They have Rows rows.
+	Counts arrow.Record
+	Rows   int64
 }
 
 func (k *Skipped) add(f *winnowpb.FileRange) {
@@ -274,10 +282,17 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 		return nil, Skipped{}, err
 	}
 	var skipped Skipped
+	counted, err := z.count(&skipped)
+	if err != nil {
+		return nil, Skipped{}, err
+	}
 	out, caching := &winnowpb.Split{ScanId: split.ScanId, Merged: split.Merged}, &winnowpb.Caching{Analyze: s.analyze}
 	out.Files = make([]*winnowpb.FileRange, 0, len(split.Files))
 	for i, f := range split.Files {
 		z.recordAgain(i)
+		if counted[i] {
+			continue
+		}
 		if z.excluded[i] {
 			skipped.add(f)
 			skipped.Headers = op.AppendHeader(skipped.Headers, z.headers[i], s.spec, f.Path)
@@ -296,6 +311,7 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 		}
 	}
 	skipped.Warnings.AddNew(z.advice()...)
+	s.keepCountable(split.Files, out.Files, caching)
 	skipped.IndexBytes = s.index.TakeBytes()
 	if !s.analyze { // which mends what is damaged
 		skipped.Warnings.AddNew(s.index.Warnings()...)
@@ -334,7 +350,7 @@ const mostEstimateBytes = 64 << 20
 // Estimate adds to skipped how much of a split Apply would skip, without storing anything. To stay fast on a large
 // table, it stops reading Bloom filters after mostEstimateBytes, so Apply may skip more than estimated.
 func (s *Scan) Estimate(split *winnowpb.Split, skipped *Skipped) error {
-	if len(s.filters) == 0 && s.first == nil {
+	if len(s.filters) == 0 && s.first == nil && s.counts == nil {
 		return nil
 	}
 	s.mu.Lock()
@@ -350,5 +366,9 @@ func (s *Scan) Estimate(split *winnowpb.Split, skipped *Skipped) error {
 			skipped.add(f)
 		}
 	}
-	return nil
+	var counted Skipped
+	_, err := z.count(&counted)
+	skipped.Files += counted.Files
+	skipped.Bytes += counted.Bytes
+	return err
 }

@@ -13,9 +13,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/cluster/statement/coord/coordtest"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
+	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/scaletest"
@@ -67,12 +70,19 @@ func (r *rig) run(conn *coord.Conn, sql string) (string, coord.Summary) {
 		for i := range int(rec.NumRows()) {
 			var cells []string
 			for _, c := range rec.Columns() {
-				cells = append(cells, c.ValueStr(i))
+				cells = append(cells, cellOf(c, i))
 			}
 			rows = append(rows, strings.Join(cells, " | "))
 		}
 		rec.Release()
 	}
+}
+
+func cellOf(a arrow.Array, i int) string {
+	if a.DataType().ID() == arrow.DECIMAL128 && a.IsValid(i) { // Arrow cannot print our timestamps
+		return datatype.Text(a, i)
+	}
+	return a.ValueStr(i)
 }
 
 // skipped runs a query, compares its rows with those of a run without caches, and returns how many files it has skipped.

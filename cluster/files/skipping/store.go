@@ -33,6 +33,7 @@ func (s *Scan) Store(split *winnowpb.Split, summaries []*winnowpb.FileSummary) {
 		if sum.ScanId != split.ScanId || f == nil {
 			continue
 		}
+		s.shareCountable(f, sum)
 		c, need := s.requested(sum)
 		if c == nil {
 			continue

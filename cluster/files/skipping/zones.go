@@ -163,11 +163,17 @@ func (z *zones) request(i int, caching *winnowpb.Caching) (lacks bool) {
 				continue
 			}
 			lacks = true
-			isRequest := func(w *winnowpb.WantedSummary) bool { return c.is(w) && w.Need == uint32(need) }
-			if c.formula == "" && !slices.ContainsFunc(caching.Summaries, isRequest) { // tasks add the computed times
-				caching.Summaries = append(caching.Summaries, &winnowpb.WantedSummary{Column: uint32(c.output), Fields: c.fields, Need: uint32(need)})
-			}
+			c.request(need, caching)
 		}
 	}
 	return lacks
+}
+
+// request asks the task for a summary of c.
+func (c *column) request(need bounds.Need, caching *winnowpb.Caching) {
+	isRequest := func(w *winnowpb.WantedSummary) bool { return c.is(w) && w.Need == uint32(need) }
+	if c.formula == "" && !slices.ContainsFunc(caching.Summaries, isRequest) { // tasks add the computed times
+		wanted := &winnowpb.WantedSummary{Column: uint32(c.output), Fields: c.fields, Need: uint32(need)}
+		caching.Summaries = append(caching.Summaries, wanted)
+	}
 }

@@ -61,6 +61,11 @@ func (q *Query) reuse(it *taskState) (bool, error) {
 		return false, nil
 	}
 	defer f.Release()
+	return q.commitFragment(it, f)
+}
+
+// commitFragment commits f as the output of a task that has not run. It returns false if the stage is revoked.
+func (q *Query) commitFragment(it *taskState, f *fragmentstore.Fragment) (bool, error) {
 	id, ok := q.q.addDone(it)
 	if !ok {
 		return false, nil

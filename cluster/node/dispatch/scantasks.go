@@ -5,6 +5,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"github.com/winnowdb/winnow/cluster/files/skipping"
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/cluster/wire"
@@ -30,6 +32,7 @@ type taskMaker struct {
 	heldFiles int
 	growth    *growth
 	forecast  forecast
+	counts    []arrow.Record // see addCounts
 }
 
 // load is what one task reads, unless it is halved or joined with others.
@@ -78,7 +81,7 @@ func (m *taskMaker) run(ctx context.Context, failed <-chan struct{}, listed <-ch
 		}
 	}
 	m.growth.closeOlder(0)
-	return nil
+	return m.commitCounts()
 }
 
 // isFull reports whether the listing has to wait.
@@ -96,7 +99,7 @@ func (m *taskMaker) take(split *winnowpb.Split) error {
 	if m.open.splits == nil {
 		m.open.reads = readsOf(split) // the same whichever of its files are skipped
 	}
-	rest, err := m.q.toRead(m.skip, split)
+	rest, err := m.toRead(split)
 	if err != nil {
 		return err
 	}

@@ -20,19 +20,23 @@ func (q *Query) skipper(ctx context.Context, s *winnowpb.Stage, src *winnowpb.Sc
 
 // toRead applies file skipping to a split. It returns the part that a task must read, or nil if everything is skipped. It updates the progress counters
 // for both the skipped and the remaining part.
-func (q *Query) toRead(skip *skipping.Scan, split *winnowpb.Split) (*winnowpb.Split, error) {
-	split, skipped, err := skip.Apply(split)
-	q.note(func(p *Progress) {
+func (m *taskMaker) toRead(split *winnowpb.Split) (*winnowpb.Split, error) {
+	split, skipped, err := m.skip.Apply(split)
+	if err != nil {
+		return nil, err
+	}
+	m.q.note(func(p *Progress) {
 		p.Stats.FilesSkipped += skipped.Files
 		p.Stats.BytesSkipped += skipped.Bytes
 		p.Stats.BytesRead += skipped.IndexBytes
+		p.Stats.RowsRead += skipped.Rows
 		p.Stats.Warn(skipped.Warnings...)
 		op.MergeStats(p.Stats, &winnowpb.Stats{Headers: skipped.Headers})
 		if split != nil {
 			p.SplitsTotal++
 		}
 	})
-	return split, err
+	return split, m.addCounts(skipped.Counts)
 }
 
 // keepSummaries stores the file statistics that the successful attempt of t has returned, so that later queries can skip files.

@@ -58,7 +58,7 @@ func newColumnCache(
 	c := columnCache{store: store, table: CacheName(spec), onlyCounts: serde.CountsOnly(spec.Format, spec.Properties, need)}
 	c.identity = identityOf(spec)
 	upTo := c.identity.UpTo
-	if noticesKeys(spec) {
+	if NoticesKeys(spec) {
 		all := sha256.Sum256(fmt.Appendf(nil, "%s all", c.identity.Whole()))
 		upTo = func(int) [sha256.Size]byte { return all }
 	}
@@ -87,9 +87,9 @@ func HasCachedColumns(store *diskcache.Cache, n *winnowpb.Node, f *winnowpb.File
 	return c.has(f)
 }
 
-// noticesKeys reports whether a scan checks its records for keys that have no column in the table. Such a scan cannot use cache entries written by scans
+// NoticesKeys reports whether a scan checks its records for keys that have no column in the table. Such a scan cannot use cache entries written by scans
 // that do not check.
-func noticesKeys(spec *winnowpb.Scan) bool {
+func NoticesKeys(spec *winnowpb.Scan) bool {
 	f, err := serde.Lookup(spec.Format)
 	return err == nil && f.Name != "csv" && f.Name != "delimited" && property.Exact.Get(spec.Properties) && readsAllColumns(spec)
 }

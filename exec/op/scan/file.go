@@ -52,7 +52,7 @@ type openFile struct {
 	bad      []textvalue.Unread // examples of values that became NULL
 	unreadIn []string           // summarized columns with a bad value in any row, even a rejected one
 	losses   []warning.Code     // by decoded column: what its values have lost, or ""; nil: nothing
-	zoned    bool               // timestamps were converted to UTC
+	zoned    []int              // decoded columns whose timestamps were converted to UTC
 
 	skipping fileSkipping
 

@@ -47,6 +47,7 @@ func (s *scan) reportFile(f *openFile) {
 	st.Headers = op.AppendHeader(nil, found.Header, s.spec, path)
 	st.Warn(all...)
 	s.addFlaws(f, all)
+	s.markCountable(f, all)
 	s.refused = cmp.Or(s.refused, s.bad.refusal(all))
 	s.env.Counters.Add(st)
 }
@@ -127,8 +128,8 @@ func (s *scan) warnOfValues(f *openFile, warn warning.Func) {
 			warn(warning.LostFractions.Newf(text, name, path).OfColumn(name))
 		}
 	}
-	if f.zoned {
-		warn(warning.ConvertedToUTC.Newf("timestamps with a zone in %s are converted to UTC", path))
+	if len(f.zoned) > 0 {
+		warn(ConversionNote(path))
 	}
 	slices.SortFunc(f.bad, func(a, b textvalue.Unread) int {
 		return slices.Index(s.columns.names, a.Column) - slices.Index(s.columns.names, b.Column)
@@ -247,7 +248,9 @@ func (s *scan) flushCounts() {
 			}
 			f.losses[i] = cut.Loss()
 		}
-		f.zoned = f.zoned || s.cols.Cols[i].Zoned()
+		if s.cols.Cols[i].Zoned() && !slices.Contains(f.zoned, i) {
+			f.zoned = append(f.zoned, i)
+		}
 		if n := s.cols.BadValues(i); n > 0 {
 			f.noteBad(name, i, s.cols)
 			f.stats.BadValues += n

@@ -58,8 +58,9 @@ type computedTime struct {
 	columns []*winnowpb.ScanColumn
 	ctx     funcs.Ctx
 
-	inFile expr.Expr // value in the open file, over the inputs
-	flaws  []*winnowpb.Warning
+	inFile    expr.Expr // value in the open file, over the inputs
+	flaws     []*winnowpb.Warning
+	hasWarned bool // if only with advice
 }
 
 func (s *scan) newComputedTime(value expr.Expr, inputs []scantimes.Field, inUTC bool) *computedTime {
@@ -69,6 +70,7 @@ func (s *scan) newComputedTime(value expr.Expr, inputs []scantimes.Field, inUTC 
 		t.ctx.Session.Zone = time.UTC
 	}
 	t.ctx.Warn = func(w warning.Warning) {
+		t.hasWarned = true
 		same := func(flaw *winnowpb.Warning) bool { return flaw.Code == string(w.Code) }
 		if w.AffectsResult() && !slices.ContainsFunc(t.flaws, same) {
 			t.flaws = append(t.flaws, &winnowpb.Warning{Code: string(w.Code)})
@@ -82,7 +84,7 @@ func (t *computedTime) begin(f *winnowpb.FileRange) (ok bool) {
 	if t == nil {
 		return true
 	}
-	ok, t.flaws = true, nil
+	ok, t.flaws, t.hasWarned = true, nil, false
 	t.inFile = scantimes.MapInputs(t.value, func(input scantimes.Field, typ arrow.DataType) expr.Expr {
 		if i := slices.IndexFunc(t.inputs, input.Equal); i >= 0 {
 			return &expr.Column{Index: i, T: typ}
