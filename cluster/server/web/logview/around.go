@@ -66,9 +66,9 @@ func (p Planner) currentPath(ctx context.Context, src *source, at Place) (string
 			return "", err
 		}
 		sql := "select `$path` " + selected + " limit 1"
-		if n, err := p.bytes(ctx, sql); err != nil {
+		if c, err := p.costOf(ctx, sql); err != nil {
 			return "", err
-		} else if i > 0 && n > maxRotated {
+		} else if i > 0 && c.bytes > maxRotated {
 			break
 		}
 		if row, err := p.row(ctx, sql); err != nil {

@@ -62,12 +62,15 @@ func (s *source) termCondition(t term) (string, error) {
 	if sql == "" { // only other tables of the search have the field
 		return s.textCondition(cmp.Or(t.pasted, t.field+":"+t.value))
 	}
-	prunes := slices.ContainsFunc(s.fields, func(f Field) bool { return f.Partition && strings.EqualFold(f.Name, t.field) })
-	if t.pasted == "" || prunes {
+	if prunes := s.isPartition(t.field); t.pasted == "" || prunes {
 		return sql, nil
 	}
 	asText, err := s.textCondition(t.pasted)
 	return "(" + sql + " or " + asText + ")", err
+}
+
+func (s *source) isPartition(name string) bool {
+	return slices.ContainsFunc(s.fields, func(f Field) bool { return f.Partition && strings.EqualFold(f.Name, name) })
 }
 
 // hasField reports whether a term can name this field in a table of s.

@@ -136,8 +136,8 @@ func (p Planner) lastHours(ctx context.Context, src *source, s Search) (Search, 
 	if err != nil {
 		return s, err
 	}
-	n, err := p.bytes(ctx, src.records(selected, false))
-	if n > p.Small {
+	c, err := p.costOf(ctx, src.records(selected, false))
+	if c.bytes > p.Small {
 		from = to.Add(-time.Hour)
 	}
 	return Search{Table: s.Table, From: from.Format(time.DateTime), To: to.Format(time.DateTime)}, err

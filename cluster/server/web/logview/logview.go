@@ -8,9 +8,7 @@ package logview
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"time"
@@ -19,8 +17,6 @@ import (
 	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/logsearch"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
-	"github.com/winnowdb/winnow/exec/values/datatype"
-	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -160,41 +156,4 @@ func (p Planner) source(ctx context.Context, name string) (*source, error) {
 		notes = append(notes, "Views are not searched: "+strings.Join(views, ", ")+".")
 	}
 	return unionSource(parts, notes), nil
-}
-
-// row returns the first row of a query as strings, with nil for NULL; all are nil if it has no rows.
-func (p Planner) row(ctx context.Context, sql string) (row []*string, err error) {
-	res, err := p.Conn.Query(ctx, sql)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, res.Close()) }()
-	row = make([]*string, len(res.Schema.Fields()))
-	for found := false; ; {
-		rec, err := res.Next(ctx)
-		if errors.Is(err, io.EOF) {
-			return row, nil
-		}
-		if err != nil {
-			return nil, err
-		}
-		if !found && rec.NumRows() > 0 {
-			found = true
-			for i, a := range rec.Columns() {
-				if !vec.IsNull(a, 0) {
-					row[i] = new(string(datatype.AppendTextIn(nil, a, 0, p.Conn.Session.Zone())))
-				}
-			}
-		}
-		rec.Release()
-	}
-}
-
-// bytes returns the estimated number of bytes that a query reads, or 0 if the user may not see that.
-func (p Planner) bytes(ctx context.Context, sql string) (n int64, err error) {
-	reads, err := p.Conn.EstimateScans(ctx, sql)
-	for _, read := range reads {
-		n += read.Bytes
-	}
-	return n, err
 }

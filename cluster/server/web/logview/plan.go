@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/cluster/logsearch"
-	"github.com/winnowdb/winnow/planner/ast"
 )
 
 // Limits of the queries.
@@ -36,6 +35,8 @@ type Plan struct {
 	Records   string `json:"records"`   // its columns are Fields, and then path, offset, checksum and text if the records have them
 	Histogram string `json:"histogram"` // time, the value of Split if there is one, and records; "" if no record has a time
 	Kinds     string `json:"kinds"`     // kind, records, first, last, and if the range has a beginning, the records before it
+	// Written maps the queries that rest on what the planner has found to those that the user sees and edits.
+	Written map[string]string `json:"written,omitempty"`
 
 	Bytes int64 `json:"bytes"`          // that Records reads
 	Held  bool  `json:"held,omitempty"` // that is more than was allowed, so no record was read and only Records is set
@@ -79,29 +80,48 @@ func (p Planner) Plan(ctx context.Context, s Search, allowed int64) (*Plan, erro
 	}
 	plan := &Plan{
 		Fields: []Field{}, Limit: maxRecords, Records: src.records(selected, s.Order == "oldest"),
-		Notes: src.notes, Hints: hints, Untimed: src.time == "",
+		Notes: src.notes, Hints: hints, Untimed: src.time == "", Written: map[string]string{},
 	}
-	if plan.Bytes, err = p.bytes(ctx, plan.Records); err != nil {
+	cost, err := p.costOf(ctx, plan.Records)
+	if err != nil {
 		return nil, err
 	}
+	plan.Bytes = cost.bytes
 	if plan.Held = plan.Bytes > allowed; plan.Held {
 		return plan, nil
 	}
 	for _, f := range src.fields {
 		if f.comparable() {
-			f.Top = fmt.Sprintf("select %s, count(*) as records, sum(count(*)) over () as total\n%s\ngroup by 1\norder by 2 desc, 1\nlimit %d", f.item(), selected, maxTopValues)
+			f.Top = topQuery(f.item(), "count(*)", selected)
 		}
 		plan.Fields = append(plan.Fields, f)
 	}
 	if err := plan.setKinds(src, s, match); err != nil {
 		return nil, err
 	}
-	if !plan.Untimed && (from.IsZero() || to.IsZero()) {
-		if from, to, err = p.closeRange(ctx, src, match, selected); err != nil {
-			return nil, err
-		}
+	series, err := src.seriesOf(s.Split)
+	if err != nil {
+		return nil, err
 	}
-	return plan, plan.setHistogram(src, s.Split, selected, from, to)
+	if series != nil {
+		plan.Split = series.Name
+	}
+	v := &survey{
+		Planner: p, src: src, match: match, filters: s.Filters, selected: selected, series: series,
+		oldestFirst: s.Order == "oldest", cost: cost,
+	}
+	return plan, v.planHistogram(ctx, plan)
+}
+
+// replace sets one of the queries of plan to another that has the same rows at present, but reads less.
+func (plan *Plan) replace(query *string, cheaper string) {
+	plan.Written[cheaper] = *query
+	*query = cheaper
+}
+
+func topQuery(item, count, selected string) string {
+	const sql = "select %s, %s as records, sum(%[2]s) over () as total\n%s\ngroup by 1\norder by 2 desc, 1\nlimit %d"
+	return fmt.Sprintf(sql, item, count, selected, maxTopValues)
 }
 
 func (s *source) records(selected string, oldestFirst bool) string {
@@ -122,70 +142,6 @@ func (s *source) records(selected string, oldestFirst bool) string {
 		order += " "
 	}
 	return fmt.Sprintf("select %s\n%s\n%slimit %d", strings.Join(append(items, s.place...), ", "), selected, order, maxRecords)
-}
-
-// closeRange returns the time range of the search given by match. It fills in missing bounds from the times of the first and last records, and returns
-// zero times if there is no record. Where that is cheap, it looks at all records and not only the matching ones, so that the histogram also shows
-// periods without matches.
-func (p Planner) closeRange(ctx context.Context, src *source, match criteria, selected string) (from, to time.Time, err error) {
-	all, err := src.selection(criteria{Search: logsearch.Search{Since: match.Since, Until: match.Until}}, nil)
-	if err != nil {
-		return from, to, err
-	}
-	head := fmt.Sprintf("select min(%s), max(%[1]s) ", src.time)
-	if all != selected && (src.table == nil || !src.table.IsPartitioned()) { // the estimate would list all partitions
-		n, err := p.bytes(ctx, head+all)
-		if err != nil {
-			return from, to, err
-		}
-		if n > 0 && n <= p.Small {
-			selected = all
-		}
-	}
-	row, err := p.row(ctx, head+selected)
-	if err != nil || row[0] == nil {
-		return from, to, err
-	}
-	if from, err = parseTime(*row[0]); err == nil {
-		to, err = parseTime(*row[1])
-	}
-	return cmp.Or(match.Since, from), cmp.Or(match.Until, to.Add(time.Second)), err
-}
-
-func (plan *Plan) setHistogram(src *source, split, selected string, from, to time.Time) error {
-	if split == "" && src.table == nil {
-		split = "source"
-	} else if split == "" {
-		split = src.usual("level", "severity", "log_level", "loglevel", "levelname", "status", "status_code")
-	}
-	series, keys := "", "1"
-	if split != "" && split != "-" {
-		f, err := src.field(split)
-		if err != nil {
-			return err
-		}
-		plan.Split, series, keys = split, f.sql+" as series, ", "1, 2"
-		if split != "time" && split != "records" { // these are the names of the other columns
-			series = f.item() + ", "
-		}
-	}
-	if to.IsZero() {
-		return nil
-	}
-	b, n, unit := bucketsOf(from, to)
-	origin := ""
-	if b.First < firstSecond { // no time can name that bucket
-		b.First, origin = from.Unix(), ", "+timestamp(from)
-		b.Count = (to.Unix() - b.First + b.Step - 1) / b.Step
-	}
-	to = time.Unix(min(to.Unix(), lastSecond), 0).UTC()
-	plan.From, plan.To, plan.Buckets, plan.Bar = from.Format(time.DateTime), to.Format(time.DateTime), b, fmt.Sprint(n, " ", unit)
-	if n > 1 {
-		plan.Bar += "s"
-	}
-	plan.Histogram = fmt.Sprintf("select time_bucket(interval '%d' %s, %s%s) as %s, %scount(*) as records\n%s\ngroup by %s\norder by %[8]s",
-		n, unit, src.time, origin, ast.QuoteName("time"), series, selected, keys)
-	return nil
 }
 
 // setKinds generates the query that groups the messages by kind (message template). To determine which kinds are new, the query also counts them in the

@@ -29,7 +29,9 @@ export function Fields({ fields, first, shown, tools }: { fields: Field[]; first
 
 function Top({ field, tools }: { field: Field; tools: Tools }) {
   const sql = field.top ?? "";
-  const q = useRows(useQuery("top", tools.stale ? "" : sql, tools.turn));
+  // The values of the series need what the histogram reads. If the two take turns, the second finds it in the caches.
+  const session = field.name === tools.plan.split ? "histogram" : "top";
+  const q = useRows(useQuery(session, tools.stale ? "" : sql, tools.turn));
   if (!q.rows) return <Waiting of={q} />;
   return (
     <div class="values">

@@ -58,7 +58,7 @@ export function Logs({ catalog, onOpen }: { catalog: Catalog; onOpen: (t: Partia
       });
     },
     copy: (run) => (c) => void copyValue(run, c).then(setSaid),
-    edit: (sql) => onOpen({ sql: `${sql};` }),
+    edit: (sql) => onOpen({ sql: `${plan.written?.[sql] ?? sql};` }),
   } : undefined;
   const trouble = first.trouble || planned.trouble;
   const fields = isAll(search.table) ? [] : (planned.old?.fields ?? []);
@@ -140,7 +140,7 @@ function Results({ tools, said, onSay }: { tools: Tools; said: string; onSay: (t
         : view === "kinds" ? <Kinds query={query} tools={tools} />
         : s ? <Records key={s.id} status={s} tools={tools} onTrouble={(e) => onSay(message(e))} /> : <Waiting of={query} />}
       <div class="foot sql">
-        <section aria-label="SQL" tabIndex={0}><pre>{sql}</pre></section>
+        <section aria-label="SQL" tabIndex={0}><pre>{plan.written?.[sql] ?? sql}</pre></section>
         <div>
           <button type="button" disabled={!sql} onClick={() => tools.edit(sql)}>Open in the editor</button>
           <p class="soft small" role="status">

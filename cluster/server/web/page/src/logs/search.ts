@@ -62,6 +62,7 @@ export interface Plan {
   records: string;
   histogram: string;
   kinds: string;
+  written?: Record<string, string>; // what the user sees in place of the queries that rest on what the server has found
   bytes: number; // that a query reads
   held?: boolean; // that is more than is allowed, so nothing runs
 }

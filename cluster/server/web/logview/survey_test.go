@@ -1,0 +1,102 @@
+package logview
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/winnowdb/winnow/cluster/statement/coord"
+	"github.com/winnowdb/winnow/cluster/statement/coord/coordtest"
+)
+
+// all returns the rows of a query, and how many files it has read.
+func (f fixture) all(sql string) (rows string, files int64) {
+	f.Helper()
+	res, err := f.Conn.Query(f.Context(), sql)
+	if err != nil {
+		f.Fatalf("%s: %v", sql, err)
+	}
+	var text strings.Builder
+	err = f.drain(f.Context(), res, func(r row) error {
+		for i := range r.batch.Columns() {
+			fmt.Fprintln(&text, *cmp.Or(r.text(i), new("NULL")))
+		}
+		return nil
+	})
+	if err != nil {
+		f.Fatalf("%s: %v", sql, err)
+	}
+	return text.String(), res.Summary().Stats.Files
+}
+
+// newArchive has an indexed table of twelve files whose times overlap, around a change of the clocks in Berlin.
+func newArchive(t *testing.T) fixture {
+	files, random := map[string]string{}, rand.New(rand.NewPCG(1, 2))
+	for i := range 12 {
+		text := `{"message":"timeless"}` + "\n"
+		for k := range 300 {
+			at := time.Date(2024, 10, 25, 6*i, 0, random.IntN(7*3600), 0, time.UTC).Format(time.RFC3339)
+			level := []string{`"info"`, `"it's"`, "null"}[k%3]
+			text += fmt.Sprintf(`{"ts":%q,"level":%s,"n":%d,"message":"served r%dx%d"}`+"\n", at, level, k%2, i, k)
+		}
+		files[fmt.Sprintf("t/p=1/%02d", i)] = text
+	}
+	f := newFixture(t, files)
+	f.coordinator, _ = coordtest.New(t, func(cfg *coord.Config) {
+		cfg.ResultCacheBytes = 64 << 20
+		cfg.Index = t.TempDir()
+		cfg.Machine.Now = func() time.Time { return time.Now().Add(time.Hour) } // new files are not cached
+	})
+	f = f.as("root")
+	f.first("create external table t (ts timestamp, level string, n int, message string) partitioned by (p int) " +
+		"stored as jsonfile location '" + f.dir + "/t'")
+	f.first("analyze table t compute statistics for columns `$raw`")
+	return f
+}
+
+// TestOnePass: the queries of a plan have the rows of those that the user sees, and read few files again.
+func TestOnePass(t *testing.T) {
+	f := newArchive(t)
+	for _, setting := range []string{"winnow.dialect=athena", "time zone 'Europe/Berlin'"} {
+		f.first("set " + setting)
+		for _, c := range []struct {
+			Search
+			again int64 // at most
+		}{
+			{Search{Query: "3x29"}, 0},
+			{Search{Query: "3x29", Table: "*"}, 0},
+			{Search{Query: "x29", From: "2024-10-01", To: "2024-11-01", Split: "n"}, 0},
+			{Search{Query: "zzq"}, 0},
+			{Search{Query: "imeles"}, 0},
+			{Search{Query: "erve"}, 0},
+			{Search{Query: "served", Split: "-"}, 5},
+			{Search{Query: "served", Table: "*", Order: "oldest"}, 5},
+			{Search{Query: "level:info n:7"}, 0},
+			{Search{From: "2024-10-01", To: "2024-11-01"}, 5},
+		} {
+			c.Table = cmp.Or(c.Table, "t")
+			plan := f.plan(c.Search)
+			_, again := f.all(plan.Records)
+			for sql, written := range plan.Written {
+				got, files := f.all(sql)
+				if want, _ := f.all(written); got != want {
+					t.Errorf("%s: %.300s has\n%.200s, but %s has\n%.200s", setting, sql, got, written, want)
+				}
+				again += files
+			}
+			if again > c.again || len(plan.Written) == 0 {
+				t.Errorf("%s, %+v: %d files are read again", setting, c, again)
+			}
+		}
+	}
+}
+
+func TestWarningsOfOtherFiles(t *testing.T) {
+	plan := newArchive(t).plan(Search{Table: "t", From: "2024-10-01"})
+	if notes := strings.Join(plan.Notes, " "); !strings.Contains(notes, "no readable time") {
+		t.Errorf("the notes are %q", notes)
+	}
+}
