@@ -51,6 +51,8 @@ type Reader struct {
 	trailing int64
 	nuls     bool
 	rest     []byte // lent by Next, not yet taken by Read
+
+	restarts
 }
 
 // state identifies the part of the gzip file that the Reader expects next.
@@ -81,6 +83,7 @@ func (z *Reader) Reset(r io.Reader) {
 	z.w, z.start, z.given, z.sum = 0, 0, 0, 0
 	z.state, z.err, z.rest = atHeader, nil, nil
 	z.trailing, z.nuls = 0, true
+	z.restarts = restarts{}
 }
 
 // Offset returns the file offset of the first unused byte or, after an error, the offset at which the error occurred.
@@ -159,6 +162,7 @@ func (z *Reader) slideTo(window []byte) {
 // moveTo continues in a window in which the output so far ends at w.
 func (z *Reader) moveTo(window []byte, w int) {
 	z.start = max(0, z.start-(z.w-w))
+	z.outOffset += int64(z.w - w)
 	z.out, z.w, z.given, z.sum = window, w, w, w
 }
 
@@ -176,12 +180,16 @@ func (z *Reader) step() error {
 	case atNextMember:
 		return z.nextMember()
 	case atBlock:
+		z.reportPoint()
 		return z.block()
 	case inStored:
 		return z.copyStored()
 	case inCodes:
 		return z.decode()
 	case atTrailer:
+		if z.isZlib {
+			return z.zlibTrailer()
+		}
 		return z.trailer()
 	}
 	return z.skipTrailing()
@@ -241,6 +249,8 @@ func (z *Reader) trailer() error {
 		return err
 	}
 	switch {
+	case z.enteredMember:
+		z.enteredMember = false
 	case binary.LittleEndian.Uint32(h) != z.crc:
 		z.back(8)
 		return ErrChecksum

@@ -440,9 +440,14 @@ func (b *bunzip) Read(p []byte) (int, error) {
 // maxZstdWindow is the maximum zstd window size, which limits the memory needed for one file. Files written with zstd --long=27 need half of it.
 const maxZstdWindow = 256 << 20
 
-func openZstd(o *Opener, path string, raw io.Reader, _ warning.Func) (_ decompressor, err error) {
-	l, z := newExternal("zstd", path, raw), o.unzstd
-	frames := &zstdFrames{in: l.in, memory: o.Memory}
+func openZstd(o *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
+	l := newExternal("zstd", path, raw)
+	return l, l.readsZstd(o, &zstdFrames{in: l.in, memory: o.Memory})
+}
+
+// readsZstd sets a decompressor of frames, which come from l.in.
+func (l *external) readsZstd(o *Opener, frames io.Reader) (err error) {
+	z := o.unzstd
 	if o.unzstd = nil; z != nil {
 		err = z.Reset(frames)
 	} else { // It gets no goroutines, because the task is the unit of parallelism. So it needs no Close.
@@ -450,10 +455,11 @@ func openZstd(o *Opener, path string, raw io.Reader, _ warning.Func) (_ decompre
 			zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(maxZstdWindow))
 	}
 	if err != nil {
-		return nil, err
+		return err
 	}
 	l.done = sync.OnceFunc(func() { o.unzstd = z })
-	return l.reads(z), nil
+	l.reads(z)
+	return nil
 }
 
 func openDeflate(_ *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
