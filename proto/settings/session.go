@@ -8,7 +8,7 @@ var All = ListOf(
 	Recursive, OutputCodec, MaxExecutionTime, MaxRunTime, RecordDelimiter,
 	Cache, Dialect, Quoting, Engine, AutoBilled, AutoBytes, ForceOverwrite, GeoDatabase, ExistingPartitions,
 	MaxPartitions, MaxPlanNodes, MaxRecursion, RunTime, MaxScanBytes, OnBadFile, PartitionFilter, RulesOff, RunID, SplitBytes, Strict, Attempts,
-	InferTime, PruneNullTimes, FileBytes, MergeAge, MergeSmall, MergeTarget,
+	InferTime, PruneNullTimes, FileBytes, MergeAge, MergeSmall, MergeTarget, BlockBytes,
 	DecimalLiterals, TimestampDigits, DropMissing, QualifiedNames, CatalogName, Compatibility,
 )
 
@@ -146,7 +146,9 @@ var (
 	RunID    = Text("winnow.run.id", "", "night-1",
 		"an ID for this run of a script; if the script is rerun with the same ID, its INSERTs do not add the same rows to a spreadsheet again")
 	SplitBytes = Int("winnow.split.bytes", 32<<20, 1, Unbounded, "the split size: the number of bytes of input files that one task reads")
-	FileBytes  = Int("winnow.write.file.bytes", 512<<20, 1, Unbounded,
+	BlockBytes = Int("winnow.index.block.bytes", 16<<20, 1, 1<<30,
+		"the bytes of text in each block into which ANALYZE divides large files for a shared index")
+	FileBytes = Int("winnow.write.file.bytes", 512<<20, 1, Unbounded,
 		"the target size of the files written to a table or folder: a file that has reached it is closed")
 	MergeAge   = Duration("winnow.merge.min.age", "5m", "CONCATENATE leaves the files that were modified within this time")
 	MergeSmall = Int("hive.merge.smallfiles.avgsize", 16_000_000, 0, Unbounded,

@@ -235,7 +235,7 @@ func (x ScanColumn_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ScanColumn_Source.Descriptor instead.
 func (ScanColumn_Source) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{33, 0}
+	return file_plan_proto_rawDescGZIP(), []int{37, 0}
 }
 
 type FileJob_Kind int32
@@ -287,7 +287,7 @@ func (x FileJob_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FileJob_Kind.Descriptor instead.
 func (FileJob_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{34, 0}
+	return file_plan_proto_rawDescGZIP(), []int{38, 0}
 }
 
 type Aggregate_Phase int32
@@ -339,7 +339,7 @@ func (x Aggregate_Phase) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Aggregate_Phase.Descriptor instead.
 func (Aggregate_Phase) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{40, 0}
+	return file_plan_proto_rawDescGZIP(), []int{44, 0}
 }
 
 type Join_Kind int32
@@ -415,7 +415,7 @@ func (x Join_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Join_Kind.Descriptor instead.
 func (Join_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{43, 0}
+	return file_plan_proto_rawDescGZIP(), []int{47, 0}
 }
 
 type Window_Ranking int32
@@ -464,7 +464,7 @@ func (x Window_Ranking) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Window_Ranking.Descriptor instead.
 func (Window_Ranking) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{47, 0}
+	return file_plan_proto_rawDescGZIP(), []int{51, 0}
 }
 
 // ONE_ROW returns the first row of each match. WINDOW returns each row, with the match in its frame.
@@ -520,7 +520,7 @@ func (x RowPattern_Output) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RowPattern_Output.Descriptor instead.
 func (RowPattern_Output) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{48, 0}
+	return file_plan_proto_rawDescGZIP(), []int{52, 0}
 }
 
 type RowPattern_Skip int32
@@ -572,7 +572,7 @@ func (x RowPattern_Skip) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RowPattern_Skip.Descriptor instead.
 func (RowPattern_Skip) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{48, 1}
+	return file_plan_proto_rawDescGZIP(), []int{52, 1}
 }
 
 type PatternTerm_Kind int32
@@ -636,7 +636,7 @@ func (x PatternTerm_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use PatternTerm_Kind.Descriptor instead.
 func (PatternTerm_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{49, 0}
+	return file_plan_proto_rawDescGZIP(), []int{53, 0}
 }
 
 type MatchValue_Column int32
@@ -685,7 +685,7 @@ func (x MatchValue_Column) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use MatchValue_Column.Descriptor instead.
 func (MatchValue_Column) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{50, 0}
+	return file_plan_proto_rawDescGZIP(), []int{54, 0}
 }
 
 type Frame_Unit int32
@@ -734,7 +734,7 @@ func (x Frame_Unit) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Frame_Unit.Descriptor instead.
 func (Frame_Unit) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{52, 0}
+	return file_plan_proto_rawDescGZIP(), []int{56, 0}
 }
 
 // Exclude removes rows from the frame: the current row, it and its ties, or only its ties.
@@ -787,7 +787,7 @@ func (x Frame_Exclude) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Frame_Exclude.Descriptor instead.
 func (Frame_Exclude) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{52, 1}
+	return file_plan_proto_rawDescGZIP(), []int{56, 1}
 }
 
 type Frame_Bound_Kind int32
@@ -842,7 +842,7 @@ func (x Frame_Bound_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Frame_Bound_Kind.Descriptor instead.
 func (Frame_Bound_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{52, 0, 0}
+	return file_plan_proto_rawDescGZIP(), []int{56, 0, 0}
 }
 
 // Field is a column: its name, and its type as Hive writes it ("map<string,int>").
@@ -2451,6 +2451,7 @@ type FileSummary struct {
 	Flaws      []*Warning             `protobuf:"bytes,6,rep,name=flaws,proto3" json:"flaws,omitempty"`             // what is wrong with the records or values that it summarizes: only code and column
 	Header     *Header                `protobuf:"bytes,7,opt,name=header,proto3" json:"header,omitempty"`           // of the file, without the table and the file
 	Verbatim   bool                   `protobuf:"varint,8,opt,name=verbatim,proto3" json:"verbatim,omitempty"`      // the word filter of the text serves all tables for which serde.ReadsVerbatim holds
+	Layout     *Layout                `protobuf:"bytes,70,opt,name=layout,proto3" json:"layout,omitempty"`          // the answer to FileRange.block_bytes, in place of statistics
 	Edition    uint32                 `protobuf:"varint,80,opt,name=edition,proto3" json:"edition,omitempty"`       // the words.Edition of the word filter of the text
 	Supplement bool                   `protobuf:"varint,85,opt,name=supplement,proto3" json:"supplement,omitempty"` // it is not the word filter of the text, but its summary.Supplement
 	// countable says that the summary can replace a scan of its column, which gives no warning but that of converted.
@@ -2546,6 +2547,13 @@ func (x *FileSummary) GetVerbatim() bool {
 	return false
 }
 
+func (x *FileSummary) GetLayout() *Layout {
+	if x != nil {
+		return x.Layout
+	}
+	return nil
+}
+
 func (x *FileSummary) GetEdition() uint32 {
 	if x != nil {
 		return x.Edition
@@ -2593,6 +2601,8 @@ type FileRange struct {
 	Listed        *ListedFile `protobuf:"bytes,13,opt,name=listed,proto3" json:"listed,omitempty"`                            // set if and only if the scan has field_ids
 	FilterText    bool        `protobuf:"varint,20,opt,name=filter_text,json=filterText,proto3" json:"filter_text,omitempty"` // the task also returns the word filter of its text
 	CopyName      string      `protobuf:"bytes,65,opt,name=copy_name,json=copyName,proto3" json:"copy_name,omitempty"`        // for FileJob.COPY: how the name of the copy ends
+	Block         *Block      `protobuf:"bytes,70,opt,name=block,proto3" json:"block,omitempty"`                              // set if the range is a block of the one that was listed
+	BlockBytes    int64       `protobuf:"varint,71,opt,name=block_bytes,json=blockBytes,proto3" json:"block_bytes,omitempty"` // if it is set, the task returns no rows, but a Layout with blocks of about so much text
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2732,6 +2742,361 @@ func (x *FileRange) GetCopyName() string {
 	return ""
 }
 
+func (x *FileRange) GetBlock() *Block {
+	if x != nil {
+		return x.Block
+	}
+	return nil
+}
+
+func (x *FileRange) GetBlockBytes() int64 {
+	if x != nil {
+		return x.BlockBytes
+	}
+	return 0
+}
+
+// Layout says where the blocks of a listed range begin, for any table. Shared indexes store this message.
+type Layout struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Codec         string                 `protobuf:"bytes,1,opt,name=codec,proto3" json:"codec,omitempty"`        // "": the file is not compressed
+	Points        []*RestartPoint        `protobuf:"bytes,2,rep,name=points,proto3" json:"points,omitempty"`      // the start of each block, and the end of the last; none: the range is one block
+	Verbatim      bool                   `protobuf:"varint,3,opt,name=verbatim,proto3" json:"verbatim,omitempty"` // serde.IsVerbatim holds for the start of the file
+	Objects       bool                   `protobuf:"varint,4,opt,name=objects,proto3" json:"objects,omitempty"`   // and so does serde.AreObjects
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Layout) Reset() {
+	*x = Layout{}
+	mi := &file_plan_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Layout) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Layout) ProtoMessage() {}
+
+func (x *Layout) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Layout.ProtoReflect.Descriptor instead.
+func (*Layout) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *Layout) GetCodec() string {
+	if x != nil {
+		return x.Codec
+	}
+	return ""
+}
+
+func (x *Layout) GetPoints() []*RestartPoint {
+	if x != nil {
+		return x.Points
+	}
+	return nil
+}
+
+func (x *Layout) GetVerbatim() bool {
+	if x != nil {
+		return x.Verbatim
+	}
+	return false
+}
+
+func (x *Layout) GetObjects() bool {
+	if x != nil {
+		return x.Objects
+	}
+	return false
+}
+
+// RestartPoint is a textfile.Point.
+type RestartPoint struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Bit           int64                  `protobuf:"varint,1,opt,name=bit,proto3" json:"bit,omitempty"`
+	Text          int64                  `protobuf:"varint,2,opt,name=text,proto3" json:"text,omitempty"`
+	TextSum       uint32                 `protobuf:"fixed32,3,opt,name=text_sum,json=textSum,proto3" json:"text_sum,omitempty"`
+	Window        []byte                 `protobuf:"bytes,4,opt,name=window,proto3" json:"window,omitempty"`
+	Stored        *StoredWindow          `protobuf:"bytes,5,opt,name=stored,proto3" json:"stored,omitempty"` // if this is set and window is not, a task decompresses the file from its start
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestartPoint) Reset() {
+	*x = RestartPoint{}
+	mi := &file_plan_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestartPoint) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestartPoint) ProtoMessage() {}
+
+func (x *RestartPoint) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestartPoint.ProtoReflect.Descriptor instead.
+func (*RestartPoint) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *RestartPoint) GetBit() int64 {
+	if x != nil {
+		return x.Bit
+	}
+	return 0
+}
+
+func (x *RestartPoint) GetText() int64 {
+	if x != nil {
+		return x.Text
+	}
+	return 0
+}
+
+func (x *RestartPoint) GetTextSum() uint32 {
+	if x != nil {
+		return x.TextSum
+	}
+	return 0
+}
+
+func (x *RestartPoint) GetWindow() []byte {
+	if x != nil {
+		return x.Window
+	}
+	return nil
+}
+
+func (x *RestartPoint) GetStored() *StoredWindow {
+	if x != nil {
+		return x.Stored
+	}
+	return nil
+}
+
+// StoredWindow says where the window of a point is among those of its layout in a shared index.
+type StoredWindow struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Offset        int64                  `protobuf:"varint,1,opt,name=offset,proto3" json:"offset,omitempty"`
+	Length        int64                  `protobuf:"varint,2,opt,name=length,proto3" json:"length,omitempty"`
+	Checksum      uint64                 `protobuf:"fixed64,3,opt,name=checksum,proto3" json:"checksum,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoredWindow) Reset() {
+	*x = StoredWindow{}
+	mi := &file_plan_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoredWindow) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoredWindow) ProtoMessage() {}
+
+func (x *StoredWindow) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoredWindow.ProtoReflect.Descriptor instead.
+func (*StoredWindow) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *StoredWindow) GetOffset() int64 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+func (x *StoredWindow) GetLength() int64 {
+	if x != nil {
+		return x.Length
+	}
+	return 0
+}
+
+func (x *StoredWindow) GetChecksum() uint64 {
+	if x != nil {
+		return x.Checksum
+	}
+	return 0
+}
+
+// Block describes a FileRange that is a part of a listed range. If it has a codec, the offset and the length of the
+// FileRange only name and weigh it.
+type Block struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cut           uint64                 `protobuf:"fixed64,1,opt,name=cut,proto3" json:"cut,omitempty"` // identifies the borders of all blocks, and how the table assigns records to them
+	Index         int32                  `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
+	Count         int32                  `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
+	ListedOffset  int64                  `protobuf:"varint,4,opt,name=listed_offset,json=listedOffset,proto3" json:"listed_offset,omitempty"`
+	ListedLength  int64                  `protobuf:"varint,5,opt,name=listed_length,json=listedLength,proto3" json:"listed_length,omitempty"`
+	ListedPack    uint64                 `protobuf:"fixed64,6,opt,name=listed_pack,json=listedPack,proto3" json:"listed_pack,omitempty"`
+	Codec         string                 `protobuf:"bytes,7,opt,name=codec,proto3" json:"codec,omitempty"`
+	Start         *RestartPoint          `protobuf:"bytes,8,opt,name=start,proto3" json:"start,omitempty"`
+	End           *RestartPoint          `protobuf:"bytes,9,opt,name=end,proto3" json:"end,omitempty"`
+	TextBytes     int64                  `protobuf:"varint,10,opt,name=text_bytes,json=textBytes,proto3" json:"text_bytes,omitempty"`    // where the text of the last block ends
+	Verbatim      bool                   `protobuf:"varint,11,opt,name=verbatim,proto3" json:"verbatim,omitempty"`                       // the listed range is a whole file with Layout.verbatim
+	CountsFile    bool                   `protobuf:"varint,12,opt,name=counts_file,json=countsFile,proto3" json:"counts_file,omitempty"` // it stands for its file in counts, because the blocks before it are skipped
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Block) Reset() {
+	*x = Block{}
+	mi := &file_plan_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Block) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Block) ProtoMessage() {}
+
+func (x *Block) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Block.ProtoReflect.Descriptor instead.
+func (*Block) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *Block) GetCut() uint64 {
+	if x != nil {
+		return x.Cut
+	}
+	return 0
+}
+
+func (x *Block) GetIndex() int32 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *Block) GetCount() int32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *Block) GetListedOffset() int64 {
+	if x != nil {
+		return x.ListedOffset
+	}
+	return 0
+}
+
+func (x *Block) GetListedLength() int64 {
+	if x != nil {
+		return x.ListedLength
+	}
+	return 0
+}
+
+func (x *Block) GetListedPack() uint64 {
+	if x != nil {
+		return x.ListedPack
+	}
+	return 0
+}
+
+func (x *Block) GetCodec() string {
+	if x != nil {
+		return x.Codec
+	}
+	return ""
+}
+
+func (x *Block) GetStart() *RestartPoint {
+	if x != nil {
+		return x.Start
+	}
+	return nil
+}
+
+func (x *Block) GetEnd() *RestartPoint {
+	if x != nil {
+		return x.End
+	}
+	return nil
+}
+
+func (x *Block) GetTextBytes() int64 {
+	if x != nil {
+		return x.TextBytes
+	}
+	return 0
+}
+
+func (x *Block) GetVerbatim() bool {
+	if x != nil {
+		return x.Verbatim
+	}
+	return false
+}
+
+func (x *Block) GetCountsFile() bool {
+	if x != nil {
+		return x.CountsFile
+	}
+	return false
+}
+
 // ListedFile is what the metadata of a table says about one of its files. Such files never change, and have no ETag or time.
 type ListedFile struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
@@ -2749,7 +3114,7 @@ type ListedFile struct {
 
 func (x *ListedFile) Reset() {
 	*x = ListedFile{}
-	mi := &file_plan_proto_msgTypes[23]
+	mi := &file_plan_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2761,7 +3126,7 @@ func (x *ListedFile) String() string {
 func (*ListedFile) ProtoMessage() {}
 
 func (x *ListedFile) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[23]
+	mi := &file_plan_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2774,7 +3139,7 @@ func (x *ListedFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedFile.ProtoReflect.Descriptor instead.
 func (*ListedFile) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{23}
+	return file_plan_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ListedFile) GetFormat() string {
@@ -2846,7 +3211,7 @@ type EqualityDeletes struct {
 
 func (x *EqualityDeletes) Reset() {
 	*x = EqualityDeletes{}
-	mi := &file_plan_proto_msgTypes[24]
+	mi := &file_plan_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2858,7 +3223,7 @@ func (x *EqualityDeletes) String() string {
 func (*EqualityDeletes) ProtoMessage() {}
 
 func (x *EqualityDeletes) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[24]
+	mi := &file_plan_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2871,7 +3236,7 @@ func (x *EqualityDeletes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EqualityDeletes.ProtoReflect.Descriptor instead.
 func (*EqualityDeletes) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{24}
+	return file_plan_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *EqualityDeletes) GetDigest() []byte {
@@ -2920,7 +3285,7 @@ type DeleteFile struct {
 
 func (x *DeleteFile) Reset() {
 	*x = DeleteFile{}
-	mi := &file_plan_proto_msgTypes[25]
+	mi := &file_plan_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2932,7 +3297,7 @@ func (x *DeleteFile) String() string {
 func (*DeleteFile) ProtoMessage() {}
 
 func (x *DeleteFile) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[25]
+	mi := &file_plan_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2945,7 +3310,7 @@ func (x *DeleteFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteFile.ProtoReflect.Descriptor instead.
 func (*DeleteFile) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{25}
+	return file_plan_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DeleteFile) GetPath() string {
@@ -3015,7 +3380,7 @@ type FieldConstant struct {
 
 func (x *FieldConstant) Reset() {
 	*x = FieldConstant{}
-	mi := &file_plan_proto_msgTypes[26]
+	mi := &file_plan_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3027,7 +3392,7 @@ func (x *FieldConstant) String() string {
 func (*FieldConstant) ProtoMessage() {}
 
 func (x *FieldConstant) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[26]
+	mi := &file_plan_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3040,7 +3405,7 @@ func (x *FieldConstant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FieldConstant.ProtoReflect.Descriptor instead.
 func (*FieldConstant) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{26}
+	return file_plan_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *FieldConstant) GetId() int32 {
@@ -3068,7 +3433,7 @@ type FieldID struct {
 
 func (x *FieldID) Reset() {
 	*x = FieldID{}
-	mi := &file_plan_proto_msgTypes[27]
+	mi := &file_plan_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3080,7 +3445,7 @@ func (x *FieldID) String() string {
 func (*FieldID) ProtoMessage() {}
 
 func (x *FieldID) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[27]
+	mi := &file_plan_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3093,7 +3458,7 @@ func (x *FieldID) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FieldID.ProtoReflect.Descriptor instead.
 func (*FieldID) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{27}
+	return file_plan_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *FieldID) GetId() int32 {
@@ -3122,7 +3487,7 @@ type MappedName struct {
 
 func (x *MappedName) Reset() {
 	*x = MappedName{}
-	mi := &file_plan_proto_msgTypes[28]
+	mi := &file_plan_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3134,7 +3499,7 @@ func (x *MappedName) String() string {
 func (*MappedName) ProtoMessage() {}
 
 func (x *MappedName) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[28]
+	mi := &file_plan_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3147,7 +3512,7 @@ func (x *MappedName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MappedName.ProtoReflect.Descriptor instead.
 func (*MappedName) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{28}
+	return file_plan_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *MappedName) GetNames() []string {
@@ -3182,7 +3547,7 @@ type Excerpt struct {
 
 func (x *Excerpt) Reset() {
 	*x = Excerpt{}
-	mi := &file_plan_proto_msgTypes[29]
+	mi := &file_plan_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3194,7 +3559,7 @@ func (x *Excerpt) String() string {
 func (*Excerpt) ProtoMessage() {}
 
 func (x *Excerpt) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[29]
+	mi := &file_plan_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3207,7 +3572,7 @@ func (x *Excerpt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Excerpt.ProtoReflect.Descriptor instead.
 func (*Excerpt) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{29}
+	return file_plan_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Excerpt) GetStart() []byte {
@@ -3243,7 +3608,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_plan_proto_msgTypes[30]
+	mi := &file_plan_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3255,7 +3620,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[30]
+	mi := &file_plan_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3268,7 +3633,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{30}
+	return file_plan_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Task) GetQueryId() string {
@@ -3376,7 +3741,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_plan_proto_msgTypes[31]
+	mi := &file_plan_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3388,7 +3753,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[31]
+	mi := &file_plan_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3401,7 +3766,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{31}
+	return file_plan_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Node) GetInputs() []*Node {
@@ -3765,7 +4130,7 @@ type Scan struct {
 
 func (x *Scan) Reset() {
 	*x = Scan{}
-	mi := &file_plan_proto_msgTypes[32]
+	mi := &file_plan_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3777,7 +4142,7 @@ func (x *Scan) String() string {
 func (*Scan) ProtoMessage() {}
 
 func (x *Scan) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[32]
+	mi := &file_plan_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3790,7 +4155,7 @@ func (x *Scan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scan.ProtoReflect.Descriptor instead.
 func (*Scan) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{32}
+	return file_plan_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Scan) GetScanId() uint32 {
@@ -3927,7 +4292,7 @@ type ScanColumn struct {
 
 func (x *ScanColumn) Reset() {
 	*x = ScanColumn{}
-	mi := &file_plan_proto_msgTypes[33]
+	mi := &file_plan_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3939,7 +4304,7 @@ func (x *ScanColumn) String() string {
 func (*ScanColumn) ProtoMessage() {}
 
 func (x *ScanColumn) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[33]
+	mi := &file_plan_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3952,7 +4317,7 @@ func (x *ScanColumn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanColumn.ProtoReflect.Descriptor instead.
 func (*ScanColumn) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{33}
+	return file_plan_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ScanColumn) GetSource() ScanColumn_Source {
@@ -3988,7 +4353,7 @@ type FileJob struct {
 
 func (x *FileJob) Reset() {
 	*x = FileJob{}
-	mi := &file_plan_proto_msgTypes[34]
+	mi := &file_plan_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4000,7 +4365,7 @@ func (x *FileJob) String() string {
 func (*FileJob) ProtoMessage() {}
 
 func (x *FileJob) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[34]
+	mi := &file_plan_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4013,7 +4378,7 @@ func (x *FileJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileJob.ProtoReflect.Descriptor instead.
 func (*FileJob) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{34}
+	return file_plan_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *FileJob) GetKind() FileJob_Kind {
@@ -4049,7 +4414,7 @@ type HandlerScan struct {
 
 func (x *HandlerScan) Reset() {
 	*x = HandlerScan{}
-	mi := &file_plan_proto_msgTypes[35]
+	mi := &file_plan_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4061,7 +4426,7 @@ func (x *HandlerScan) String() string {
 func (*HandlerScan) ProtoMessage() {}
 
 func (x *HandlerScan) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[35]
+	mi := &file_plan_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4074,7 +4439,7 @@ func (x *HandlerScan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HandlerScan.ProtoReflect.Descriptor instead.
 func (*HandlerScan) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{35}
+	return file_plan_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *HandlerScan) GetHandler() string {
@@ -4108,7 +4473,7 @@ type Values struct {
 
 func (x *Values) Reset() {
 	*x = Values{}
-	mi := &file_plan_proto_msgTypes[36]
+	mi := &file_plan_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4120,7 +4485,7 @@ func (x *Values) String() string {
 func (*Values) ProtoMessage() {}
 
 func (x *Values) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[36]
+	mi := &file_plan_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4133,7 +4498,7 @@ func (x *Values) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Values.ProtoReflect.Descriptor instead.
 func (*Values) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{36}
+	return file_plan_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Values) GetRows() []*Row {
@@ -4152,7 +4517,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_plan_proto_msgTypes[37]
+	mi := &file_plan_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4164,7 +4529,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[37]
+	mi := &file_plan_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4177,7 +4542,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{37}
+	return file_plan_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Row) GetValues() []*Expr {
@@ -4196,7 +4561,7 @@ type Filter struct {
 
 func (x *Filter) Reset() {
 	*x = Filter{}
-	mi := &file_plan_proto_msgTypes[38]
+	mi := &file_plan_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4208,7 +4573,7 @@ func (x *Filter) String() string {
 func (*Filter) ProtoMessage() {}
 
 func (x *Filter) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[38]
+	mi := &file_plan_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4221,7 +4586,7 @@ func (x *Filter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Filter.ProtoReflect.Descriptor instead.
 func (*Filter) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{38}
+	return file_plan_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Filter) GetPredicate() *Expr {
@@ -4240,7 +4605,7 @@ type Project struct {
 
 func (x *Project) Reset() {
 	*x = Project{}
-	mi := &file_plan_proto_msgTypes[39]
+	mi := &file_plan_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4252,7 +4617,7 @@ func (x *Project) String() string {
 func (*Project) ProtoMessage() {}
 
 func (x *Project) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[39]
+	mi := &file_plan_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4265,7 +4630,7 @@ func (x *Project) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Project.ProtoReflect.Descriptor instead.
 func (*Project) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{39}
+	return file_plan_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Project) GetExprs() []*Expr {
@@ -4289,7 +4654,7 @@ type Aggregate struct {
 
 func (x *Aggregate) Reset() {
 	*x = Aggregate{}
-	mi := &file_plan_proto_msgTypes[40]
+	mi := &file_plan_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4301,7 +4666,7 @@ func (x *Aggregate) String() string {
 func (*Aggregate) ProtoMessage() {}
 
 func (x *Aggregate) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[40]
+	mi := &file_plan_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4314,7 +4679,7 @@ func (x *Aggregate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Aggregate.ProtoReflect.Descriptor instead.
 func (*Aggregate) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{40}
+	return file_plan_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Aggregate) GetPhase() Aggregate_Phase {
@@ -4367,7 +4732,7 @@ type AggCall struct {
 
 func (x *AggCall) Reset() {
 	*x = AggCall{}
-	mi := &file_plan_proto_msgTypes[41]
+	mi := &file_plan_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4379,7 +4744,7 @@ func (x *AggCall) String() string {
 func (*AggCall) ProtoMessage() {}
 
 func (x *AggCall) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[41]
+	mi := &file_plan_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4392,7 +4757,7 @@ func (x *AggCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggCall.ProtoReflect.Descriptor instead.
 func (*AggCall) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{41}
+	return file_plan_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *AggCall) GetName() string {
@@ -4457,7 +4822,7 @@ type GroupingSets struct {
 
 func (x *GroupingSets) Reset() {
 	*x = GroupingSets{}
-	mi := &file_plan_proto_msgTypes[42]
+	mi := &file_plan_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4469,7 +4834,7 @@ func (x *GroupingSets) String() string {
 func (*GroupingSets) ProtoMessage() {}
 
 func (x *GroupingSets) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[42]
+	mi := &file_plan_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4482,7 +4847,7 @@ func (x *GroupingSets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupingSets.ProtoReflect.Descriptor instead.
 func (*GroupingSets) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{42}
+	return file_plan_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *GroupingSets) GetKeys() []uint32 {
@@ -4523,7 +4888,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_plan_proto_msgTypes[43]
+	mi := &file_plan_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4535,7 +4900,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[43]
+	mi := &file_plan_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4548,7 +4913,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{43}
+	return file_plan_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Join) GetKind() Join_Kind {
@@ -4625,7 +4990,7 @@ type SortKey struct {
 
 func (x *SortKey) Reset() {
 	*x = SortKey{}
-	mi := &file_plan_proto_msgTypes[44]
+	mi := &file_plan_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4637,7 +5002,7 @@ func (x *SortKey) String() string {
 func (*SortKey) ProtoMessage() {}
 
 func (x *SortKey) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[44]
+	mi := &file_plan_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4650,7 +5015,7 @@ func (x *SortKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SortKey.ProtoReflect.Descriptor instead.
 func (*SortKey) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{44}
+	return file_plan_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SortKey) GetExpr() *Expr {
@@ -4684,7 +5049,7 @@ type Sort struct {
 
 func (x *Sort) Reset() {
 	*x = Sort{}
-	mi := &file_plan_proto_msgTypes[45]
+	mi := &file_plan_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4696,7 +5061,7 @@ func (x *Sort) String() string {
 func (*Sort) ProtoMessage() {}
 
 func (x *Sort) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[45]
+	mi := &file_plan_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4709,7 +5074,7 @@ func (x *Sort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sort.ProtoReflect.Descriptor instead.
 func (*Sort) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{45}
+	return file_plan_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Sort) GetKeys() []*SortKey {
@@ -4736,7 +5101,7 @@ type Limit struct {
 
 func (x *Limit) Reset() {
 	*x = Limit{}
-	mi := &file_plan_proto_msgTypes[46]
+	mi := &file_plan_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4748,7 +5113,7 @@ func (x *Limit) String() string {
 func (*Limit) ProtoMessage() {}
 
 func (x *Limit) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[46]
+	mi := &file_plan_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4761,7 +5126,7 @@ func (x *Limit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Limit.ProtoReflect.Descriptor instead.
 func (*Limit) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{46}
+	return file_plan_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Limit) GetOffset() int64 {
@@ -4794,7 +5159,7 @@ type Window struct {
 
 func (x *Window) Reset() {
 	*x = Window{}
-	mi := &file_plan_proto_msgTypes[47]
+	mi := &file_plan_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4806,7 +5171,7 @@ func (x *Window) String() string {
 func (*Window) ProtoMessage() {}
 
 func (x *Window) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[47]
+	mi := &file_plan_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4819,7 +5184,7 @@ func (x *Window) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Window.ProtoReflect.Descriptor instead.
 func (*Window) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{47}
+	return file_plan_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Window) GetPartitionBy() []*Expr {
@@ -4882,7 +5247,7 @@ type RowPattern struct {
 
 func (x *RowPattern) Reset() {
 	*x = RowPattern{}
-	mi := &file_plan_proto_msgTypes[48]
+	mi := &file_plan_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4894,7 +5259,7 @@ func (x *RowPattern) String() string {
 func (*RowPattern) ProtoMessage() {}
 
 func (x *RowPattern) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[48]
+	mi := &file_plan_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4907,7 +5272,7 @@ func (x *RowPattern) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowPattern.ProtoReflect.Descriptor instead.
 func (*RowPattern) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{48}
+	return file_plan_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RowPattern) GetPattern() *PatternTerm {
@@ -4988,7 +5353,7 @@ type PatternTerm struct {
 
 func (x *PatternTerm) Reset() {
 	*x = PatternTerm{}
-	mi := &file_plan_proto_msgTypes[49]
+	mi := &file_plan_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5000,7 +5365,7 @@ func (x *PatternTerm) String() string {
 func (*PatternTerm) ProtoMessage() {}
 
 func (x *PatternTerm) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[49]
+	mi := &file_plan_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5013,7 +5378,7 @@ func (x *PatternTerm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatternTerm.ProtoReflect.Descriptor instead.
 func (*PatternTerm) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{49}
+	return file_plan_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *PatternTerm) GetKind() PatternTerm_Kind {
@@ -5074,7 +5439,7 @@ type MatchValue struct {
 
 func (x *MatchValue) Reset() {
 	*x = MatchValue{}
-	mi := &file_plan_proto_msgTypes[50]
+	mi := &file_plan_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5086,7 +5451,7 @@ func (x *MatchValue) String() string {
 func (*MatchValue) ProtoMessage() {}
 
 func (x *MatchValue) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[50]
+	mi := &file_plan_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5099,7 +5464,7 @@ func (x *MatchValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MatchValue.ProtoReflect.Descriptor instead.
 func (*MatchValue) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{50}
+	return file_plan_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *MatchValue) GetColumns() []int32 {
@@ -5166,7 +5531,7 @@ type WindowCall struct {
 
 func (x *WindowCall) Reset() {
 	*x = WindowCall{}
-	mi := &file_plan_proto_msgTypes[51]
+	mi := &file_plan_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5178,7 +5543,7 @@ func (x *WindowCall) String() string {
 func (*WindowCall) ProtoMessage() {}
 
 func (x *WindowCall) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[51]
+	mi := &file_plan_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5191,7 +5556,7 @@ func (x *WindowCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WindowCall.ProtoReflect.Descriptor instead.
 func (*WindowCall) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{51}
+	return file_plan_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *WindowCall) GetName() string {
@@ -5255,7 +5620,7 @@ type Frame struct {
 
 func (x *Frame) Reset() {
 	*x = Frame{}
-	mi := &file_plan_proto_msgTypes[52]
+	mi := &file_plan_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5267,7 +5632,7 @@ func (x *Frame) String() string {
 func (*Frame) ProtoMessage() {}
 
 func (x *Frame) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[52]
+	mi := &file_plan_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5280,7 +5645,7 @@ func (x *Frame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame.ProtoReflect.Descriptor instead.
 func (*Frame) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{52}
+	return file_plan_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Frame) GetUnit() Frame_Unit {
@@ -5320,7 +5685,7 @@ type Union struct {
 
 func (x *Union) Reset() {
 	*x = Union{}
-	mi := &file_plan_proto_msgTypes[53]
+	mi := &file_plan_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5332,7 +5697,7 @@ func (x *Union) String() string {
 func (*Union) ProtoMessage() {}
 
 func (x *Union) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[53]
+	mi := &file_plan_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5345,7 +5710,7 @@ func (x *Union) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Union.ProtoReflect.Descriptor instead.
 func (*Union) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{53}
+	return file_plan_proto_rawDescGZIP(), []int{57}
 }
 
 // SetOp is INTERSECT or EXCEPT of two inputs with equal schemas.
@@ -5359,7 +5724,7 @@ type SetOp struct {
 
 func (x *SetOp) Reset() {
 	*x = SetOp{}
-	mi := &file_plan_proto_msgTypes[54]
+	mi := &file_plan_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5371,7 +5736,7 @@ func (x *SetOp) String() string {
 func (*SetOp) ProtoMessage() {}
 
 func (x *SetOp) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[54]
+	mi := &file_plan_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5384,7 +5749,7 @@ func (x *SetOp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetOp.ProtoReflect.Descriptor instead.
 func (*SetOp) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{54}
+	return file_plan_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *SetOp) GetExcept() bool {
@@ -5411,7 +5776,7 @@ type EnforceSingleRow struct {
 
 func (x *EnforceSingleRow) Reset() {
 	*x = EnforceSingleRow{}
-	mi := &file_plan_proto_msgTypes[55]
+	mi := &file_plan_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5423,7 +5788,7 @@ func (x *EnforceSingleRow) String() string {
 func (*EnforceSingleRow) ProtoMessage() {}
 
 func (x *EnforceSingleRow) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[55]
+	mi := &file_plan_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5436,7 +5801,7 @@ func (x *EnforceSingleRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnforceSingleRow.ProtoReflect.Descriptor instead.
 func (*EnforceSingleRow) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{55}
+	return file_plan_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *EnforceSingleRow) GetWhat() string {
@@ -5458,7 +5823,7 @@ type Generate struct {
 
 func (x *Generate) Reset() {
 	*x = Generate{}
-	mi := &file_plan_proto_msgTypes[56]
+	mi := &file_plan_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5470,7 +5835,7 @@ func (x *Generate) String() string {
 func (*Generate) ProtoMessage() {}
 
 func (x *Generate) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[56]
+	mi := &file_plan_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5483,7 +5848,7 @@ func (x *Generate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Generate.ProtoReflect.Descriptor instead.
 func (*Generate) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{56}
+	return file_plan_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Generate) GetFunction() string {
@@ -5521,7 +5886,7 @@ type Sample struct {
 
 func (x *Sample) Reset() {
 	*x = Sample{}
-	mi := &file_plan_proto_msgTypes[57]
+	mi := &file_plan_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5533,7 +5898,7 @@ func (x *Sample) String() string {
 func (*Sample) ProtoMessage() {}
 
 func (x *Sample) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[57]
+	mi := &file_plan_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5546,7 +5911,7 @@ func (x *Sample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sample.ProtoReflect.Descriptor instead.
 func (*Sample) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{57}
+	return file_plan_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Sample) GetRowsPerTask() int64 {
@@ -5600,7 +5965,7 @@ type Transform struct {
 
 func (x *Transform) Reset() {
 	*x = Transform{}
-	mi := &file_plan_proto_msgTypes[58]
+	mi := &file_plan_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5612,7 +5977,7 @@ func (x *Transform) String() string {
 func (*Transform) ProtoMessage() {}
 
 func (x *Transform) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[58]
+	mi := &file_plan_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5625,7 +5990,7 @@ func (x *Transform) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transform.ProtoReflect.Descriptor instead.
 func (*Transform) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{58}
+	return file_plan_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Transform) GetCommand() []string {
@@ -5689,7 +6054,7 @@ type Exchange struct {
 
 func (x *Exchange) Reset() {
 	*x = Exchange{}
-	mi := &file_plan_proto_msgTypes[59]
+	mi := &file_plan_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5701,7 +6066,7 @@ func (x *Exchange) String() string {
 func (*Exchange) ProtoMessage() {}
 
 func (x *Exchange) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[59]
+	mi := &file_plan_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5714,7 +6079,7 @@ func (x *Exchange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Exchange.ProtoReflect.Descriptor instead.
 func (*Exchange) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{59}
+	return file_plan_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Exchange) GetStage() uint32 {
@@ -5766,7 +6131,7 @@ type Write struct {
 
 func (x *Write) Reset() {
 	*x = Write{}
-	mi := &file_plan_proto_msgTypes[60]
+	mi := &file_plan_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5778,7 +6143,7 @@ func (x *Write) String() string {
 func (*Write) ProtoMessage() {}
 
 func (x *Write) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[60]
+	mi := &file_plan_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5791,7 +6156,7 @@ func (x *Write) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Write.ProtoReflect.Descriptor instead.
 func (*Write) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{60}
+	return file_plan_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Write) GetFormat() string {
@@ -5918,7 +6283,7 @@ type Run struct {
 
 func (x *Run) Reset() {
 	*x = Run{}
-	mi := &file_plan_proto_msgTypes[61]
+	mi := &file_plan_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5930,7 +6295,7 @@ func (x *Run) String() string {
 func (*Run) ProtoMessage() {}
 
 func (x *Run) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[61]
+	mi := &file_plan_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5943,7 +6308,7 @@ func (x *Run) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Run.ProtoReflect.Descriptor instead.
 func (*Run) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{61}
+	return file_plan_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Run) GetId() string {
@@ -6005,7 +6370,7 @@ type Stats struct {
 
 func (x *Stats) Reset() {
 	*x = Stats{}
-	mi := &file_plan_proto_msgTypes[62]
+	mi := &file_plan_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6017,7 +6382,7 @@ func (x *Stats) String() string {
 func (*Stats) ProtoMessage() {}
 
 func (x *Stats) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[62]
+	mi := &file_plan_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6030,7 +6395,7 @@ func (x *Stats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stats.ProtoReflect.Descriptor instead.
 func (*Stats) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{62}
+	return file_plan_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Stats) GetFiles() int64 {
@@ -6256,7 +6621,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_plan_proto_msgTypes[63]
+	mi := &file_plan_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6268,7 +6633,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[63]
+	mi := &file_plan_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6281,7 +6646,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{63}
+	return file_plan_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Header) GetTable() string {
@@ -6379,7 +6744,7 @@ type Warning struct {
 
 func (x *Warning) Reset() {
 	*x = Warning{}
-	mi := &file_plan_proto_msgTypes[64]
+	mi := &file_plan_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6391,7 +6756,7 @@ func (x *Warning) String() string {
 func (*Warning) ProtoMessage() {}
 
 func (x *Warning) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[64]
+	mi := &file_plan_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6404,7 +6769,7 @@ func (x *Warning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Warning.ProtoReflect.Descriptor instead.
 func (*Warning) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{64}
+	return file_plan_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Warning) GetCode() string {
@@ -6486,7 +6851,7 @@ type Stray struct {
 
 func (x *Stray) Reset() {
 	*x = Stray{}
-	mi := &file_plan_proto_msgTypes[65]
+	mi := &file_plan_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6498,7 +6863,7 @@ func (x *Stray) String() string {
 func (*Stray) ProtoMessage() {}
 
 func (x *Stray) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[65]
+	mi := &file_plan_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6511,7 +6876,7 @@ func (x *Stray) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stray.ProtoReflect.Descriptor instead.
 func (*Stray) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{65}
+	return file_plan_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Stray) GetColumn() string {
@@ -6575,7 +6940,7 @@ type BadValues struct {
 
 func (x *BadValues) Reset() {
 	*x = BadValues{}
-	mi := &file_plan_proto_msgTypes[66]
+	mi := &file_plan_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6587,7 +6952,7 @@ func (x *BadValues) String() string {
 func (*BadValues) ProtoMessage() {}
 
 func (x *BadValues) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[66]
+	mi := &file_plan_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6600,7 +6965,7 @@ func (x *BadValues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BadValues.ProtoReflect.Descriptor instead.
 func (*BadValues) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{66}
+	return file_plan_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *BadValues) GetTable() string {
@@ -6647,7 +7012,7 @@ type NodeStats struct {
 
 func (x *NodeStats) Reset() {
 	*x = NodeStats{}
-	mi := &file_plan_proto_msgTypes[67]
+	mi := &file_plan_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6659,7 +7024,7 @@ func (x *NodeStats) String() string {
 func (*NodeStats) ProtoMessage() {}
 
 func (x *NodeStats) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[67]
+	mi := &file_plan_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6672,7 +7037,7 @@ func (x *NodeStats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStats.ProtoReflect.Descriptor instead.
 func (*NodeStats) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{67}
+	return file_plan_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *NodeStats) GetNode() uint32 {
@@ -6741,7 +7106,7 @@ type GroupingSets_Set struct {
 
 func (x *GroupingSets_Set) Reset() {
 	*x = GroupingSets_Set{}
-	mi := &file_plan_proto_msgTypes[71]
+	mi := &file_plan_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6753,7 +7118,7 @@ func (x *GroupingSets_Set) String() string {
 func (*GroupingSets_Set) ProtoMessage() {}
 
 func (x *GroupingSets_Set) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[71]
+	mi := &file_plan_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6766,7 +7131,7 @@ func (x *GroupingSets_Set) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupingSets_Set.ProtoReflect.Descriptor instead.
 func (*GroupingSets_Set) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{42, 0}
+	return file_plan_proto_rawDescGZIP(), []int{46, 0}
 }
 
 func (x *GroupingSets_Set) GetKeys() []uint32 {
@@ -6795,7 +7160,7 @@ type RowPattern_Variable struct {
 
 func (x *RowPattern_Variable) Reset() {
 	*x = RowPattern_Variable{}
-	mi := &file_plan_proto_msgTypes[72]
+	mi := &file_plan_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6807,7 +7172,7 @@ func (x *RowPattern_Variable) String() string {
 func (*RowPattern_Variable) ProtoMessage() {}
 
 func (x *RowPattern_Variable) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[72]
+	mi := &file_plan_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6820,7 +7185,7 @@ func (x *RowPattern_Variable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowPattern_Variable.ProtoReflect.Descriptor instead.
 func (*RowPattern_Variable) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{48, 0}
+	return file_plan_proto_rawDescGZIP(), []int{52, 0}
 }
 
 func (x *RowPattern_Variable) GetName() string {
@@ -6861,7 +7226,7 @@ type RowPattern_Condition struct {
 
 func (x *RowPattern_Condition) Reset() {
 	*x = RowPattern_Condition{}
-	mi := &file_plan_proto_msgTypes[73]
+	mi := &file_plan_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6873,7 +7238,7 @@ func (x *RowPattern_Condition) String() string {
 func (*RowPattern_Condition) ProtoMessage() {}
 
 func (x *RowPattern_Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[73]
+	mi := &file_plan_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6886,7 +7251,7 @@ func (x *RowPattern_Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowPattern_Condition.ProtoReflect.Descriptor instead.
 func (*RowPattern_Condition) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{48, 1}
+	return file_plan_proto_rawDescGZIP(), []int{52, 1}
 }
 
 func (x *RowPattern_Condition) GetExpr() *Expr {
@@ -6913,7 +7278,7 @@ type Frame_Bound struct {
 
 func (x *Frame_Bound) Reset() {
 	*x = Frame_Bound{}
-	mi := &file_plan_proto_msgTypes[74]
+	mi := &file_plan_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6925,7 +7290,7 @@ func (x *Frame_Bound) String() string {
 func (*Frame_Bound) ProtoMessage() {}
 
 func (x *Frame_Bound) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[74]
+	mi := &file_plan_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6938,7 +7303,7 @@ func (x *Frame_Bound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame_Bound.ProtoReflect.Descriptor instead.
 func (*Frame_Bound) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{52, 0}
+	return file_plan_proto_rawDescGZIP(), []int{56, 0}
 }
 
 func (x *Frame_Bound) GetKind() Frame_Bound_Kind {
@@ -7102,7 +7467,7 @@ const file_plan_proto_rawDesc = "" +
 	"\rWantedSummary\x12\x16\n" +
 	"\x06column\x18\x01 \x01(\rR\x06column\x12\x12\n" +
 	"\x04need\x18\x02 \x01(\rR\x04need\x12\x16\n" +
-	"\x06fields\x18\x03 \x03(\rR\x06fields\"\xf7\x02\n" +
+	"\x06fields\x18\x03 \x03(\rR\x06fields\"\xa2\x03\n" +
 	"\vFileSummary\x12\x17\n" +
 	"\ascan_id\x18\x01 \x01(\rR\x06scanId\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x16\n" +
@@ -7111,13 +7476,14 @@ const file_plan_proto_rawDesc = "" +
 	"\x04data\x18\x05 \x01(\fR\x04data\x12(\n" +
 	"\x05flaws\x18\x06 \x03(\v2\x12.winnow.v1.WarningR\x05flaws\x12)\n" +
 	"\x06header\x18\a \x01(\v2\x11.winnow.v1.HeaderR\x06header\x12\x1a\n" +
-	"\bverbatim\x18\b \x01(\bR\bverbatim\x12\x18\n" +
+	"\bverbatim\x18\b \x01(\bR\bverbatim\x12)\n" +
+	"\x06layout\x18F \x01(\v2\x11.winnow.v1.LayoutR\x06layout\x12\x18\n" +
 	"\aedition\x18P \x01(\rR\aedition\x12\x1e\n" +
 	"\n" +
 	"supplement\x18U \x01(\bR\n" +
 	"supplement\x12\x1c\n" +
 	"\tcountable\x18Z \x01(\bR\tcountable\x12\x1c\n" +
-	"\tconverted\x18[ \x01(\bR\tconverted\"\xee\x03\n" +
+	"\tconverted\x18[ \x01(\bR\tconverted\"\xb7\x04\n" +
 	"\tFileRange\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x12\n" +
@@ -7135,7 +7501,42 @@ const file_plan_proto_rawDesc = "" +
 	"\x06listed\x18\r \x01(\v2\x15.winnow.v1.ListedFileR\x06listed\x12\x1f\n" +
 	"\vfilter_text\x18\x14 \x01(\bR\n" +
 	"filterText\x12\x1b\n" +
-	"\tcopy_name\x18A \x01(\tR\bcopyName\"\xb0\x02\n" +
+	"\tcopy_name\x18A \x01(\tR\bcopyName\x12&\n" +
+	"\x05block\x18F \x01(\v2\x10.winnow.v1.BlockR\x05block\x12\x1f\n" +
+	"\vblock_bytes\x18G \x01(\x03R\n" +
+	"blockBytes\"\x85\x01\n" +
+	"\x06Layout\x12\x14\n" +
+	"\x05codec\x18\x01 \x01(\tR\x05codec\x12/\n" +
+	"\x06points\x18\x02 \x03(\v2\x17.winnow.v1.RestartPointR\x06points\x12\x1a\n" +
+	"\bverbatim\x18\x03 \x01(\bR\bverbatim\x12\x18\n" +
+	"\aobjects\x18\x04 \x01(\bR\aobjects\"\x98\x01\n" +
+	"\fRestartPoint\x12\x10\n" +
+	"\x03bit\x18\x01 \x01(\x03R\x03bit\x12\x12\n" +
+	"\x04text\x18\x02 \x01(\x03R\x04text\x12\x19\n" +
+	"\btext_sum\x18\x03 \x01(\aR\atextSum\x12\x16\n" +
+	"\x06window\x18\x04 \x01(\fR\x06window\x12/\n" +
+	"\x06stored\x18\x05 \x01(\v2\x17.winnow.v1.StoredWindowR\x06stored\"Z\n" +
+	"\fStoredWindow\x12\x16\n" +
+	"\x06offset\x18\x01 \x01(\x03R\x06offset\x12\x16\n" +
+	"\x06length\x18\x02 \x01(\x03R\x06length\x12\x1a\n" +
+	"\bchecksum\x18\x03 \x01(\x06R\bchecksum\"\xfc\x02\n" +
+	"\x05Block\x12\x10\n" +
+	"\x03cut\x18\x01 \x01(\x06R\x03cut\x12\x14\n" +
+	"\x05index\x18\x02 \x01(\x05R\x05index\x12\x14\n" +
+	"\x05count\x18\x03 \x01(\x05R\x05count\x12#\n" +
+	"\rlisted_offset\x18\x04 \x01(\x03R\flistedOffset\x12#\n" +
+	"\rlisted_length\x18\x05 \x01(\x03R\flistedLength\x12\x1f\n" +
+	"\vlisted_pack\x18\x06 \x01(\x06R\n" +
+	"listedPack\x12\x14\n" +
+	"\x05codec\x18\a \x01(\tR\x05codec\x12-\n" +
+	"\x05start\x18\b \x01(\v2\x17.winnow.v1.RestartPointR\x05start\x12)\n" +
+	"\x03end\x18\t \x01(\v2\x17.winnow.v1.RestartPointR\x03end\x12\x1d\n" +
+	"\n" +
+	"text_bytes\x18\n" +
+	" \x01(\x03R\ttextBytes\x12\x1a\n" +
+	"\bverbatim\x18\v \x01(\bR\bverbatim\x12\x1f\n" +
+	"\vcounts_file\x18\f \x01(\bR\n" +
+	"countsFile\"\xb0\x02\n" +
 	"\n" +
 	"ListedFile\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\tR\x06format\x12\x12\n" +
@@ -7635,7 +8036,7 @@ func file_plan_proto_rawDescGZIP() []byte {
 }
 
 var file_plan_proto_enumTypes = make([]protoimpl.EnumInfo, 15)
-var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 82)
+var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 86)
 var file_plan_proto_goTypes = []any{
 	(Call_Check)(0),              // 0: winnow.v1.Call.Check
 	(Output_Kind)(0),             // 1: winnow.v1.Output.Kind
@@ -7675,65 +8076,69 @@ var file_plan_proto_goTypes = []any{
 	(*WantedSummary)(nil),        // 35: winnow.v1.WantedSummary
 	(*FileSummary)(nil),          // 36: winnow.v1.FileSummary
 	(*FileRange)(nil),            // 37: winnow.v1.FileRange
-	(*ListedFile)(nil),           // 38: winnow.v1.ListedFile
-	(*EqualityDeletes)(nil),      // 39: winnow.v1.EqualityDeletes
-	(*DeleteFile)(nil),           // 40: winnow.v1.DeleteFile
-	(*FieldConstant)(nil),        // 41: winnow.v1.FieldConstant
-	(*FieldID)(nil),              // 42: winnow.v1.FieldID
-	(*MappedName)(nil),           // 43: winnow.v1.MappedName
-	(*Excerpt)(nil),              // 44: winnow.v1.Excerpt
-	(*Task)(nil),                 // 45: winnow.v1.Task
-	(*Node)(nil),                 // 46: winnow.v1.Node
-	(*Scan)(nil),                 // 47: winnow.v1.Scan
-	(*ScanColumn)(nil),           // 48: winnow.v1.ScanColumn
-	(*FileJob)(nil),              // 49: winnow.v1.FileJob
-	(*HandlerScan)(nil),          // 50: winnow.v1.HandlerScan
-	(*Values)(nil),               // 51: winnow.v1.Values
-	(*Row)(nil),                  // 52: winnow.v1.Row
-	(*Filter)(nil),               // 53: winnow.v1.Filter
-	(*Project)(nil),              // 54: winnow.v1.Project
-	(*Aggregate)(nil),            // 55: winnow.v1.Aggregate
-	(*AggCall)(nil),              // 56: winnow.v1.AggCall
-	(*GroupingSets)(nil),         // 57: winnow.v1.GroupingSets
-	(*Join)(nil),                 // 58: winnow.v1.Join
-	(*SortKey)(nil),              // 59: winnow.v1.SortKey
-	(*Sort)(nil),                 // 60: winnow.v1.Sort
-	(*Limit)(nil),                // 61: winnow.v1.Limit
-	(*Window)(nil),               // 62: winnow.v1.Window
-	(*RowPattern)(nil),           // 63: winnow.v1.RowPattern
-	(*PatternTerm)(nil),          // 64: winnow.v1.PatternTerm
-	(*MatchValue)(nil),           // 65: winnow.v1.MatchValue
-	(*WindowCall)(nil),           // 66: winnow.v1.WindowCall
-	(*Frame)(nil),                // 67: winnow.v1.Frame
-	(*Union)(nil),                // 68: winnow.v1.Union
-	(*SetOp)(nil),                // 69: winnow.v1.SetOp
-	(*EnforceSingleRow)(nil),     // 70: winnow.v1.EnforceSingleRow
-	(*Generate)(nil),             // 71: winnow.v1.Generate
-	(*Sample)(nil),               // 72: winnow.v1.Sample
-	(*Transform)(nil),            // 73: winnow.v1.Transform
-	(*Exchange)(nil),             // 74: winnow.v1.Exchange
-	(*Write)(nil),                // 75: winnow.v1.Write
-	(*Run)(nil),                  // 76: winnow.v1.Run
-	(*Stats)(nil),                // 77: winnow.v1.Stats
-	(*Header)(nil),               // 78: winnow.v1.Header
-	(*Warning)(nil),              // 79: winnow.v1.Warning
-	(*Stray)(nil),                // 80: winnow.v1.Stray
-	(*BadValues)(nil),            // 81: winnow.v1.BadValues
-	(*NodeStats)(nil),            // 82: winnow.v1.NodeStats
-	nil,                          // 83: winnow.v1.Session.SettingsEntry
-	nil,                          // 84: winnow.v1.Scan.PropertiesEntry
-	nil,                          // 85: winnow.v1.HandlerScan.PropertiesEntry
-	(*GroupingSets_Set)(nil),     // 86: winnow.v1.GroupingSets.Set
-	(*RowPattern_Variable)(nil),  // 87: winnow.v1.RowPattern.Variable
-	(*RowPattern_Condition)(nil), // 88: winnow.v1.RowPattern.Condition
-	(*Frame_Bound)(nil),          // 89: winnow.v1.Frame.Bound
-	nil,                          // 90: winnow.v1.Transform.InFormatEntry
-	nil,                          // 91: winnow.v1.Transform.OutFormatEntry
-	nil,                          // 92: winnow.v1.Write.PropertiesEntry
-	nil,                          // 93: winnow.v1.Write.HandlerPropertiesEntry
-	nil,                          // 94: winnow.v1.Stats.BadTextsEntry
-	nil,                          // 95: winnow.v1.Stats.FilesRuledOutEntry
-	nil,                          // 96: winnow.v1.Stray.FilesEntry
+	(*Layout)(nil),               // 38: winnow.v1.Layout
+	(*RestartPoint)(nil),         // 39: winnow.v1.RestartPoint
+	(*StoredWindow)(nil),         // 40: winnow.v1.StoredWindow
+	(*Block)(nil),                // 41: winnow.v1.Block
+	(*ListedFile)(nil),           // 42: winnow.v1.ListedFile
+	(*EqualityDeletes)(nil),      // 43: winnow.v1.EqualityDeletes
+	(*DeleteFile)(nil),           // 44: winnow.v1.DeleteFile
+	(*FieldConstant)(nil),        // 45: winnow.v1.FieldConstant
+	(*FieldID)(nil),              // 46: winnow.v1.FieldID
+	(*MappedName)(nil),           // 47: winnow.v1.MappedName
+	(*Excerpt)(nil),              // 48: winnow.v1.Excerpt
+	(*Task)(nil),                 // 49: winnow.v1.Task
+	(*Node)(nil),                 // 50: winnow.v1.Node
+	(*Scan)(nil),                 // 51: winnow.v1.Scan
+	(*ScanColumn)(nil),           // 52: winnow.v1.ScanColumn
+	(*FileJob)(nil),              // 53: winnow.v1.FileJob
+	(*HandlerScan)(nil),          // 54: winnow.v1.HandlerScan
+	(*Values)(nil),               // 55: winnow.v1.Values
+	(*Row)(nil),                  // 56: winnow.v1.Row
+	(*Filter)(nil),               // 57: winnow.v1.Filter
+	(*Project)(nil),              // 58: winnow.v1.Project
+	(*Aggregate)(nil),            // 59: winnow.v1.Aggregate
+	(*AggCall)(nil),              // 60: winnow.v1.AggCall
+	(*GroupingSets)(nil),         // 61: winnow.v1.GroupingSets
+	(*Join)(nil),                 // 62: winnow.v1.Join
+	(*SortKey)(nil),              // 63: winnow.v1.SortKey
+	(*Sort)(nil),                 // 64: winnow.v1.Sort
+	(*Limit)(nil),                // 65: winnow.v1.Limit
+	(*Window)(nil),               // 66: winnow.v1.Window
+	(*RowPattern)(nil),           // 67: winnow.v1.RowPattern
+	(*PatternTerm)(nil),          // 68: winnow.v1.PatternTerm
+	(*MatchValue)(nil),           // 69: winnow.v1.MatchValue
+	(*WindowCall)(nil),           // 70: winnow.v1.WindowCall
+	(*Frame)(nil),                // 71: winnow.v1.Frame
+	(*Union)(nil),                // 72: winnow.v1.Union
+	(*SetOp)(nil),                // 73: winnow.v1.SetOp
+	(*EnforceSingleRow)(nil),     // 74: winnow.v1.EnforceSingleRow
+	(*Generate)(nil),             // 75: winnow.v1.Generate
+	(*Sample)(nil),               // 76: winnow.v1.Sample
+	(*Transform)(nil),            // 77: winnow.v1.Transform
+	(*Exchange)(nil),             // 78: winnow.v1.Exchange
+	(*Write)(nil),                // 79: winnow.v1.Write
+	(*Run)(nil),                  // 80: winnow.v1.Run
+	(*Stats)(nil),                // 81: winnow.v1.Stats
+	(*Header)(nil),               // 82: winnow.v1.Header
+	(*Warning)(nil),              // 83: winnow.v1.Warning
+	(*Stray)(nil),                // 84: winnow.v1.Stray
+	(*BadValues)(nil),            // 85: winnow.v1.BadValues
+	(*NodeStats)(nil),            // 86: winnow.v1.NodeStats
+	nil,                          // 87: winnow.v1.Session.SettingsEntry
+	nil,                          // 88: winnow.v1.Scan.PropertiesEntry
+	nil,                          // 89: winnow.v1.HandlerScan.PropertiesEntry
+	(*GroupingSets_Set)(nil),     // 90: winnow.v1.GroupingSets.Set
+	(*RowPattern_Variable)(nil),  // 91: winnow.v1.RowPattern.Variable
+	(*RowPattern_Condition)(nil), // 92: winnow.v1.RowPattern.Condition
+	(*Frame_Bound)(nil),          // 93: winnow.v1.Frame.Bound
+	nil,                          // 94: winnow.v1.Transform.InFormatEntry
+	nil,                          // 95: winnow.v1.Transform.OutFormatEntry
+	nil,                          // 96: winnow.v1.Write.PropertiesEntry
+	nil,                          // 97: winnow.v1.Write.HandlerPropertiesEntry
+	nil,                          // 98: winnow.v1.Stats.BadTextsEntry
+	nil,                          // 99: winnow.v1.Stats.FilesRuledOutEntry
+	nil,                          // 100: winnow.v1.Stray.FilesEntry
 }
 var file_plan_proto_depIdxs = []int32{
 	17,  // 0: winnow.v1.Expr.literal:type_name -> winnow.v1.Literal
@@ -7748,10 +8153,10 @@ var file_plan_proto_depIdxs = []int32{
 	16,  // 9: winnow.v1.Case.else:type_name -> winnow.v1.Expr
 	16,  // 10: winnow.v1.When.cond:type_name -> winnow.v1.Expr
 	16,  // 11: winnow.v1.When.then:type_name -> winnow.v1.Expr
-	83,  // 12: winnow.v1.Session.settings:type_name -> winnow.v1.Session.SettingsEntry
+	87,  // 12: winnow.v1.Session.settings:type_name -> winnow.v1.Session.SettingsEntry
 	24,  // 13: winnow.v1.Plan.stages:type_name -> winnow.v1.Stage
 	22,  // 14: winnow.v1.Plan.session:type_name -> winnow.v1.Session
-	46,  // 15: winnow.v1.Stage.root:type_name -> winnow.v1.Node
+	50,  // 15: winnow.v1.Stage.root:type_name -> winnow.v1.Node
 	15,  // 16: winnow.v1.Stage.schema:type_name -> winnow.v1.Field
 	25,  // 17: winnow.v1.Stage.output:type_name -> winnow.v1.Output
 	26,  // 18: winnow.v1.Stage.scans:type_name -> winnow.v1.ScanSource
@@ -7765,132 +8170,138 @@ var file_plan_proto_depIdxs = []int32{
 	37,  // 26: winnow.v1.Split.files:type_name -> winnow.v1.FileRange
 	34,  // 27: winnow.v1.Split.caching:type_name -> winnow.v1.Caching
 	33,  // 28: winnow.v1.Split.merged:type_name -> winnow.v1.MergedName
-	79,  // 29: winnow.v1.Split.odd_headers:type_name -> winnow.v1.Warning
+	83,  // 29: winnow.v1.Split.odd_headers:type_name -> winnow.v1.Warning
 	35,  // 30: winnow.v1.Caching.summaries:type_name -> winnow.v1.WantedSummary
 	35,  // 31: winnow.v1.FileSummary.of:type_name -> winnow.v1.WantedSummary
-	79,  // 32: winnow.v1.FileSummary.flaws:type_name -> winnow.v1.Warning
-	78,  // 33: winnow.v1.FileSummary.header:type_name -> winnow.v1.Header
-	31,  // 34: winnow.v1.FileRange.values:type_name -> winnow.v1.PartitionValue
-	28,  // 35: winnow.v1.FileRange.time:type_name -> winnow.v1.TimeRange
-	44,  // 36: winnow.v1.FileRange.excerpt:type_name -> winnow.v1.Excerpt
-	38,  // 37: winnow.v1.FileRange.listed:type_name -> winnow.v1.ListedFile
-	40,  // 38: winnow.v1.ListedFile.deletes:type_name -> winnow.v1.DeleteFile
-	41,  // 39: winnow.v1.ListedFile.constants:type_name -> winnow.v1.FieldConstant
-	39,  // 40: winnow.v1.ListedFile.equality_deletes:type_name -> winnow.v1.EqualityDeletes
-	15,  // 41: winnow.v1.EqualityDeletes.columns:type_name -> winnow.v1.Field
-	42,  // 42: winnow.v1.EqualityDeletes.field_ids:type_name -> winnow.v1.FieldID
-	40,  // 43: winnow.v1.EqualityDeletes.files:type_name -> winnow.v1.DeleteFile
-	16,  // 44: winnow.v1.FieldConstant.value:type_name -> winnow.v1.Expr
-	42,  // 45: winnow.v1.FieldID.parts:type_name -> winnow.v1.FieldID
-	43,  // 46: winnow.v1.MappedName.parts:type_name -> winnow.v1.MappedName
-	24,  // 47: winnow.v1.Task.stage:type_name -> winnow.v1.Stage
-	32,  // 48: winnow.v1.Task.splits:type_name -> winnow.v1.Split
-	22,  // 49: winnow.v1.Task.session:type_name -> winnow.v1.Session
-	46,  // 50: winnow.v1.Node.inputs:type_name -> winnow.v1.Node
-	15,  // 51: winnow.v1.Node.schema:type_name -> winnow.v1.Field
-	47,  // 52: winnow.v1.Node.scan:type_name -> winnow.v1.Scan
-	51,  // 53: winnow.v1.Node.values:type_name -> winnow.v1.Values
-	53,  // 54: winnow.v1.Node.filter:type_name -> winnow.v1.Filter
-	54,  // 55: winnow.v1.Node.project:type_name -> winnow.v1.Project
-	55,  // 56: winnow.v1.Node.aggregate:type_name -> winnow.v1.Aggregate
-	58,  // 57: winnow.v1.Node.join:type_name -> winnow.v1.Join
-	60,  // 58: winnow.v1.Node.sort:type_name -> winnow.v1.Sort
-	61,  // 59: winnow.v1.Node.limit:type_name -> winnow.v1.Limit
-	62,  // 60: winnow.v1.Node.window:type_name -> winnow.v1.Window
-	68,  // 61: winnow.v1.Node.union:type_name -> winnow.v1.Union
-	71,  // 62: winnow.v1.Node.generate:type_name -> winnow.v1.Generate
-	73,  // 63: winnow.v1.Node.transform:type_name -> winnow.v1.Transform
-	74,  // 64: winnow.v1.Node.exchange:type_name -> winnow.v1.Exchange
-	75,  // 65: winnow.v1.Node.write:type_name -> winnow.v1.Write
-	57,  // 66: winnow.v1.Node.grouping_sets:type_name -> winnow.v1.GroupingSets
-	50,  // 67: winnow.v1.Node.handler_scan:type_name -> winnow.v1.HandlerScan
-	69,  // 68: winnow.v1.Node.set_op:type_name -> winnow.v1.SetOp
-	70,  // 69: winnow.v1.Node.enforce_single_row:type_name -> winnow.v1.EnforceSingleRow
-	72,  // 70: winnow.v1.Node.sample:type_name -> winnow.v1.Sample
-	49,  // 71: winnow.v1.Node.file_job:type_name -> winnow.v1.FileJob
-	84,  // 72: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
-	15,  // 73: winnow.v1.Scan.data_columns:type_name -> winnow.v1.Field
-	15,  // 74: winnow.v1.Scan.partition_columns:type_name -> winnow.v1.Field
-	48,  // 75: winnow.v1.Scan.columns:type_name -> winnow.v1.ScanColumn
-	16,  // 76: winnow.v1.Scan.filters:type_name -> winnow.v1.Expr
-	29,  // 77: winnow.v1.Scan.time:type_name -> winnow.v1.TimeColumn
-	42,  // 78: winnow.v1.Scan.field_ids:type_name -> winnow.v1.FieldID
-	43,  // 79: winnow.v1.Scan.name_mapping:type_name -> winnow.v1.MappedName
-	3,   // 80: winnow.v1.ScanColumn.source:type_name -> winnow.v1.ScanColumn.Source
-	4,   // 81: winnow.v1.FileJob.kind:type_name -> winnow.v1.FileJob.Kind
-	85,  // 82: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
-	52,  // 83: winnow.v1.Values.rows:type_name -> winnow.v1.Row
-	16,  // 84: winnow.v1.Row.values:type_name -> winnow.v1.Expr
-	16,  // 85: winnow.v1.Filter.predicate:type_name -> winnow.v1.Expr
-	16,  // 86: winnow.v1.Project.exprs:type_name -> winnow.v1.Expr
-	5,   // 87: winnow.v1.Aggregate.phase:type_name -> winnow.v1.Aggregate.Phase
-	16,  // 88: winnow.v1.Aggregate.keys:type_name -> winnow.v1.Expr
-	56,  // 89: winnow.v1.Aggregate.calls:type_name -> winnow.v1.AggCall
-	16,  // 90: winnow.v1.Aggregate.always:type_name -> winnow.v1.Expr
-	16,  // 91: winnow.v1.AggCall.args:type_name -> winnow.v1.Expr
-	16,  // 92: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
-	16,  // 93: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
-	86,  // 94: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
-	55,  // 95: winnow.v1.GroupingSets.merge:type_name -> winnow.v1.Aggregate
-	6,   // 96: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
-	16,  // 97: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
-	16,  // 98: winnow.v1.Join.right_keys:type_name -> winnow.v1.Expr
-	16,  // 99: winnow.v1.Join.residual:type_name -> winnow.v1.Expr
-	16,  // 100: winnow.v1.SortKey.expr:type_name -> winnow.v1.Expr
-	59,  // 101: winnow.v1.Sort.keys:type_name -> winnow.v1.SortKey
-	16,  // 102: winnow.v1.Window.partition_by:type_name -> winnow.v1.Expr
-	59,  // 103: winnow.v1.Window.order_by:type_name -> winnow.v1.SortKey
-	66,  // 104: winnow.v1.Window.calls:type_name -> winnow.v1.WindowCall
-	7,   // 105: winnow.v1.Window.first_by:type_name -> winnow.v1.Window.Ranking
-	63,  // 106: winnow.v1.Window.pattern:type_name -> winnow.v1.RowPattern
-	64,  // 107: winnow.v1.RowPattern.pattern:type_name -> winnow.v1.PatternTerm
-	16,  // 108: winnow.v1.RowPattern.inputs:type_name -> winnow.v1.Expr
-	87,  // 109: winnow.v1.RowPattern.variables:type_name -> winnow.v1.RowPattern.Variable
-	65,  // 110: winnow.v1.RowPattern.measures:type_name -> winnow.v1.MatchValue
-	8,   // 111: winnow.v1.RowPattern.output:type_name -> winnow.v1.RowPattern.Output
-	9,   // 112: winnow.v1.RowPattern.skip:type_name -> winnow.v1.RowPattern.Skip
-	67,  // 113: winnow.v1.RowPattern.frame:type_name -> winnow.v1.Frame
-	10,  // 114: winnow.v1.PatternTerm.kind:type_name -> winnow.v1.PatternTerm.Kind
-	64,  // 115: winnow.v1.PatternTerm.terms:type_name -> winnow.v1.PatternTerm
-	66,  // 116: winnow.v1.MatchValue.call:type_name -> winnow.v1.WindowCall
-	16,  // 117: winnow.v1.WindowCall.args:type_name -> winnow.v1.Expr
-	67,  // 118: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
-	16,  // 119: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
-	12,  // 120: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
-	89,  // 121: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
-	89,  // 122: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
-	13,  // 123: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
-	16,  // 124: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
-	16,  // 125: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
-	16,  // 126: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
-	90,  // 127: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
-	91,  // 128: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
-	59,  // 129: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
-	92,  // 130: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
-	15,  // 131: winnow.v1.Write.columns:type_name -> winnow.v1.Field
-	93,  // 132: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
-	76,  // 133: winnow.v1.Write.run:type_name -> winnow.v1.Run
-	81,  // 134: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
-	82,  // 135: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
-	94,  // 136: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
-	36,  // 137: winnow.v1.Stats.summaries:type_name -> winnow.v1.FileSummary
-	80,  // 138: winnow.v1.Stats.strays:type_name -> winnow.v1.Stray
-	95,  // 139: winnow.v1.Stats.files_ruled_out:type_name -> winnow.v1.Stats.FilesRuledOutEntry
-	79,  // 140: winnow.v1.Stats.coded_warnings:type_name -> winnow.v1.Warning
-	78,  // 141: winnow.v1.Stats.headers:type_name -> winnow.v1.Header
-	96,  // 142: winnow.v1.Stray.files:type_name -> winnow.v1.Stray.FilesEntry
-	88,  // 143: winnow.v1.RowPattern.Variable.whole:type_name -> winnow.v1.RowPattern.Condition
-	88,  // 144: winnow.v1.RowPattern.Variable.fixed:type_name -> winnow.v1.RowPattern.Condition
-	16,  // 145: winnow.v1.RowPattern.Condition.expr:type_name -> winnow.v1.Expr
-	65,  // 146: winnow.v1.RowPattern.Condition.operands:type_name -> winnow.v1.MatchValue
-	14,  // 147: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
-	16,  // 148: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
-	28,  // 149: winnow.v1.Stray.FilesEntry.value:type_name -> winnow.v1.TimeRange
-	150, // [150:150] is the sub-list for method output_type
-	150, // [150:150] is the sub-list for method input_type
-	150, // [150:150] is the sub-list for extension type_name
-	150, // [150:150] is the sub-list for extension extendee
-	0,   // [0:150] is the sub-list for field type_name
+	83,  // 32: winnow.v1.FileSummary.flaws:type_name -> winnow.v1.Warning
+	82,  // 33: winnow.v1.FileSummary.header:type_name -> winnow.v1.Header
+	38,  // 34: winnow.v1.FileSummary.layout:type_name -> winnow.v1.Layout
+	31,  // 35: winnow.v1.FileRange.values:type_name -> winnow.v1.PartitionValue
+	28,  // 36: winnow.v1.FileRange.time:type_name -> winnow.v1.TimeRange
+	48,  // 37: winnow.v1.FileRange.excerpt:type_name -> winnow.v1.Excerpt
+	42,  // 38: winnow.v1.FileRange.listed:type_name -> winnow.v1.ListedFile
+	41,  // 39: winnow.v1.FileRange.block:type_name -> winnow.v1.Block
+	39,  // 40: winnow.v1.Layout.points:type_name -> winnow.v1.RestartPoint
+	40,  // 41: winnow.v1.RestartPoint.stored:type_name -> winnow.v1.StoredWindow
+	39,  // 42: winnow.v1.Block.start:type_name -> winnow.v1.RestartPoint
+	39,  // 43: winnow.v1.Block.end:type_name -> winnow.v1.RestartPoint
+	44,  // 44: winnow.v1.ListedFile.deletes:type_name -> winnow.v1.DeleteFile
+	45,  // 45: winnow.v1.ListedFile.constants:type_name -> winnow.v1.FieldConstant
+	43,  // 46: winnow.v1.ListedFile.equality_deletes:type_name -> winnow.v1.EqualityDeletes
+	15,  // 47: winnow.v1.EqualityDeletes.columns:type_name -> winnow.v1.Field
+	46,  // 48: winnow.v1.EqualityDeletes.field_ids:type_name -> winnow.v1.FieldID
+	44,  // 49: winnow.v1.EqualityDeletes.files:type_name -> winnow.v1.DeleteFile
+	16,  // 50: winnow.v1.FieldConstant.value:type_name -> winnow.v1.Expr
+	46,  // 51: winnow.v1.FieldID.parts:type_name -> winnow.v1.FieldID
+	47,  // 52: winnow.v1.MappedName.parts:type_name -> winnow.v1.MappedName
+	24,  // 53: winnow.v1.Task.stage:type_name -> winnow.v1.Stage
+	32,  // 54: winnow.v1.Task.splits:type_name -> winnow.v1.Split
+	22,  // 55: winnow.v1.Task.session:type_name -> winnow.v1.Session
+	50,  // 56: winnow.v1.Node.inputs:type_name -> winnow.v1.Node
+	15,  // 57: winnow.v1.Node.schema:type_name -> winnow.v1.Field
+	51,  // 58: winnow.v1.Node.scan:type_name -> winnow.v1.Scan
+	55,  // 59: winnow.v1.Node.values:type_name -> winnow.v1.Values
+	57,  // 60: winnow.v1.Node.filter:type_name -> winnow.v1.Filter
+	58,  // 61: winnow.v1.Node.project:type_name -> winnow.v1.Project
+	59,  // 62: winnow.v1.Node.aggregate:type_name -> winnow.v1.Aggregate
+	62,  // 63: winnow.v1.Node.join:type_name -> winnow.v1.Join
+	64,  // 64: winnow.v1.Node.sort:type_name -> winnow.v1.Sort
+	65,  // 65: winnow.v1.Node.limit:type_name -> winnow.v1.Limit
+	66,  // 66: winnow.v1.Node.window:type_name -> winnow.v1.Window
+	72,  // 67: winnow.v1.Node.union:type_name -> winnow.v1.Union
+	75,  // 68: winnow.v1.Node.generate:type_name -> winnow.v1.Generate
+	77,  // 69: winnow.v1.Node.transform:type_name -> winnow.v1.Transform
+	78,  // 70: winnow.v1.Node.exchange:type_name -> winnow.v1.Exchange
+	79,  // 71: winnow.v1.Node.write:type_name -> winnow.v1.Write
+	61,  // 72: winnow.v1.Node.grouping_sets:type_name -> winnow.v1.GroupingSets
+	54,  // 73: winnow.v1.Node.handler_scan:type_name -> winnow.v1.HandlerScan
+	73,  // 74: winnow.v1.Node.set_op:type_name -> winnow.v1.SetOp
+	74,  // 75: winnow.v1.Node.enforce_single_row:type_name -> winnow.v1.EnforceSingleRow
+	76,  // 76: winnow.v1.Node.sample:type_name -> winnow.v1.Sample
+	53,  // 77: winnow.v1.Node.file_job:type_name -> winnow.v1.FileJob
+	88,  // 78: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
+	15,  // 79: winnow.v1.Scan.data_columns:type_name -> winnow.v1.Field
+	15,  // 80: winnow.v1.Scan.partition_columns:type_name -> winnow.v1.Field
+	52,  // 81: winnow.v1.Scan.columns:type_name -> winnow.v1.ScanColumn
+	16,  // 82: winnow.v1.Scan.filters:type_name -> winnow.v1.Expr
+	29,  // 83: winnow.v1.Scan.time:type_name -> winnow.v1.TimeColumn
+	46,  // 84: winnow.v1.Scan.field_ids:type_name -> winnow.v1.FieldID
+	47,  // 85: winnow.v1.Scan.name_mapping:type_name -> winnow.v1.MappedName
+	3,   // 86: winnow.v1.ScanColumn.source:type_name -> winnow.v1.ScanColumn.Source
+	4,   // 87: winnow.v1.FileJob.kind:type_name -> winnow.v1.FileJob.Kind
+	89,  // 88: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
+	56,  // 89: winnow.v1.Values.rows:type_name -> winnow.v1.Row
+	16,  // 90: winnow.v1.Row.values:type_name -> winnow.v1.Expr
+	16,  // 91: winnow.v1.Filter.predicate:type_name -> winnow.v1.Expr
+	16,  // 92: winnow.v1.Project.exprs:type_name -> winnow.v1.Expr
+	5,   // 93: winnow.v1.Aggregate.phase:type_name -> winnow.v1.Aggregate.Phase
+	16,  // 94: winnow.v1.Aggregate.keys:type_name -> winnow.v1.Expr
+	60,  // 95: winnow.v1.Aggregate.calls:type_name -> winnow.v1.AggCall
+	16,  // 96: winnow.v1.Aggregate.always:type_name -> winnow.v1.Expr
+	16,  // 97: winnow.v1.AggCall.args:type_name -> winnow.v1.Expr
+	16,  // 98: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
+	16,  // 99: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
+	90,  // 100: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
+	59,  // 101: winnow.v1.GroupingSets.merge:type_name -> winnow.v1.Aggregate
+	6,   // 102: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
+	16,  // 103: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
+	16,  // 104: winnow.v1.Join.right_keys:type_name -> winnow.v1.Expr
+	16,  // 105: winnow.v1.Join.residual:type_name -> winnow.v1.Expr
+	16,  // 106: winnow.v1.SortKey.expr:type_name -> winnow.v1.Expr
+	63,  // 107: winnow.v1.Sort.keys:type_name -> winnow.v1.SortKey
+	16,  // 108: winnow.v1.Window.partition_by:type_name -> winnow.v1.Expr
+	63,  // 109: winnow.v1.Window.order_by:type_name -> winnow.v1.SortKey
+	70,  // 110: winnow.v1.Window.calls:type_name -> winnow.v1.WindowCall
+	7,   // 111: winnow.v1.Window.first_by:type_name -> winnow.v1.Window.Ranking
+	67,  // 112: winnow.v1.Window.pattern:type_name -> winnow.v1.RowPattern
+	68,  // 113: winnow.v1.RowPattern.pattern:type_name -> winnow.v1.PatternTerm
+	16,  // 114: winnow.v1.RowPattern.inputs:type_name -> winnow.v1.Expr
+	91,  // 115: winnow.v1.RowPattern.variables:type_name -> winnow.v1.RowPattern.Variable
+	69,  // 116: winnow.v1.RowPattern.measures:type_name -> winnow.v1.MatchValue
+	8,   // 117: winnow.v1.RowPattern.output:type_name -> winnow.v1.RowPattern.Output
+	9,   // 118: winnow.v1.RowPattern.skip:type_name -> winnow.v1.RowPattern.Skip
+	71,  // 119: winnow.v1.RowPattern.frame:type_name -> winnow.v1.Frame
+	10,  // 120: winnow.v1.PatternTerm.kind:type_name -> winnow.v1.PatternTerm.Kind
+	68,  // 121: winnow.v1.PatternTerm.terms:type_name -> winnow.v1.PatternTerm
+	70,  // 122: winnow.v1.MatchValue.call:type_name -> winnow.v1.WindowCall
+	16,  // 123: winnow.v1.WindowCall.args:type_name -> winnow.v1.Expr
+	71,  // 124: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
+	16,  // 125: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
+	12,  // 126: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
+	93,  // 127: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
+	93,  // 128: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
+	13,  // 129: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
+	16,  // 130: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
+	16,  // 131: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
+	16,  // 132: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
+	94,  // 133: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
+	95,  // 134: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
+	63,  // 135: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
+	96,  // 136: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
+	15,  // 137: winnow.v1.Write.columns:type_name -> winnow.v1.Field
+	97,  // 138: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
+	80,  // 139: winnow.v1.Write.run:type_name -> winnow.v1.Run
+	85,  // 140: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
+	86,  // 141: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
+	98,  // 142: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
+	36,  // 143: winnow.v1.Stats.summaries:type_name -> winnow.v1.FileSummary
+	84,  // 144: winnow.v1.Stats.strays:type_name -> winnow.v1.Stray
+	99,  // 145: winnow.v1.Stats.files_ruled_out:type_name -> winnow.v1.Stats.FilesRuledOutEntry
+	83,  // 146: winnow.v1.Stats.coded_warnings:type_name -> winnow.v1.Warning
+	82,  // 147: winnow.v1.Stats.headers:type_name -> winnow.v1.Header
+	100, // 148: winnow.v1.Stray.files:type_name -> winnow.v1.Stray.FilesEntry
+	92,  // 149: winnow.v1.RowPattern.Variable.whole:type_name -> winnow.v1.RowPattern.Condition
+	92,  // 150: winnow.v1.RowPattern.Variable.fixed:type_name -> winnow.v1.RowPattern.Condition
+	16,  // 151: winnow.v1.RowPattern.Condition.expr:type_name -> winnow.v1.Expr
+	69,  // 152: winnow.v1.RowPattern.Condition.operands:type_name -> winnow.v1.MatchValue
+	14,  // 153: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
+	16,  // 154: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
+	28,  // 155: winnow.v1.Stray.FilesEntry.value:type_name -> winnow.v1.TimeRange
+	156, // [156:156] is the sub-list for method output_type
+	156, // [156:156] is the sub-list for method input_type
+	156, // [156:156] is the sub-list for extension type_name
+	156, // [156:156] is the sub-list for extension extendee
+	0,   // [0:156] is the sub-list for field type_name
 }
 
 func init() { file_plan_proto_init() }
@@ -7912,7 +8323,7 @@ func file_plan_proto_init() {
 		(*Literal_Bytes)(nil),
 		(*Literal_Ipc)(nil),
 	}
-	file_plan_proto_msgTypes[31].OneofWrappers = []any{
+	file_plan_proto_msgTypes[35].OneofWrappers = []any{
 		(*Node_Scan)(nil),
 		(*Node_Values)(nil),
 		(*Node_Filter)(nil),
@@ -7940,7 +8351,7 @@ func file_plan_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_plan_proto_rawDesc), len(file_plan_proto_rawDesc)),
 			NumEnums:      15,
-			NumMessages:   82,
+			NumMessages:   86,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -251,9 +251,11 @@ func (r *reader) ignored() textfile.Ignored {
 // compression extension, and for tables whose format or properties need a file to be read from its start.
 // format is a result of TaskFormat.
 func Splittable(format string, properties map[string]string, path string) bool {
-	if textfile.HasCompressedName(path) {
-		return false
-	}
+	return !textfile.HasCompressedName(path) && SplitsText(format, properties)
+}
+
+// SplitsText is like Splittable for the text of files, whether or not they are compressed.
+func SplitsText(format string, properties map[string]string) bool {
 	f, err := Lookup(format)
 	if err != nil {
 		return false

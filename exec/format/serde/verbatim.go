@@ -30,10 +30,11 @@ func (f *Format) readsVerbatim(p props) bool {
 	return !rewrites && !cutsLines && !joinsValues && err == nil && charset.IsUTF8()
 }
 
-// ShowsAllWords reports whether the records of the file opened last are all its lines that have words.
-func (t *Table) ShowsAllWords(in *Input) bool {
+// ShowsAllWords reports whether the records of the file opened last are all its lines that have words,
+// unless it is Undivided.
+func (t *Table) ShowsAllWords() bool {
 	skips := property.SkipsText(t.spec.props) || t.detector != nil || isWordByte(t.sep)
-	return t.own.Format.readsVerbatim(t.own.spec.props) && t.Format.readsVerbatim(t.spec.props) && !skips && !in.Undivided
+	return t.own.Format.readsVerbatim(t.own.spec.props) && t.Format.readsVerbatim(t.spec.props) && !skips
 }
 
 func isWordByte(c byte) bool { return c > '~' || len(words.Of(string(c))) > 0 }

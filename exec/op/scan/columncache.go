@@ -127,7 +127,7 @@ func (c *columnCache) open(pack uint64) {
 
 // has opens the entries of f's pack, and reports whether all of them contain f.
 func (c *columnCache) has(f *winnowpb.FileRange) bool {
-	if !c.covers(f) || f.FilterText {
+	if !c.covers(f) || f.FilterText || f.BlockBytes > 0 {
 		return false
 	}
 	c.open(f.Pack)

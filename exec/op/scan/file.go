@@ -27,7 +27,7 @@ type openFile struct {
 	rng    *winnowpb.FileRange
 	cached *cachedFile // if it is not nil, the rows come from the cache, and the file has no readers
 	raw    *rangeReader
-	input  *serde.Input // nil if the range does not start the file
+	input  *serde.Input // nil for a later range of a plain file
 	mapped *mappedRange // nil if all bytes come from raw
 	ahead  *readAhead   // nil: the task reads alone
 	stop   context.CancelFunc
@@ -109,16 +109,41 @@ func (s *scan) openStored(ctx context.Context, f *openFile) error {
 	}
 	ctx, f.stop = context.WithCancel(ctx)
 	f.raw = &rangeReader{ctx: ctx, env: s.env, slot: s.env.Slot, store: store, object: object(rng)}
-	end := rng.Offset + rng.Length
-	if rng.Offset > 0 {
-		if packed, err := s.undivided.undivided(s.table, f.raw); err != nil || packed {
-			f.close()
-			return f.located(err)
-		}
-		// The bytes before the range show whether a record starts exactly at the range.
-		start := max(0, rng.Offset-int64(max(0, s.table.Framing.Overlap())))
-		f.raw.seek(start, end)
-		return s.beginVerbatim(f, f.raw, textfile.Range{Start: rng.Offset, Offset: start, End: end})
+	if isCompressedBlock(rng) {
+		f.raw.firstStep = beyondRange
+	}
+	switch {
+	case rng.BlockBytes > 0:
+		return s.reportLayout(f)
+	case rng.Offset == 0:
+		return s.openFirstRange(f)
+	case isCompressedBlock(rng):
+		return s.openLaterBlock(f)
+	}
+	return s.openLaterRange(f)
+}
+
+// openLaterRange opens a range of a plain file that is not its first.
+func (s *scan) openLaterRange(f *openFile) error {
+	undivided, err := s.undivided.undivided(s.table, f.raw)
+	if err != nil {
+		f.close()
+		return f.located(err)
+	}
+	if undivided {
+		return s.beginEmpty(f)
+	}
+	// The bytes before the range show whether a record starts exactly at the range.
+	start, end := max(0, f.rng.Offset-int64(max(0, s.table.Framing.Overlap()))), f.rng.Offset+f.rng.Length
+	f.raw.seek(start, end)
+	return s.beginVerbatim(f, f.raw, textfile.Range{Start: f.rng.Offset, Offset: start, End: end})
+}
+
+// openFirstRange opens the range or the block that starts a file.
+func (s *scan) openFirstRange(f *openFile) error {
+	rng, end := f.rng, f.rng.Length
+	if isCompressedBlock(rng) {
+		_, end = storedBlock(rng)
 	}
 	f.raw.seek(0, end)
 	s.undivided = undividedCache{} // the table may take on another form
@@ -133,7 +158,10 @@ func (s *scan) openStored(ctx context.Context, f *openFile) error {
 	f.found.StartsFile, f.found.Odd, f.found.Undivided = true, f.input.Odd, f.input.Undivided
 	f.found.Header = s.table.FirstRows(rng.Path, f.input)
 	f.found.LoneValues = !bytes.ContainsAny(f.input.Head, ",;|\t \x01")
-	if f.input.Compression != "" || f.input.Undivided || end >= rng.Size {
+	if !f.takesWholeFile() && isCompressedBlock(rng) {
+		return s.beginBlock(f)
+	}
+	if f.takesWholeFile() || end >= rng.Size {
 		end = math.MaxInt64
 	}
 	records := textfile.Range{End: end, Header: s.table.Header, Footer: s.table.Footer}
@@ -141,6 +169,11 @@ func (s *scan) openStored(ctx context.Context, f *openFile) error {
 		return s.beginVerbatim(f, f.input, records)
 	}
 	return s.begin(f, f.input, records)
+}
+
+// takesWholeFile reports whether f has all records of its file, wherever its range ends.
+func (f *openFile) takesWholeFile() bool {
+	return f.input != nil && (f.input.Undivided || (f.input.Compression != "" && !isCompressedBlock(f.rng)))
 }
 
 // checkedAtOnce is the number of bytes of text that are checked for damage between two progress reports.
@@ -151,7 +184,7 @@ func (s *scan) openWhole(f *openFile) (err error) {
 	if f.input, err = s.table.OpenInput(f.rng.Path, f.raw, f.warn); err != nil {
 		return err
 	}
-	if f.input.Compression == "" || s.bad.onBadFile != "skip" {
+	if f.input.Compression == "" || s.bad.onBadFile != "skip" || isCompressedBlock(f.rng) { // a damaged file has none
 		return nil
 	}
 	// Read to the end first, so that no record of a damaged file is returned.
@@ -208,7 +241,7 @@ func (s *scan) closeFile() {
 	f := s.file
 	if f.cached != nil {
 		f.stats.BytesCached = f.rng.Length
-		if f.cached.found.StartsFile {
+		if f.cached.found.StartsFile || f.rng.Block.GetCountsFile() {
 			f.stats.FilesCached = 1
 		}
 	} else {
@@ -225,7 +258,7 @@ func (s *scan) closeStored(f *openFile) {
 	mapped := s.mappedBytes(f)
 	f.close()
 	f.stats.BytesRead = f.raw.total.Load() + mapped
-	if f.found.StartsFile {
+	if f.found.StartsFile || f.rng.Block.GetCountsFile() {
 		f.stats.Files = 1
 	}
 	header := s.header.of(s.table, s.reader.HeaderLine())
@@ -311,13 +344,20 @@ func (f *openFile) located(err error) error {
 // undividedCache remembers whether the most recently checked file is unsplittable, that is, can only be read as a whole. One entry is enough, because
 // the ranges of a file are read consecutively.
 type undividedCache struct {
+	file  joinedFile
+	whole bool
+}
+
+// joinedFile identifies a file whose head was read.
+type joinedFile struct {
 	path, etag string
-	whole      bool
+	inBlocks   bool // it was the head of its decompressed text
 }
 
 // undivided reports whether a file is unsplittable, judging by its first bytes. The first range of an unsplittable file reads the whole file.
 func (m *undividedCache) undivided(t *serde.Table, r *rangeReader) (bool, error) {
-	if m.path == r.object.Path && m.etag == r.object.ETag {
+	file := joinedFile{path: r.object.Path, etag: r.object.ETag}
+	if m.file == file {
 		return m.whole, nil
 	}
 	r.seek(0, min(t.HeadBytes(), r.object.Size))
@@ -325,7 +365,7 @@ func (m *undividedCache) undivided(t *serde.Table, r *rangeReader) (bool, error)
 	if err != nil {
 		return false, err
 	}
-	m.path, m.etag, m.whole = r.object.Path, r.object.ETag, whole
+	m.file, m.whole = file, whole
 	return whole, nil
 }
 
@@ -348,18 +388,26 @@ type rangeReader struct {
 	off    int64        // offset of the next byte
 	want   int64        // end of the current request
 	total  atomic.Int64 // bytes read
+
+	firstStep int64 // if it is set, further requests begin with this size and double up to stepBytes
+	step      int64 // the size of the next one
+	failure   error // the last error of the store
 }
 
 // seek continues reading at start. The bytes up to end are fetched in one request.
 func (r *rangeReader) seek(start, end int64) {
 	r.Close()
 	r.off, r.want = start, min(r.object.Size, end+beyondRange)
+	r.step = r.firstStep
 }
 
 // Read implements io.Reader.
 func (r *rangeReader) Read(p []byte) (n int, err error) {
 	r.slot.Yield()
 	r.slot.Without(func() { n, err = r.read(p) })
+	if err != nil && err != io.EOF {
+		r.failure = err
+	}
 	return n, err
 }
 
@@ -373,7 +421,8 @@ func (r *rangeReader) read(p []byte) (int, error) {
 				return 0, io.EOF
 			}
 			if r.want <= r.off {
-				r.want = min(r.object.Size, r.off+stepBytes)
+				r.want = min(r.object.Size, r.off+cmp.Or(r.step, stepBytes))
+				r.step = min(2*r.step, stepBytes)
 			}
 			cur, err := r.store.OpenRange(r.ctx, r.object, r.off, r.want-r.off)
 			if err != nil {

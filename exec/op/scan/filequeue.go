@@ -120,7 +120,7 @@ func expect(ctx context.Context, set *connectors.Set, cached *columnCache, files
 	scheme := connectors.Scheme(files[0].Path)
 	ranges := make([]connectors.Range, 0, len(files))
 	for _, f := range cached.missing(files) {
-		if connectors.Scheme(f.Path) == scheme {
+		if connectors.Scheme(f.Path) == scheme && f.BlockBytes == 0 { // the head may be all that a layout needs
 			off, end := fullRange(f)
 			ranges = append(ranges, connectors.Range{Object: object(f), Off: off, Len: end - off})
 		}
@@ -129,6 +129,9 @@ func expect(ctx context.Context, set *connectors.Set, cached *columnCache, files
 }
 
 func fullRange(f *winnowpb.FileRange) (off, end int64) {
+	if isCompressedBlock(f) {
+		return storedBlock(f)
+	}
 	if end = f.Offset + f.Length; end < f.Size {
 		end -= rangeOverlap
 	}

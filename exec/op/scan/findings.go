@@ -46,6 +46,7 @@ func (s *scan) reportFile(f *openFile) {
 	}
 	st.Headers = op.AppendHeader(nil, found.Header, s.spec, path)
 	st.Warn(all...)
+	st.Warn(s.overfullWarnings(f)...)
 	s.addFlaws(f, all)
 	s.markCountable(f, all)
 	s.refused = cmp.Or(s.refused, s.bad.refusal(all))
@@ -172,8 +173,8 @@ func (s *scan) unreadRecords(f *openFile) string {
 	if f.rng.Offset > 0 || !s.table.Lines() || found.Undivided {
 		place = fmt.Sprintf("record %d", found.UnreadAt+1)
 	}
-	if f.rng.Offset > 0 {
-		place += fmt.Sprintf(" after byte %d", f.rng.Offset)
+	if start, _, _ := textRange(f.rng); start > 0 {
+		place += fmt.Sprintf(" after byte %d", start)
 	}
 	what, hint := "are not JSON", ""
 	if !s.table.Format.JSON && s.table.Envelope == nil {

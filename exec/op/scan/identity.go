@@ -161,7 +161,8 @@ func Member(f *winnowpb.FileRange) diskcache.Member {
 		b = binary.LittleEndian.AppendUint64(b, uint64(n))
 	}
 	b = AppendListed(b, f.Listed)
-	return diskcache.Member{Name: xxh3.HashStringSeed(f.Path, uint64(f.Offset)), Version: xxh3.Hash(append(b, f.Etag...))}
+	name := xxh3.HashStringSeed(f.Path, uint64(f.Offset)+f.Block.GetCut())
+	return diskcache.Member{Name: name, Version: xxh3.Hash(append(b, f.Etag...))}
 }
 
 // AppendListed appends what the metadata of a table says about a file, for the key of a cache: the same file has other

@@ -1,6 +1,11 @@
 package scan
 
-import "github.com/winnowdb/winnow/exec/op"
+import (
+	"context"
+	"io"
+
+	"github.com/winnowdb/winnow/exec/op"
+)
 
 // reportProgress reports how far f has been read, because one file can take minutes.
 func (s *scan) reportProgress(f *openFile) {
@@ -11,7 +16,7 @@ func (s *scan) reportProgress(f *openFile) {
 		return
 	}
 	whole := f.rng.Length
-	if f.input != nil && (f.input.Compression != "" || f.input.Undivided) { // the first range reads all of the file
+	if f.takesWholeFile() {
 		whole = f.rng.Size
 	}
 	if f.twice {
@@ -20,6 +25,23 @@ func (s *scan) reportProgress(f *openFile) {
 	p.BytesRead = f.raw.total.Load() + s.mappedBytes(f)
 	p.BytesDone = partOf(f.rng.Length, p.BytesRead, whole)
 	s.env.Counters.Reading(p)
+}
+
+// progressReader reads bytes of a file that give no rows, so that the task neither seems stuck nor outlasts its query.
+type progressReader struct {
+	src  io.Reader
+	scan *scan
+	file *openFile
+}
+
+// Read implements io.Reader.
+func (r *progressReader) Read(p []byte) (int, error) {
+	if err := context.Cause(r.file.raw.ctx); err != nil {
+		return 0, err
+	}
+	r.scan.memory.Advance()
+	r.scan.reportProgress(r.file)
+	return r.src.Read(p)
 }
 
 // reportProgress reports how far the open range has been read. Progress is measured in rows, because most of its bytes may belong to other columns.

@@ -36,9 +36,9 @@ const blankEnd = 256
 // columns of the file, so it reads the file again to check the sums. Few files have such a record.
 func (s *scan) skipsTotals(last textfile.Chunk) (bool, error) {
 	f := s.file
-	isWhole := f.input != nil && (!f.input.Verbatim || f.input.Undivided)
-	endsFile := isWhole || f.rng.Offset+f.rng.Length >= f.rng.Size
-	after := f.rng.Size - last.Offset - int64(len(last.Data))
+	_, end, size := textRange(f.rng)
+	endsFile := f.takesWholeFile() || end >= size
+	after := size - last.Offset - int64(len(last.Data))
 	if s.exact && (endsFile || after <= blankEnd) {
 		raw := &rangeReader{ctx: f.raw.ctx, env: s.env, slot: s.env.Slot, store: f.raw.store, object: f.raw.object}
 		defer raw.Close()

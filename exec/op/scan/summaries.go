@@ -160,6 +160,19 @@ func (m *summaries) memory() (n int64) {
 // reset discards the rows that were added.
 func (m *summaries) reset() { m.keep(func(*summarizer) bool { return false }) }
 
+// overfullWarnings tells ANALYZE if f has too many distinct terms for a summary, so that searches go on reading it.
+func (s *scan) overfullWarnings(f *openFile) warning.List {
+	isOverfull := func(sum *winnowpb.FileSummary) bool {
+		return bounds.Need(sum.Of.GetNeed()) != bounds.Range && summary.IsOverfull(sum.Data)
+	}
+	if !s.caching.GetAnalyze() || !slices.ContainsFunc(f.stats.Summaries, isOverfull) {
+		return nil
+	}
+	w := warning.Statistics.Newf("%s has too many distinct words or values for one block, so searches for them read it: "+
+		"write smaller files, or files that a shared index divides into blocks", f.rng.Path)
+	return warning.List{w.OnTable(s.spec.Table).InFile(f.rng.Path)}
+}
+
 // addFlaws tells the finished summaries of f what is wrong with its records, and with the values of their columns.
 func (s *scan) addFlaws(f *openFile, warnings warning.List) {
 	for _, sum := range f.stats.Summaries {

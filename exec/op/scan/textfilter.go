@@ -26,7 +26,8 @@ func (w *textFilter) begin(t *serde.Table, f *openFile) {
 	if !w.on {
 		return
 	}
-	w.verbatim = f.rng.Length == f.rng.Size && t.ShowsAllWords(f.input)
+	isOfWholeFile := f.rng.Length == f.rng.Size || f.rng.Block.GetVerbatim()
+	w.verbatim = isOfWholeFile && !f.found.Undivided && t.ShowsAllWords()
 	w.objects = t.Inferred() == nil
 	w.converter = t.NewConverter()
 	if w.builder == nil {
