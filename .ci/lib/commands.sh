@@ -54,7 +54,7 @@ random_tests() {
   local cheap=(PruningChangesNoResult ValuesFirst RandomQueries RandomRotations RandomFilesByPath ScanOfCachedColumns
     VerdictsAgreeWithRows JSONCorrectsItself AbsorbEqualsAppending BlocksReturn CompactKeeps KeepOfTexts OpenChecksDamaged
     TypesRoundTrip DeclaredTraits BlocksKeep SelectionsOfCodes AvoidsNulls WarmColumns ChunksEqualRecords)
-  local costly=(BackupsDuringWrites WriteLaw KindsInRandomTrees PlainOperators ValuesComeBack RandomCounts
+  local costly=(BackupsDuringWrites WriteLaw KindsInRandomTrees PlainOperators ValuesComeBack RandomCounts BlocksHave
     Aggregates CorrelatedSubqueries GuardedExpressions RowPatterns AggregateOverJoin ExactlyOnce ListingOrders
     FilesAreThoseThatThePatternNames PathPrefixesChangeNoResult ArchivesAreExact WordsChangeNoOtherRows DeclaredOrders
     ChangingArchives SharedIndexHistories WordFiltersKeepRows SupplementsKeepRows TermsKeepRows RequestOrders)

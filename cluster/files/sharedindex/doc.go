@@ -27,6 +27,15 @@
 // each term. It usually reads no page of files, because the digest shows that the listing has the same files. Segments
 // merge page by page, so their size does not depend on memory.
 //
+// # Layouts
+//
+// A layout says where the blocks of a large file begin. Layouts are a kind of their own in segments of format 1, so
+// they are merged and removed like summaries, and version 0.3.0, which never looks that kind up, leaves them alone. The
+// key is that of the listed range. The data is a winnowpb.Layout without windows, and is empty for a range that is one
+// block. In place of a filter, the entry has the compressed windows of its restart points one after the other, padded
+// with zeros. Such a segment has one stripe, of which a query reads only the windows that it needs: the layout has the
+// offset, the length and the XXH3 of each. A block whose window is lost is decompressed from the start of its file.
+//
 // # Why it cannot change a result
 //
 // An entry states a fact about one version of one file, and is found only by a query that has listed that version. So

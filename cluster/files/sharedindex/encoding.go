@@ -17,14 +17,15 @@ import (
 type entry struct {
 	member diskcache.Member
 	Span
-	data   []byte
-	blocks int // of its Bloom filter
+	data    []byte
+	blocks  int    // of its Bloom filter, or of its windows
+	windows []byte // of a layout that is not yet written
 }
 
 // entryBytes is about what an entry takes besides its data.
 const entryBytes = 96
 
-func (e *entry) bytes() int64 { return int64(entryBytes + len(e.data)) }
+func (e *entry) bytes() int64 { return int64(entryBytes + len(e.data) + len(e.windows)) }
 
 // directory lists the contents of a segment.
 type directory struct {

@@ -158,17 +158,25 @@ func (x *Index) Find(kind Kind, key Key) (_ Summary, ok bool) {
 	if data, ok := x.batchOf(kind).added[key.Member]; ok {
 		return Summary{data, summary.Bloom(nil)}, true
 	}
+	if s, i := x.locate(kind, key); s != nil {
+		return Summary{s.open().entries[i].data, filter{s, i}}, true
+	}
+	return Summary{}, false
+}
+
+// locate returns the stored entry with a key, and marks it as used. The segment is nil if there is none.
+func (x *Index) locate(kind Kind, key Key) (_ *segment, entry int) {
 	for _, s := range x.of(kind) {
 		if !s.mayKnow(key) {
 			continue
 		}
-		d := s.open()
+		s.open()
 		if i, ok := s.places[key.Member]; ok {
 			s.used[i] = true
-			return Summary{d.entries[i].data, filter{s, i}}, true
+			return s, i
 		}
 	}
-	return Summary{}, false
+	return nil, 0
 }
 
 // During returns the data of the summaries of a kind whose spans are wanted, if they were added for the table's folder

@@ -16,6 +16,7 @@ type segment struct {
 	stripes   sync.Map // of func() (*stripe, error), by number
 
 	opened   bool
+	isLate   bool                     // it was listed after some lookups, so used is incomplete
 	places   map[diskcache.Member]int // of its entries; nil if it cannot be read
 	used     []bool                   // by entry: a listed file has needed it
 	expected []uint64                 // see expect

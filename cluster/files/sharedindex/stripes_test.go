@@ -52,7 +52,7 @@ func (s site) writeFilters(from, to, stripes int) {
 	var filters []summary.Bloom
 	for file := from; file < to; file++ {
 		key, filter := keyOf(file), filterOf(file)
-		entries = append(entries, entry{key.Member, key.Span, nil, len(filter) / summary.BlockBytes})
+		entries = append(entries, entry{key.Member, key.Span, nil, len(filter) / summary.BlockBytes, nil})
 		filters = append(filters, filter)
 	}
 	x, d := s.open(), newDirectory(entries, stripes)
@@ -132,7 +132,7 @@ func TestFormat(t *testing.T) {
 	var text summary.Text
 	text.Add([]byte(`{"Grüße":"a\nlonger_than_sixteen_bytes 10.1.2.3"}`))
 	text.MarkIrregular()
-	d := newDirectory([]entry{{keyOf(1).Member, Span{1, 2}, []byte("a"), 1}}, 1)
+	d := newDirectory([]entry{{keyOf(1).Member, Span{1, 2}, []byte("a"), 1, nil}}, 1)
 	plain, _ := s2.Decode(nil, d.encode())
 	var b bytes.Buffer
 	w := &sectionWriter{name: name{format: Format}, out: &b}

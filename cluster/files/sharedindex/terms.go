@@ -119,6 +119,12 @@ func (x *Index) FindTerms(kind Kind, key Key, part Part) (_ Summary, ok bool) {
 	return Summary{[]byte(blocks[0].notes), blocks}, true
 }
 
+// IsUnion reports whether FindTerms has answered for a whole range with the terms of its blocks.
+func (s Summary) IsUnion() bool {
+	blocks, _ := s.Filter.(blockFilter)
+	return len(blocks) > 1
+}
+
 // blocksOf returns all known blocks of a range.
 func (x *Index) blocksOf(kind Kind, key Key) (all []storedBlock) {
 	id := idOf(key)

@@ -105,10 +105,11 @@ func (x *Index) flush(b *batch) {
 func (x *Index) write(kind Kind, entries []entry) error {
 	slices.SortFunc(entries, func(a, b entry) int { return cmp.Compare(a.From, b.From) })
 	last := slices.MaxFunc(entries, func(a, b entry) int { return cmp.Compare(a.To, b.To) })
-	head := (&directory{entries: entries, ends: []int64{checksumBytes}}).encode()
+	stripe := windowsOf(entries)
+	head := (&directory{entries: entries, ends: []int64{int64(len(stripe)) + checksumBytes}}).encode()
 	return x.create(x.newName(Format, kind, Span{entries[0].From, last.To}, len(head)), func(w *sectionWriter) error {
 		w.write(head)
-		w.write(nil) // the empty stripe
+		w.write(stripe)
 		return nil
 	})
 }
@@ -157,22 +158,34 @@ func (x *Index) absorb(b *batch, allFiles bool) (replaced []*segment) {
 			}
 			continue
 		}
-		isUseful := func(i int) bool { return !allFiles || s.used[i] }
+		isUseful := func(i int) bool { return !allFiles || s.isLate || s.used[i] }
 		useful := countOf(len(d.entries), isUseful)
-		isSmall := useful <= min(len(b.entries), segmentEntries-len(b.entries))
+		isSmall := useful <= min(len(b.entries), segmentEntries-len(b.entries)) && s.object.Size <= segmentBytes-b.bytes
 		isMostlyUseful := 2*useful > len(d.entries)
-		hasUsefulFilters := useful > 0 && d.hasFilters() // which are no longer written
+		hasUsefulFilters := useful > 0 && d.hasFilters() && b.kind != layoutKind // which are no longer written
 		if hasUsefulFilters || (isMostlyUseful && !isSmall) {
 			continue
 		}
-		for i, e := range d.entries {
-			if isUseful(i) {
-				x.add(b, e)
-			}
+		if useful == 0 || x.copyEntries(b, s, isUseful) {
+			replaced = append(replaced, s)
 		}
-		replaced = append(replaced, s)
 	}
 	return replaced
+}
+
+// copyEntries adds some entries of an open segment to b. It returns false if they cannot be read.
+func (x *Index) copyEntries(b *batch, s *segment, isUseful func(entry int) bool) bool {
+	entries, err := s.withWindows(s.open())
+	if err != nil {
+		x.failed(s.object.Path, err)
+		return false
+	}
+	for i, e := range entries {
+		if isUseful(i) {
+			x.add(b, e)
+		}
+	}
+	return true
 }
 
 func countOf(n int, holds func(int) bool) (count int) {

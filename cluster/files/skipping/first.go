@@ -157,9 +157,9 @@ func (s *Scan) findLast(f *firstRows, splits []*winnowpb.Split) {
 	}
 	var all []rows
 	for _, split := range splits {
-		z := s.zones(split.Files)
+		z := s.zones(s.withRangesOf(f.column, split.Files))
 		c := z.summarized(f.column)
-		for i := range split.Files {
+		for i := range z.files {
 			if _, late := f.ends(c, i); late.known() {
 				all = append(all, rows{summary.CountValues(z.extent(f.column, i)), late})
 			}

@@ -19,7 +19,7 @@ import (
 // periodKey returns the second entry for a summary of f, whose first is k, if it has one.
 func periodKey(k entryKey, f *winnowpb.FileRange) (_ entryKey, ok bool) {
 	isTimeRange := k.column.ofTime && k.need == bounds.Range
-	if !isTimeRange || f.Pack == 0 || splits.HasOwnPack(f) {
+	if !isTimeRange || f.Pack == 0 || splits.HasOwnPack(f) || f.Block != nil {
 		return k, false
 	}
 	folder, name := path.Split(f.Path)

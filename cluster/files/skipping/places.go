@@ -129,9 +129,10 @@ func (z *zones) indexed(c *column, need bounds.Need, i int) (found stored, ok bo
 	var sum sharedindex.Summary
 	if need != bounds.Range {
 		sum, ok = z.s.termsOf(c.kind(need), f)
+		ok = ok && !(z.noUnions && sum.IsUnion())
 	}
 	if !ok {
-		sum, ok = z.s.entryOf(c.kind(need), f)
+		sum, ok = z.s.entryOf(c.kindOf(need, f), f)
 	} else if z.s.analyze { // which would drop a Bloom filter of the file that version 0.3.0 still needs
 		z.s.entryOf(c.kind(need), f)
 	}
@@ -163,6 +164,9 @@ func (s *Scan) termsOf(kind sharedindex.Kind, f *winnowpb.FileRange) (sum shared
 
 // partOf returns the listed range of which f is a block, or else f and the zero Part.
 func (s *Scan) partOf(f *winnowpb.FileRange) (listed *winnowpb.FileRange, part sharedindex.Part) {
+	if b := f.Block; b != nil {
+		return listedOf(f), sharedindex.Part{Cut: b.Cut, Index: int(b.Index), Count: int(b.Count)}
+	}
 	return f, sharedindex.Part{}
 }
 
@@ -178,7 +182,7 @@ func (z *zones) find(c *column, need bounds.Need, i int) (stored, bool) {
 // the cache has it. A Bloom filter does not tell its terms.
 func (z *zones) has(c *column, need bounds.Need, i int) bool {
 	if !z.s.fillsIndex() {
-		if e, _ := z.entry(c, need, i); e != nil {
+		if e, _ := z.entry(c, need, i); e != nil || z.s.hasAsWhole(c, need, z.files[i]) {
 			return true
 		}
 	}
@@ -187,7 +191,7 @@ func (z *zones) has(c *column, need bounds.Need, i int) bool {
 	}
 	found, m, ok := z.cached(c, need, i)
 	if ok {
-		z.s.shareRange(c, indexKey(z.files[i], m), found.notes, found.data)
+		z.s.shareRange(c, z.files[i], m, found.notes, found.data)
 	}
 	return ok
 }
@@ -198,13 +202,13 @@ func (s *Scan) fillsIndex() bool { return s.analyze && s.index != nil }
 // share adds a task's summary of f to the shared index, which retains its data.
 func (s *Scan) share(c *column, need bounds.Need, f *winnowpb.FileRange, sum *winnowpb.FileSummary) {
 	if need == bounds.Range {
-		s.shareRange(c, indexKey(f, s.memberFor(f, sum)), notesOf(sum), sum.Data)
+		s.shareRange(c, f, s.memberFor(f, sum), notesOf(sum), sum.Data)
 		return
 	}
 	listed, part := s.partOf(f)
 	s.index.AddTerms(c.kind(need), indexKey(listed, s.memberFor(listed, sum)), part, notesOf(sum), sum.Data)
 }
 
-func (s *Scan) shareRange(c *column, key sharedindex.Key, notes, data []byte) {
-	s.index.Add(c.kind(bounds.Range), key, slices.Concat(notes, endOfNotes, data))
+func (s *Scan) shareRange(c *column, f *winnowpb.FileRange, m diskcache.Member, notes, data []byte) {
+	s.index.Add(c.kindOf(bounds.Range, f), indexKey(f, m), slices.Concat(notes, endOfNotes, data))
 }

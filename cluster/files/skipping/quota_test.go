@@ -38,7 +38,7 @@ func TestUsedUpQuotaStillFindsRuns(t *testing.T) {
 }
 
 func TestMarkedKnowsAllFields(t *testing.T) {
-	if n := new(winnowpb.FileRange).ProtoReflect().Descriptor().Fields().Len(); n != 15 {
-		t.Errorf("FileRange has %d fields: copy the new ones in Scan.marked", n)
+	if n := new(winnowpb.FileRange).ProtoReflect().Descriptor().Fields().Len(); n != 17 {
+		t.Errorf("FileRange has %d fields: copy the new ones in copyOf", n)
 	}
 }

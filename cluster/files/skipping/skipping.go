@@ -52,6 +52,8 @@ type Analysis struct {
 	Columns []string           // get all kinds
 	Text    bool               // files get the word filter of their text
 	Index   *sharedindex.Index // takes them; nil: the cache does
+	// Layouts makes scans build no summaries, but find where the blocks of large files begin, for Index.
+	Layouts bool
 }
 
 // Scan decides which file ranges one scan of a query reads. It is safe for concurrent use.
@@ -78,10 +80,12 @@ type Scan struct {
 	supplement   *column   // the kind of their supplements; nil: the scan needs none
 	searches     bool      // a filter seeks words in $raw
 	analyzesText bool
+	findsLayouts bool
 
 	recorded *column // the time for the index; nil: the scan does not decode it
 	recorder *timeindex.Recorder
 	quota    quota
+	division division
 
 	storing     [16]sync.Mutex // by pack: the halves of a split update the same entries
 	mu          sync.Mutex     // kernels are not made for several goroutines
@@ -112,6 +116,7 @@ type filter struct {
 // New returns the Scan for the files of src, which the node n of a stage reads.
 func New(ctx context.Context, cfg Config, stage *winnowpb.Stage, src *winnowpb.ScanSource, n *winnowpb.Node) (*Scan, error) {
 	s := &Scan{queryID: cfg.QueryID, analyze: cfg.Analysis != nil, spec: n.GetScan(), recorder: cfg.Times[src.ScanId]}
+	s.findsLayouts = s.analyze && cfg.Analysis.Layouts
 	if s.spec.ForJob {
 		return s, nil
 	}
@@ -161,6 +166,7 @@ func New(ctx context.Context, cfg Config, stage *winnowpb.Stage, src *winnowpb.S
 		return nil, err
 	}
 	s.identify()
+	s.division = s.newDivision(cfg)
 	return s, nil
 }
 
@@ -271,11 +277,18 @@ func (k *Skipped) add(f *winnowpb.FileRange) {
 // Apply returns the part of split that a task must read, together with the cache information that the task needs. It returns nil if all ranges are
 // skipped. It does not modify split.
 func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
+	if s.findsLayouts {
+		return s.requestLayouts(split)
+	}
 	if !s.hasStatistics() && len(s.filters) == 0 && s.spec.Time == nil {
 		return split, Skipped{}, nil
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	split, err := s.inBlocks(split)
+	if err != nil {
+		return nil, Skipped{}, err
+	}
 	z := s.zones(split.Files)
 	defer z.close()
 	if err := z.exclude(); err != nil {
@@ -312,6 +325,7 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 	}
 	skipped.Warnings.AddNew(z.advice()...)
 	s.keepCountable(split.Files, out.Files, caching)
+	skipped.countAsRead(out.Files)
 	skipped.IndexBytes = s.index.TakeBytes()
 	if !s.analyze { // which mends what is damaged
 		skipped.Warnings.AddNew(s.index.Warnings()...)
@@ -331,13 +345,19 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 	return out, skipped, nil
 }
 
-// marked returns a copy of f that asks the task to build summaries of that range.
-func (s *Scan) marked(f *winnowpb.FileRange, summarize, filterText bool) *winnowpb.FileRange {
-	f = &winnowpb.FileRange{ // proto.Clone would copy the partition's values for each of millions of files
+// copyOf returns a shallow copy of f without its requests.
+func copyOf(f *winnowpb.FileRange) *winnowpb.FileRange {
+	return &winnowpb.FileRange{ // proto.Clone would copy the partition's values for each of millions of files
 		Path: f.Path, Size: f.Size, Etag: f.Etag, ModTimeUnixNanos: f.ModTimeUnixNanos, Offset: f.Offset, Length: f.Length,
 		Values: f.Values, Partition: f.Partition, Pack: f.Pack, Time: f.Time, Excerpt: f.Excerpt, Listed: f.Listed,
-		CopyName: f.CopyName, Summarize: summarize, FilterText: filterText,
+		CopyName: f.CopyName, Block: f.Block,
 	}
+}
+
+// marked returns a copy of f that asks the task to build summaries of that range.
+func (s *Scan) marked(f *winnowpb.FileRange, summarize, filterText bool) *winnowpb.FileRange {
+	f = copyOf(f)
+	f.Summarize, f.FilterText = summarize, filterText
 	if s.cache == nil && !s.fillsIndex() {
 		f.Pack = 0 // or the task would cache its columns
 	}
@@ -355,20 +375,28 @@ func (s *Scan) Estimate(split *winnowpb.Split, skipped *Skipped) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	split, err := s.inBlocks(split)
+	if err != nil {
+		return err
+	}
 	z := s.zones(split.Files)
 	defer z.close()
 	z.onlyRanges = s.filterBytes > mostEstimateBytes
 	if err := z.exclude(); err != nil {
 		return err
 	}
+	counted, err := z.count(&Skipped{})
+	if err != nil {
+		return err
+	}
+	var read []*winnowpb.FileRange
 	for i, f := range split.Files {
-		if z.excluded[i] {
+		if z.excluded[i] || counted[i] {
 			skipped.add(f)
+		} else {
+			read = append(read, f)
 		}
 	}
-	var counted Skipped
-	_, err := z.count(&counted)
-	skipped.Files += counted.Files
-	skipped.Bytes += counted.Bytes
-	return err
+	skipped.countAsRead(read)
+	return nil
 }

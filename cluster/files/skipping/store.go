@@ -22,7 +22,7 @@ func (s *Scan) Store(split *winnowpb.Split, summaries []*winnowpb.FileSummary) {
 	}
 	asked := make(map[place]*winnowpb.FileRange, len(split.Files))
 	for _, f := range split.Files {
-		if f.Summarize || f.FilterText {
+		if f.Summarize || f.FilterText || f.BlockBytes > 0 {
 			asked[place{f.Path, f.Offset}] = f
 		}
 	}
@@ -31,6 +31,10 @@ func (s *Scan) Store(split *winnowpb.Split, summaries []*winnowpb.FileSummary) {
 	for _, sum := range summaries {
 		f := asked[place{sum.Path, sum.Offset}]
 		if sum.ScanId != split.ScanId || f == nil {
+			continue
+		}
+		if f.BlockBytes > 0 && sum.Layout != nil {
+			s.index.AddLayout(layoutKey(f), sum.Layout)
 			continue
 		}
 		s.shareCountable(f, sum)

@@ -20,6 +20,7 @@ type zones struct {
 	readable   []bool // a summary was found, so the range was once read without an error
 	onlyRanges bool   // Bloom filters are not read
 	skipsCache bool   // see quota
+	noUnions   bool   // the terms of blocks do not count as those of their listed range
 
 	rows       rowKinds // the rows that derived ranges cover
 	hasDerived bool     // some range was derived

@@ -57,9 +57,12 @@ func (q *queue) wantsTasks(s *stageState, window int) bool {
 	return s.backlog.tasks < max(leastBacklog, q.usable.slots) && s.backlog.files < window
 }
 
+// countFiles returns the number of ranges. The window of a block counts as the files that would take its memory.
 func countFiles(splits []*winnowpb.Split) (n int) {
 	for _, split := range splits {
-		n += len(split.Files)
+		for _, f := range split.Files {
+			n += 1 + len(f.GetBlock().GetStart().GetWindow())/fileBytes
+		}
 	}
 	return n
 }

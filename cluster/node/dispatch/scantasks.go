@@ -30,6 +30,7 @@ type taskMaker struct {
 	open      load
 	held      []load // they wait for room in the backlog, or their sizes depend on how much more is listed
 	heldFiles int
+	loading   []loadingTask
 	growth    *growth
 	forecast  forecast
 	counts    []arrow.Record // see addCounts
@@ -55,6 +56,7 @@ func (m *taskMaker) run(ctx context.Context, failed <-chan struct{}, listed <-ch
 	}
 	tick := time.NewTicker(listingPatience)
 	defer tick.Stop()
+	defer m.abandonLoading()
 	for !m.balance.complete || len(m.held) > 0 {
 		next, starved := listed, false
 		if m.balance.complete || m.isFull() {
@@ -67,6 +69,8 @@ func (m *taskMaker) run(ctx context.Context, failed <-chan struct{}, listed <-ch
 			} else if err := m.take(split); err != nil {
 				return err
 			}
+		case <-m.firstLoaded():
+			m.queueLoaded(ctx)
 		case <-m.stage.backlog.shrunk:
 		case <-tick.C:
 			if m.q.q.hasFreeSlots() {
@@ -81,6 +85,9 @@ func (m *taskMaker) run(ctx context.Context, failed <-chan struct{}, listed <-ch
 		}
 	}
 	m.growth.closeOlder(0)
+	for len(m.loading) > 0 {
+		m.queueLoaded(ctx)
+	}
 	return m.commitCounts()
 }
 
@@ -183,7 +190,8 @@ func (m *taskMaker) halves(it *taskState) []*winnowpb.Split {
 		return nil
 	}
 	before := it.cached.WasHalved()
-	if !before && (!m.balance.tooLarge(it.splits) || m.isQuickFromCache(it.splits[0])) {
+	mustHalve := before || m.hasTooManyBlocks(it.splits)
+	if !mustHalve && (!m.balance.tooLarge(it.splits) || m.isQuickFromCache(it.splits[0])) {
 		return nil
 	}
 	halves := m.balance.groups.Halves(it.splits[0])
@@ -199,10 +207,11 @@ func (m *taskMaker) isQuickFromCache(split *winnowpb.Split) bool {
 	if m.q.cfg.Remote != nil || split.Caching == nil || len(split.Files) < 2 || !m.balance.isSmallIfCached(split) {
 		return false
 	}
+	split = m.skip.Rejoin(split)
 	return scan.HasCachedColumns(m.q.cfg.Cache, wire.ScanNode(m.stage.Stage, m.src), split.Files[len(split.Files)-1])
 }
 
-func (m *taskMaker) queue(ctx context.Context, it *taskState) {
+func (m *taskMaker) queueNow(ctx context.Context, it *taskState) {
 	gatherSummaries(it.splits)
 	node := wire.ScanNode(m.stage.Stage, m.src)
 	merges := m.stage.Root.GetWrite().GetConcatenate()

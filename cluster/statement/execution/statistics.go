@@ -12,12 +12,14 @@ import (
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
+	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // BuildStatistics builds the statistics of a for the files of t that lack them, and returns a description of the work
@@ -75,6 +77,9 @@ func (s *Statement) analyze(
 		return "", err
 	}
 	s.continues, s.analysis = true, a
+	if err := s.findLayouts(ctx, t, p, a); err != nil {
+		return "", err
+	}
 	out, _, err := s.Measure(ctx, p)
 	if err != nil {
 		return "", err
@@ -85,7 +90,7 @@ func (s *Statement) analyze(
 		s.Warn(warning.Statistics.Newf("%s of %s changed a moment ago, so a further change could go unnoticed: "+
 			"run ANALYZE again later", countOfFiles(tooNew), t.FullName()).AsNote())
 	}
-	lacking, err := s.lacking(ctx, p)
+	lacking, err := s.lacking(ctx, p, scan.CountsFile)
 	if err != nil {
 		return "", err
 	}
@@ -186,8 +191,10 @@ func (s *Statement) unsettled(ctx context.Context, p *planner.Planned) (files in
 	return files, err
 }
 
-// lacking returns the number of files listed for p that still lack statistics, so that another ANALYZE would read them again.
-func (s *Statement) lacking(ctx context.Context, p *planner.Planned) (int64, error) {
+// lacking returns how many of the ranges that ANALYZE would still have to read for p are accepted by counts.
+func (s *Statement) lacking(
+	ctx context.Context, p *planner.Planned, counts func(*winnowpb.FileRange) bool,
+) (int64, error) {
 	listed, err := s.files.Splits(p.Plan)
 	if err != nil {
 		return 0, err
@@ -205,7 +212,7 @@ func (s *Statement) lacking(ctx context.Context, p *planner.Planned) (int64, err
 					return 0, err
 				}
 				for _, f := range left.GetFiles() {
-					if f.Offset == 0 { // the other ranges of a file that cannot be cut have no rows, and get no statistics
+					if counts(f) {
 						files++
 					}
 				}
