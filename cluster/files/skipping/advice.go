@@ -36,10 +36,15 @@ func (s *Scan) isSearch(search *bounds.Search) bool {
 	}
 	c := s.columns[search.Column.Index]
 	if c.isRecord() && search.Steps&^words.Cased == 0 {
-		return true
+		return !isBlank(search.AnyOf[0])
 	}
 	isStored := c.isRecord() || c.source.Source == winnowpb.ScanColumn_DATA
 	return isStored && !c.ofTime && slices.ContainsFunc(search.AnyOf[0], looksLikeID)
+}
+
+// isBlank reports whether p has only wildcards, and so asks for all records.
+func isBlank(p words.Pattern) bool {
+	return len(p) > 0 && !slices.ContainsFunc(p, func(part words.Part) bool { return part.Text != "" })
 }
 
 func looksLikeID(p words.Part) bool {

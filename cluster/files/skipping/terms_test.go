@@ -60,7 +60,8 @@ func TestTypedFormsUseTheIndex(t *testing.T) {
 		r.run(r.cached, "set winnow.dialect="+c.dialect)
 		r.run(r.plain, "set winnow.dialect="+c.dialect)
 		for _, where := range slices.Concat(common, c.own) {
-			if got := r.skipped("select n from orders where " + strings.ReplaceAll(fill.Replace(where), "`", c.quote)); got != 3 {
+			sql := "select n from orders where " + strings.ReplaceAll(fill.Replace(where), "`", c.quote)
+			if got := r.skipped(sql); got != 3 {
 				t.Errorf("%s: %.80s: skipped %d files, want 3", c.dialect, where, got)
 			}
 		}
@@ -78,6 +79,7 @@ func TestNoteOnSearchesThatReadEverything(t *testing.T) {
 		"orders where trace like 'c4ca4238a0%'":      "search(",
 		"orders where short = 'customer2'":           "name that column",
 		"orders where " + grep(true, "wrote"):        "",
+		"orders where " + grep(false, ""):            "",
 		"orders where not " + prefix:                 "",
 		"orders where n = 70000002 and " + prefix:    "",
 		"orders where msg like '%rote%' or n = 5":    "",

@@ -67,7 +67,7 @@ func appendBound(c *colbuf.Column, bound []byte, known bool) {
 	}
 }
 
-// hashesOf returns the Bloom filter hashes of the non-NULL values of a. It returns nil if Bloom filters do not support the type of a.
+// hashesOf returns the Bloom filter hashes of the non-NULL values of a, or nil if its type has none.
 func hashesOf(a arrow.Array) (hashes []uint64) {
 	for i := range a.Len() {
 		if vec.IsNull(a, i) {

@@ -99,7 +99,8 @@ func check(s *bounds.Column, a arrow.Array) string {
 		switch {
 		case below < 0 || above > 0 && s.Largest.IsValid(0):
 			return fmt.Sprintf("value %d is outside %v and %v", i, s.Least, s.Largest)
-		case !s.Has(0, array.NewSlice(a, int64(i), int64(i+1))), isText && !s.HasWords(0, &words.Sought{AnyOf: []words.Pattern{words.Equal(text.Value(i))}}):
+		case !s.Has(0, array.NewSlice(a, int64(i), int64(i+1))),
+			isText && !s.HasWords(0, &words.Sought{AnyOf: []words.Pattern{words.Equal(text.Value(i))}}):
 			return fmt.Sprintf("value %d is not in a filter", i)
 		}
 		exact, least, largest = exact && !isLong(a, i), least || below == 0, largest || above == 0

@@ -86,11 +86,8 @@ func HasAddress(text string) bool { return len(addressesOf(text)) > 0 }
 
 var addressPattern = lazyregexp.New(`\d+\.\d+\.\d+\.\d+`)
 
-// mostCompletions limits the addresses that are looked up for one with open ends.
-const mostCompletions = 400
-
 // completions returns the addresses of which a text has one if it contains p and lacks the mark oddAddress: 10.1.2.3
-// is also a part of 110.1.2.34. It returns nil if p has no address, or if there are too many.
+// is also a part of 110.1.2.34. It returns nil if p has no address.
 func (p Part) completions() (terms []uint64) {
 	if !HasAddress(p.Text) { // much faster than the pattern
 		return nil
@@ -103,9 +100,6 @@ func (p Part) completions() (terms []uint64) {
 	}
 	if p.End == Open && at[1] == len(p.Text) {
 		lasts = octetsWith(last, bytes.HasPrefix)
-	}
-	if len(firsts)*len(lasts) > mostCompletions {
-		return nil
 	}
 	for _, first := range firsts {
 		for _, last := range lasts {

@@ -89,8 +89,10 @@ func TestRandomTexts(t *testing.T) {
 const line = `10.1.22.3 - - [30/Dec/2011:23:00:01 +0000] "GET /shop/item/4711?ref=mail HTTP/1.1" 200 5120 "Mozilla/5.0 (X11; Linux x86_64)" 9f86d081884c7d659a2feaa0c55ad015` + "\n"
 
 func TestNoAllocations(t *testing.T) {
-	text, query, q, dst := []byte(line+`Größe 12e456 1.5e9 a\nb`), []byte("linux größe"), NewQuery("linux größe"), make([]uint64, 0, 100)
-	if n := testing.AllocsPerRun(5, func() { hasher.AppendTerms(dst, text); Contains(text, query); q.Matches(text) }); n != 0 {
+	text, query := []byte(line+`Größe 12e456 1.5e9 a\nb`), []byte("linux größe")
+	q, dst := NewQuery("linux größe"), make([]uint64, 0, 100)
+	all := func() { hasher.AppendTerms(dst, text); Contains(text, query); q.Matches(text) }
+	if n := testing.AllocsPerRun(5, all); n != 0 {
 		t.Errorf("%v allocations", n)
 	}
 }
