@@ -82,7 +82,7 @@ func (s *Scan) inBlocks(split *winnowpb.Split) (*winnowpb.Split, error) {
 		if !z.excluded[i] {
 			blocks = s.blocksOf(f)
 		}
-		if blocks == nil || s.staysWhole(f) {
+		if blocks == nil || s.staysWhole(f, blocks) {
 			blocks = split.Files[i : i+1]
 		}
 		divided.Files = append(divided.Files, blocks...)
@@ -91,13 +91,20 @@ func (s *Scan) inBlocks(split *winnowpb.Split) (*winnowpb.Split, error) {
 }
 
 // staysWhole reports whether the summaries of a listed range as a whole make its blocks useless: a query skips it, or
-// the index has all that ANALYZE wants, as it does for the files that version 0.3.0 has read.
-func (s *Scan) staysWhole(listed *winnowpb.FileRange) bool {
+// ANALYZE would read again what version 0.3.0 has indexed.
+func (s *Scan) staysWhole(listed *winnowpb.FileRange, blocks []*winnowpb.FileRange) bool {
+	if s.analyze {
+		return s.isIndexed(listed) && !s.isIndexed(blocks[0])
+	}
 	z := s.zones([]*winnowpb.FileRange{listed})
 	defer z.close()
-	if !s.analyze {
-		return z.exclude() != nil || z.excluded[0] // Apply meets the error again
-	}
+	return z.exclude() != nil || z.excluded[0] // Apply meets the error again
+}
+
+// isIndexed reports whether the shared index has all summaries that ANALYZE wants for exactly the range f.
+func (s *Scan) isIndexed(f *winnowpb.FileRange) bool {
+	z := s.zones([]*winnowpb.FileRange{f})
+	defer z.close()
 	z.skipsCache, z.noUnions = true, true
 	lacksColumns, lacksText := z.request(0, &winnowpb.Caching{}), z.lacksText(0) // what is not looked up gets removed
 	return !lacksColumns && !lacksText

@@ -257,6 +257,19 @@ func TestAnalyzeRestoresTheLayoutOfATableWithoutTimes(t *testing.T) {
 	}
 }
 
+func TestBlocksOutlastSummariesOfTheWholeFile(t *testing.T) {
+	r, index := newLargeRig(t, "a.gz", "gzip")
+	ofWholes := t.TempDir()
+	other := r.elsewhere(withoutDiskCache, withIndex(ofWholes))
+	other.createLarge("stored as jsonfile", "")
+	other.analyzeInBlocks("large", 1<<20)
+	r.check(os.CopyFS(index, os.DirFS(ofWholes)))
+	r.analyzeInBlocks("large", 2000)
+	if stats := r.costOf("select count(*) from large where ts > '" + timeOfRecord(500) + "'"); stats.BytesDecoded > 5000 {
+		t.Error(stats)
+	}
+}
+
 func TestLayoutEndsWithItsFile(t *testing.T) {
 	r, index := newLargeRig(t, "a.gz", "gzip")
 	r.write("large/a.gz", r.withPoints("gzip", numberedRecords(" "+jsonRecord, largeRecords), 900))

@@ -10,7 +10,7 @@ func (s *Scan) requestLayouts(split *winnowpb.Split) (*winnowpb.Split, Skipped, 
 	defer s.mu.Unlock()
 	out := &winnowpb.Split{ScanId: split.ScanId}
 	for _, f := range split.Files {
-		if s.division.isLarge(f) && s.index.FindLayout(layoutKey(f)) == nil && !s.staysWhole(f) {
+		if s.division.isLarge(f) && s.index.FindLayout(layoutKey(f)) == nil && !s.isIndexed(f) {
 			f = copyOf(f)
 			f.BlockBytes = s.division.blockBytes
 			out.Files = append(out.Files, f)
