@@ -22,9 +22,8 @@ import (
 var (
 	dir   = flag.String("dir", "year", "folder of the table")
 	hours = flag.Int("hours", 8760, "number of files")
+	lines = flag.Int("lines", 2200, "number of records in a file")
 )
-
-const lines = 2200
 
 var names = strings.Fields(`cart order user search payment stock invoice session image review coupon address
 	report export token queue cache shard replica gateway`)
@@ -56,11 +55,11 @@ func records(start time.Time) (text []byte) {
 	r := rand.New(rand.NewPCG(uint64(start.Unix()), 1))
 	skewed := func(n int) int { return int(math.Pow(float64(n+1), r.Float64())) - 1 }
 	name := func() string { return names[skewed(len(names))] }
-	for i := range lines {
+	for i := range *lines {
 		user := skewed(400_000)
 		ip := uint32(user) * 2654435761
 		text = fmt.Appendf(text, `{"ts":"%s","service":"%s","request_id":"%08x-%04x-4%03x-a%03x-%012x",`,
-			start.Add(time.Duration(i)*time.Hour/lines).Format("2006-01-02 15:04:05.000"), name(),
+			start.Add(time.Duration(i)*time.Hour/time.Duration(*lines)).Format("2006-01-02 15:04:05.000"), name(),
 			r.Uint32(), r.IntN(1<<16), r.IntN(1<<12), r.IntN(1<<12), r.Int64N(1<<48))
 		text = fmt.Appendf(text, `"ip":"%d.%d.%d.%d","user_id":%d,"path":"/api/%s/%d","status":%d,"ms":%d,`,
 			ip>>24, byte(ip>>16), byte(ip>>8), byte(ip), user, name(), skewed(5000),
