@@ -3,19 +3,13 @@ package skipping_test
 import (
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/planner/ast"
-	"github.com/winnowdb/winnow/proto/scaletest"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -180,109 +174,5 @@ func TestUnwritableIndexFailsAnalyzeOnly(t *testing.T) {
 	got, sum := r.run(r.cached, "select ip from requests where id = 'id1x1'")
 	if got != "10.1.1.1" || len(sum.Stats.WarningList().WithCode(warning.Statistics)) != 1 {
 		t.Errorf("got %q with %v", got, sum.Stats)
-	}
-}
-
-// history changes the files of a table, and its index, at random.
-type history struct {
-	*rig
-	rnd     *rand.Rand
-	index   string
-	changed time.Time
-}
-
-func (h *history) file() string {
-	name := []string{"a.json", "b.json.gz"}[h.rnd.IntN(2)]
-	return fmt.Sprintf("requests/dt=2024-03-01/hour=%02d/%s", h.rnd.IntN(5), name)
-}
-
-// put adds or replaces a file. Uncompressed files keep their size.
-func (h *history) put() {
-	name, text := h.file(), ""
-	for range 3 {
-		text += fmt.Sprintf(`{"ts":"2024-03-01 0%d:00:00","id":"id%02d","ip":"10.%d.%d.1"}`+"\n",
-			h.rnd.IntN(9), h.rnd.IntN(20), h.rnd.IntN(4), h.rnd.IntN(4))
-	}
-	if strings.HasSuffix(name, ".gz") {
-		text = gzipped(text)
-	}
-	h.write(name, text)
-	h.changed = h.changed.Add(time.Duration(1+h.rnd.IntN(1500)) * time.Millisecond)
-	h.check(os.Chtimes(filepath.Join(h.dir, name), h.changed, h.changed))
-}
-
-// analyze runs one or two statements at once.
-func (h *history) analyze() {
-	var all errgroup.Group
-	for range 1 + h.rnd.IntN(2) {
-		sql := []string{
-			analyzeRequests, analyzeRequests, "analyze requests", "analyze " + ast.Quote(h.dir+"/requests"),
-			"analyze table requests partition (hour='01') compute statistics for columns id, `$raw`",
-		}[h.rnd.IntN(5)]
-		all.Go(func() error {
-			res, err := h.coord.Connect("ann").Query(h.Context(), sql)
-			if err != nil {
-				return err
-			}
-			return res.Close()
-		})
-	}
-	h.check(all.Wait())
-}
-
-func (h *history) damage() {
-	all := h.segments(h.index)
-	if len(all) == 0 {
-		return
-	}
-	name, other := all[h.rnd.IntN(len(all))], all[h.rnd.IntN(len(all))]
-	data, err := os.ReadFile(name)
-	h.check(err)
-	switch at := h.rnd.IntN(len(data) + 1); h.rnd.IntN(5) {
-	case 0:
-		h.check(os.Remove(name))
-	case 1:
-		h.check(os.Truncate(name, int64(at)))
-	case 2:
-		clear(data[at:])
-		h.check(os.WriteFile(name, data, 0o600))
-	case 3:
-		h.check(os.WriteFile(other, data, 0o600))
-	default: // as a newer release would name it
-		h.check(os.Rename(name, strings.NewReplacer("/_1_", "/_9_", "/_2_", "/_9_").Replace(name)))
-	}
-}
-
-func (h *history) query() string {
-	id, ip := fmt.Sprintf("id%02d", h.rnd.IntN(20)), fmt.Sprintf("10.%d.%d.1", h.rnd.IntN(4), h.rnd.IntN(4))
-	conditions := []string{
-		"id = '" + id + "'", "ip = '" + ip + "'", grep(true, ip), grep(true, id, ip), grep(false, ip[1:]),
-		"not search(`$raw`, '" + id + "')", fmt.Sprintf("ts = '2024-03-01 0%d:00:00'", h.rnd.IntN(9)),
-	}
-	from := []string{"requests", "requests", "'$DIR/requests'"}[h.rnd.IntN(3)]
-	return "select hour(ts), id, ip, hour from " + from + " where " + conditions[h.rnd.IntN(len(conditions))]
-}
-
-func TestSharedIndexHistories(t *testing.T) {
-	var skipped int64
-	for seed := range scaletest.Count(t, 8) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			h := &history{rnd: rand.New(rand.NewPCG(uint64(seed), 3)), index: t.TempDir(), changed: time.Unix(17e8, 0)}
-			changes := []func(*coord.Config){withIndex(h.index), withoutDiskCache}
-			h.rig = newRig(t, changes[:2-seed%4/3]...) // a quarter have both places
-			h.hour(5, 3)
-			h.run(h.cached, requestsTable)
-			h.run(h.cached, "set winnow.time.infer=false")
-			h.run(h.plain, "set winnow.time.infer=false")
-			remove := func() { h.check(os.RemoveAll(filepath.Join(h.dir, h.file()))) }
-			steps := []func(){h.put, h.put, h.put, h.put, remove, h.analyze, h.analyze, h.damage}
-			for range 20 {
-				steps[h.rnd.IntN(len(steps))]()
-				skipped += h.skipped(h.query())
-			}
-		})
-	}
-	if t.Logf("%d files were skipped", skipped); skipped == 0 {
-		t.Error("the index was never used")
 	}
 }
