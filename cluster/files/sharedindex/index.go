@@ -66,8 +66,9 @@ type Index struct {
 
 	mu       sync.Mutex
 	unlisted error                   // why the folder cannot be listed
-	segments map[Kind][]*segment     // nil before the listing
-	terms    map[Kind][]*termSegment // likewise
+	segments map[Kind][]*segment     // nil: the next lookup lists the folder
+	usage    map[name]*usage         // of those, which outlasts a listing
+	terms    map[Kind][]*termSegment // from the first listing
 	first    *segment                // whose filters were tested first
 	warnings warning.List
 	writer
@@ -122,16 +123,19 @@ func (x *Index) list() error {
 	slices.SortFunc(all, func(a, b segmentFile) int {
 		return cmp.Or(cmp.Compare(a.root, b.root), cmp.Compare(a.from, b.from), cmp.Compare(a.unique, b.unique))
 	})
-	terms := map[Kind][]*termSegment{}
-	if x.terms == nil { // a second listing is only for During
-		x.terms = terms
+	isFirst := x.terms == nil
+	if isFirst {
+		x.terms, x.usage = map[Kind][]*termSegment{}, map[name]*usage{}
 	}
 	for _, f := range all {
 		if f.format == termsFormat {
-			terms[f.kind] = append(terms[f.kind], &termSegment{segmentFile: f})
+			if isFirst {
+				x.terms[f.kind] = append(x.terms[f.kind], &termSegment{segmentFile: f})
+			}
 			continue
 		}
-		s := &segment{segmentFile: f}
+		x.usage[f.name] = cmp.Or(x.usage[f.name], &usage{isLate: !isFirst})
+		s := &segment{segmentFile: f, usage: x.usage[f.name]}
 		s.directory = sync.OnceValues(s.readDirectory)
 		before := x.segments[s.kind]
 		if last := len(before) - 1; last >= 0 && before[last].root == s.root {
@@ -239,6 +243,22 @@ func during[T any](all []T, spanOf func(T) Span, wanted func([]Span) ([]bool, er
 		}
 	}
 	return kept, err
+}
+
+// Release frees the memory for the files that were looked up so far. Commit still knows that they are needed.
+func (x *Index) Release() {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.segments = nil
+	for kind, b := range x.batches {
+		clear(b.added) // the next listing shows those that were written
+		for _, e := range b.entries {
+			b.added[e.member] = e.data
+		}
+		for _, s := range x.terms[kind] {
+			s.releaseFiles()
+		}
+	}
 }
 
 // isGone reports whether err says that a writer has merged a segment since the listing.

@@ -16,8 +16,7 @@ import (
 // layoutKind is the kind of all layouts, which depend on no table.
 var layoutKind = Kind([]byte("block layouts 1 "))
 
-// AddLayout adds the layout of a listed range, and takes its windows out of it. Only an Index that is opened after
-// Commit finds it.
+// AddLayout adds the layout of a listed range, and takes its windows out of it. It is found after CommitLayouts.
 func (x *Index) AddLayout(key Key, layout *winnowpb.Layout) {
 	var windows []byte
 	for _, p := range layout.Points {
@@ -35,6 +34,17 @@ func (x *Index) AddLayout(key Key, layout *winnowpb.Layout) {
 	defer x.mu.Unlock()
 	x.of(layoutKind) // as in Add
 	x.add(x.batchOf(layoutKind), e)
+}
+
+// CommitLayouts writes the layouts that were added.
+func (x *Index) CommitLayouts() error {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	b := x.batchOf(layoutKind)
+	x.commitEntries(b, false)
+	clear(b.added)
+	x.segments = nil
+	return x.writeError()
 }
 
 // windowsOf returns the stripe of a new segment, which is empty unless it has layouts.
@@ -133,20 +143,9 @@ func (x *Index) recoversFrom(s *segment, err error) bool {
 		return false
 	}
 	if isListed := slices.Contains(x.of(layoutKind), s); isListed {
-		x.listLayoutsAgain()
+		x.segments = nil
 	}
 	return true
-}
-
-// listLayoutsAgain replaces the segments of layouts with those that exist now.
-func (x *Index) listLayoutsAgain() {
-	now := &Index{ctx: x.ctx, store: x.store, folder: x.folder, mayBeEmpty: true}
-	x.segments[layoutKind] = now.of(layoutKind)
-	x.warnings.AddNew(now.warnings...)
-	for _, s := range x.segments[layoutKind] {
-		s.index = x
-		s.isLate = true
-	}
 }
 
 func (s *segment) readWindows(entry int, points []*winnowpb.RestartPoint) error {

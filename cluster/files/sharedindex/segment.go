@@ -9,6 +9,7 @@ import (
 // segment is a listed segment of format 1, whose sections are read when they are needed.
 type segment struct {
 	segmentFile
+	*usage
 	next *segment // of its kind and root, in the order of time
 
 	// directory and stripe may be called without the lock of the index, to read ahead.
@@ -16,11 +17,15 @@ type segment struct {
 	stripes   sync.Map // of func() (*stripe, error), by number
 
 	opened   bool
-	isLate   bool                     // it was listed after some lookups, so used is incomplete
 	places   map[diskcache.Member]int // of its entries; nil if it cannot be read
-	used     []bool                   // by entry: a listed file has needed it
 	expected []uint64                 // see expect
 	probed   []uint64                 // the hashes for which the next segments were read ahead
+}
+
+// usage tells Commit which entries of a segment are needed.
+type usage struct {
+	used   []bool // by entry: a listed file has needed it; nil until the segment is opened
+	isLate bool   // it was listed after some lookups, so used is incomplete
 }
 
 // segmentsAhead is how many segments are read before a scan reaches their files. Each request would else wait for the
@@ -57,7 +62,10 @@ func (s *segment) open() *directory {
 	case err != nil:
 		s.index.failed(s.object.Path, err)
 	default:
-		s.places, s.used = make(map[diskcache.Member]int, len(d.entries)), make([]bool, len(d.entries))
+		if s.used == nil {
+			s.used = make([]bool, len(d.entries))
+		}
+		s.places = make(map[diskcache.Member]int, len(d.entries))
 		for i, e := range d.entries {
 			s.places[e.member] = i
 		}

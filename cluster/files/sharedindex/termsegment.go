@@ -81,6 +81,15 @@ func (s *termSegment) readFiles(pages ...int) bool {
 	return s.err == nil
 }
 
+func (s *termSegment) releaseFiles() {
+	if s.roster == nil {
+		return
+	}
+	for i := range s.roster.pages {
+		s.roster.pages[i].ids = nil
+	}
+}
+
 // recognize gets the pages of files that a sorted listing needs. It reads only those that differ from the listing.
 func (s *termSegment) recognize(listed []fileID) {
 	var needed []int

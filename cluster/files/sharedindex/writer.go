@@ -127,13 +127,8 @@ func (x *Index) remove(f *segmentFile) {
 func (x *Index) Commit(allFiles bool) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	var replaced []*segment
 	for _, b := range x.batches {
-		replaced = append(replaced, x.absorb(b, allFiles)...)
-		x.flush(b)
-	}
-	for _, s := range replaced {
-		x.remove(&s.segmentFile)
+		x.commitEntries(b, allFiles)
 	}
 	for kind := range x.batches {
 		x.tidyTerms(kind, allFiles)
@@ -141,41 +136,52 @@ func (x *Index) Commit(allFiles bool) error {
 	return x.writeError()
 }
 
-// absorb adds the useful entries of some segments to b, and returns those segments. It takes those that have no more
-// entries than b, so an entry is written once more whenever its segment has doubled.
-func (x *Index) absorb(b *batch, allFiles bool) (replaced []*segment) {
-	own := slices.DeleteFunc(slices.Clone(x.of(b.kind)), func(s *segment) bool { return s.owner != x.owner })
+// commitEntries writes b together with the useful entries of some segments, and removes those.
+func (x *Index) commitEntries(b *batch, allFiles bool) {
+	// A late segment may be one that b has written. Its entries would pass for repetitions.
+	own := slices.DeleteFunc(slices.Clone(x.of(b.kind)), func(s *segment) bool { return s.owner != x.owner || s.isLate })
 	slices.SortStableFunc(own, func(a, b *segment) int { return cmp.Compare(a.object.Size, b.object.Size) })
+	var replaced []*segment
 	for _, s := range own {
-		mayBeSmall := len(b.entries) > 0 && s.object.Size <= b.bytes
-		if !allFiles && !mayBeSmall && !s.opened {
-			continue
-		}
-		d := s.open()
-		if d == nil {
-			if _, err := s.directory(); errors.Is(err, errDamaged) {
-				replaced = append(replaced, s)
-			}
-			continue
-		}
-		isUseful := func(i int) bool { return !allFiles || s.isLate || s.used[i] }
-		useful := countOf(len(d.entries), isUseful)
-		isSmall := useful <= min(len(b.entries), segmentEntries-len(b.entries)) && s.object.Size <= segmentBytes-b.bytes
-		isMostlyUseful := 2*useful > len(d.entries)
-		hasUsefulFilters := useful > 0 && d.hasFilters() && b.kind != layoutKind // which are no longer written
-		if hasUsefulFilters || (isMostlyUseful && !isSmall) {
-			continue
-		}
-		if useful == 0 || x.copyEntries(b, s, isUseful) {
+		if x.absorb(b, s, allFiles) {
 			replaced = append(replaced, s)
 		}
 	}
-	return replaced
+	x.flush(b)
+	for _, s := range replaced {
+		x.remove(&s.segmentFile)
+	}
 }
 
-// copyEntries adds some entries of an open segment to b. It returns false if they cannot be read.
+// absorb adds the useful entries of s to b if that is due, and reports whether s can then be removed. It is due if they
+// are no more than those of b, so an entry is written once more whenever its segment has doubled.
+func (x *Index) absorb(b *batch, s *segment, allFiles bool) bool {
+	if s.used == nil { // the number of its entries is unknown
+		mayBeSmall := len(b.entries) > 0 && s.object.Size <= b.bytes
+		if !allFiles && !mayBeSmall && !s.opened {
+			return false
+		}
+		if s.open() == nil {
+			_, err := s.directory()
+			return errors.Is(err, errDamaged)
+		}
+	}
+	isUseful := func(i int) bool { return !allFiles || s.used[i] }
+	useful := countOf(len(s.used), isUseful)
+	isSmall := useful <= min(len(b.entries), segmentEntries-len(b.entries)) && s.object.Size <= segmentBytes-b.bytes
+	if isMostlyUseful := 2*useful > len(s.used); isMostlyUseful && !isSmall {
+		return false
+	}
+	return useful == 0 || x.copyEntries(b, s, isUseful)
+}
+
+// copyEntries adds some entries of s to b. It returns false if they cannot be read, or have Bloom filters.
 func (x *Index) copyEntries(b *batch, s *segment, isUseful func(entry int) bool) bool {
-	entries, err := s.withWindows(s.open())
+	d := s.open()
+	if d == nil || (d.hasFilters() && s.kind != layoutKind) {
+		return false
+	}
+	entries, err := s.withWindows(d)
 	if err != nil {
 		x.failed(s.object.Path, err)
 		return false

@@ -1,7 +1,6 @@
 package skipping
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"fmt"
 	"slices"
@@ -33,9 +32,7 @@ func (s *Scan) countable(kind sharedindex.Kind, f *winnowpb.FileRange) (found st
 	if f.Pack == 0 {
 		return found, false
 	}
-	sum, ok := s.index.Find(kind, indexKey(f, scan.Member(f)))
-	found.notes, found.data, _ = bytes.Cut(sum.Data, endOfNotes)
-	return found, ok
+	return storedOf(s.index.Find(kind, indexKey(f, scan.Member(f))))
 }
 
 // shareCountable adds a task's summary of f to the index, if it is countable.

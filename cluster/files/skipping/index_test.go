@@ -176,3 +176,24 @@ func TestUnwritableIndexFailsAnalyzeOnly(t *testing.T) {
 		t.Errorf("got %q with %v", got, sum.Stats)
 	}
 }
+
+func TestAnalyzeInRounds(t *testing.T) {
+	const files = 600 // a round has 256
+	r := newRig(t, withoutDiskCache, withIndex(t.TempDir()), func(cfg *coord.Config) { cfg.MemoryBytes = 1 << 20 })
+	for n := range files {
+		record := fmt.Sprintf(`{"ts":"2024-03-01 01:00:00","id":"id%d"}`+"\n", n)
+		r.write(fmt.Sprintf("requests/dt=2024-03-01/hour=%02d/%d.json", n%24, n), strings.Repeat(record, 1+n/590*2000))
+	}
+	r.run(r.cached, requestsTable)
+	r.run(r.cached, "set winnow.index.block.bytes=30000")
+	r.run(r.cached, "set winnow.split.bytes=100000")
+	for _, want := range []int64{files, 0, 0} {
+		_, sum := r.run(r.cached, analyzeRequests)
+		if sum.Stats.Files != want || sum.Stats.FilesSkipped != files-want || len(sum.Stats.Warnings) > 0 {
+			t.Errorf("want %d files to be read: %v", want, sum.Stats)
+		}
+	}
+	if got := r.skipped("select count(*) from requests where id in ('id0', 'id599')"); got != files-2 {
+		t.Errorf("skipped %d files", got)
+	}
+}

@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// This file finds a summary in its two places: the disk cache, and else the shared index.
+// This file finds a summary in its two places: the disk cache and the shared index.
 
 var (
 	// decoders is part of the digest of each summary that depends on how files are decoded.
@@ -126,36 +126,39 @@ func (z *zones) indexed(c *column, need bounds.Need, i int) (found stored, ok bo
 	if f.Pack == 0 || !z.s.asksIndex(c, need) {
 		return found, false
 	}
-	var sum sharedindex.Summary
-	if need != bounds.Range {
-		sum, ok = z.s.termsOf(c.kind(need), f)
-		ok = ok && !(z.noUnions && sum.IsUnion())
-	}
+	found, ok = z.inverted(c, need, i)
 	if !ok {
-		sum, ok = z.s.entryOf(c.kindOf(need, f), f)
-	} else if z.s.analyze { // which would drop a Bloom filter of the file that version 0.3.0 still needs
+		return storedOf(z.s.entryOf(c.kindOf(need, f), f))
+	}
+	if z.s.analyze { // which would drop a Bloom filter of the file that version 0.3.0 still needs
 		z.s.entryOf(c.kind(need), f)
 	}
-	found.notes, found.data, _ = bytes.Cut(sum.Data, endOfNotes)
-	found.filter = sum.Filter
-	return found, ok
+	return found, true
+}
+
+// inverted is like indexed, but only for the segments of terms.
+func (z *zones) inverted(c *column, need bounds.Need, i int) (stored, bool) {
+	if need == bounds.Range || z.files[i].Pack == 0 || !z.s.asksIndex(c, need) {
+		return stored{}, false
+	}
+	listed, part := z.s.partOf(z.files[i])
+	for _, m := range z.s.members(listed) {
+		if sum, ok := z.s.index.FindTerms(c.kind(need), indexKey(listed, m), part); ok {
+			return storedOf(sum, !z.noUnions || !sum.IsUnion())
+		}
+	}
+	return stored{}, false
+}
+
+func storedOf(sum sharedindex.Summary, ok bool) (stored, bool) {
+	notes, data, _ := bytes.Cut(sum.Data, endOfNotes)
+	return stored{notes, data, sum.Filter}, ok
 }
 
 // entryOf returns a range of f from the shared index, or a Bloom filter that version 0.3.0 has written.
 func (s *Scan) entryOf(kind sharedindex.Kind, f *winnowpb.FileRange) (sum sharedindex.Summary, ok bool) {
 	for _, m := range s.members(f) {
 		if sum, ok = s.index.Find(kind, indexKey(f, m)); ok {
-			break
-		}
-	}
-	return sum, ok
-}
-
-// termsOf returns the terms of f from the shared index.
-func (s *Scan) termsOf(kind sharedindex.Kind, f *winnowpb.FileRange) (sum sharedindex.Summary, ok bool) {
-	listed, part := s.partOf(f)
-	for _, m := range s.members(listed) {
-		if sum, ok = s.index.FindTerms(kind, indexKey(listed, m), part); ok {
 			break
 		}
 	}
@@ -170,8 +173,12 @@ func (s *Scan) partOf(f *winnowpb.FileRange) (listed *winnowpb.FileRange, part s
 	return f, sharedindex.Part{}
 }
 
-// find returns a summary of file range i from either place.
+// find returns a summary of file range i from either place. The terms of the index come first, because a long list
+// passes a Bloom filter by chance.
 func (z *zones) find(c *column, need bounds.Need, i int) (stored, bool) {
+	if found, ok := z.inverted(c, need, i); ok {
+		return found, true
+	}
 	if found, _, ok := z.cached(c, need, i); ok {
 		return found, true
 	}

@@ -39,18 +39,19 @@ func kindOf(parts ...any) sharedindex.Kind {
 func (x Index) filesKind() sharedindex.Kind    { return kindOf("files", x.source) }
 func (x Index) completeKind() sharedindex.Kind { return kindOf("complete", x.key.Sum, x.definition) }
 
-// Share adds records to the shared index. allFiles says that no file of the table is missing.
-func (x Index) Share(records []Record, allFiles bool) error {
+// Share adds records to the shared index.
+func (x Index) Share(records []Record) error {
 	if x.shared == nil {
 		return nil
 	}
-	if err := x.addShared(x.filesKind(), records); err != nil {
-		return err
-	}
-	if allFiles && !x.IsShared() {
+	return x.addShared(x.filesKind(), records)
+}
+
+// MarkShared notes that the shared index has the records of all files of the table.
+func (x Index) MarkShared() {
+	if x.shared != nil && !x.IsShared() {
 		x.shared.Add(x.completeKind(), sharedindex.Key{}, nil)
 	}
-	return nil
 }
 
 func (x Index) addShared(kind sharedindex.Kind, records []Record) error {

@@ -17,7 +17,7 @@ func TestSharedRangeKeepsBothEnds(t *testing.T) {
 	stores := &connectors.Set{Stores: map[string]connectors.Store{"": local.New(sys.Host(""))}}
 	folder := sharedindex.Place{Stores: stores, Folder: t.TempDir(), Root: table.Location}
 	record, writer := recordOf("a", first, last), folder.Open(t.Context())
-	if err := errors.Join(Of(nil, table).With(writer).Share([]Record{record}, true), writer.Commit(true)); err != nil {
+	if err := errors.Join(Of(nil, table).With(writer).Share([]Record{record}), writer.Commit(true)); err != nil {
 		t.Fatal(err)
 	}
 	for _, second := range []int64{first, last} {

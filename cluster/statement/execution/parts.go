@@ -92,9 +92,9 @@ func (s *Statement) literals(
 	return rows, err == nil, err
 }
 
-// withParts returns progress plus the metrics of the subqueries that were run while p was being planned.
+// withParts returns progress plus the metrics of what ran before p: subqueries, or earlier rounds of ANALYZE.
 func withParts(p *planner.Planned, progress dispatch.Progress) dispatch.Progress {
-	if len(p.Before) > 0 {
+	if p.Read != nil {
 		op.MergeStats(progress.Stats, p.Read)
 	}
 	return progress

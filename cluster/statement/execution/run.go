@@ -113,6 +113,12 @@ func (s *Statement) Measure(ctx context.Context, p *planner.Planned) (out *Outpu
 	if err != nil {
 		return nil, 0, err
 	}
+	return s.measureListed(ctx, p, listed)
+}
+
+func (s *Statement) measureListed(
+	ctx context.Context, p *planner.Planned, listed map[uint32]*splits.Listing,
+) (out *Output, rows int64, err error) {
 	s.continues = true
 	out = s.start(ctx, p, listed)
 	defer out.Close()

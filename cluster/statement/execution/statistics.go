@@ -12,14 +12,12 @@ import (
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/op"
-	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
-	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // BuildStatistics builds the statistics of a for the files of t that lack them, and returns a description of the work
@@ -72,41 +70,25 @@ func (s *Statement) analyze(
 	if err := s.WillRun(ctx, p.Logical); err != nil { // later plans read the same partitions
 		return "", err
 	}
-	tooNew, err := s.unsettled(ctx, p)
-	if err != nil {
-		return "", err
-	}
 	s.continues, s.analysis = true, a
-	if err := s.findLayouts(ctx, t, p, a); err != nil {
+	r := &analysisRun{s: s, table: t, plan: *p}
+	if err := r.run(ctx); err != nil {
 		return "", err
 	}
-	out, _, err := s.Measure(ctx, p)
-	if err != nil {
-		return "", err
-	}
-	stats := out.Progress().Stats
+	stats := r.plan.Read
 	op.MergeStats(s.Stats, stats)
-	if tooNew > 0 {
+	if r.unsettled > 0 {
 		s.Warn(warning.Statistics.Newf("%s of %s changed a moment ago, so a further change could go unnoticed: "+
-			"run ANALYZE again later", countOfFiles(tooNew), t.FullName()).AsNote())
+			"run ANALYZE again later", countOfFiles(r.unsettled), t.FullName()).AsNote())
 	}
-	lacking, err := s.lacking(ctx, p, scan.CountsFile)
-	if err != nil {
-		return "", err
-	}
-	if lacking > 0 {
+	if r.unstored > 0 {
 		s.Warn(warning.Statistics.Newf("the statistics of %s of %s were not stored: a file is damaged, "+
-			"the cache is too small or cannot be written", countOfFiles(lacking), t.FullName()))
+			"the cache is too small or cannot be written", countOfFiles(r.unstored), t.FullName()))
 	}
 	for _, seen := range s.watch.recorders {
 		if allFiles {
 			seen.CloseGaps()
-		}
-		if err := s.timeIndex(t).With(a.Index).Share(seen.Records(), allFiles); err != nil {
-			return "", err
-		}
-		if err := s.keepLateFiles(ctx, t, seen.Records()); err != nil {
-			return "", err
+			s.timeIndex(t).With(a.Index).MarkShared()
 		}
 	}
 	if err := s.filterEveryLine(ctx, t, query); err != nil {
@@ -171,53 +153,4 @@ func (s *Statement) statisticsPlan(ctx context.Context, query func() (logical.No
 		}
 	}
 	return p, nil
-}
-
-// unsettled lists the files that p will read, and returns the number of files that were modified too recently to be cached.
-func (s *Statement) unsettled(ctx context.Context, p *planner.Planned) (files int64, err error) {
-	if err := s.files.ListAll(ctx, p); err != nil {
-		return 0, err
-	}
-	listed, err := s.files.Splits(p.Plan)
-	for _, l := range listed {
-		for _, split := range l.Splits {
-			for _, f := range split.Files {
-				if f.Pack == 0 && f.Offset == 0 {
-					files++
-				}
-			}
-		}
-	}
-	return files, err
-}
-
-// lacking returns how many of the ranges that ANALYZE would still have to read for p are accepted by counts.
-func (s *Statement) lacking(
-	ctx context.Context, p *planner.Planned, counts func(*winnowpb.FileRange) bool,
-) (int64, error) {
-	listed, err := s.files.Splits(p.Plan)
-	if err != nil {
-		return 0, err
-	}
-	files := int64(0)
-	for _, stage := range p.Plan.Stages {
-		for _, src := range stage.Scans {
-			scan, err := skipping.New(ctx, s.statisticsOf(p), stage, src, wire.ScanNode(stage, src))
-			if err != nil {
-				return 0, err
-			}
-			for _, split := range listed[src.ScanId].Splits {
-				left, _, err := scan.Apply(split)
-				if err != nil {
-					return 0, err
-				}
-				for _, f := range left.GetFiles() {
-					if counts(f) {
-						files++
-					}
-				}
-			}
-		}
-	}
-	return files, nil
 }

@@ -1,0 +1,167 @@
+package execution
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/files/skipping"
+	"github.com/winnowdb/winnow/cluster/files/splits"
+	"github.com/winnowdb/winnow/cluster/wire"
+	"github.com/winnowdb/winnow/exec/op/scan"
+	"github.com/winnowdb/winnow/planner"
+	"github.com/winnowdb/winnow/proto/budget"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// analysisRun runs the plan of an ANALYZE. For a shared index it works in rounds over parts of the listing, so that its
+// memory does not grow with the archive.
+type analysisRun struct {
+	s     *Statement
+	table *catalog.Table
+	plan  planner.Planned // its Read has the metrics of the finished runs
+
+	unsettled int64 // files that were modified too recently to get statistics
+	unstored  int64 // files that another ANALYZE would read again
+}
+
+// A round has at most so many files, each of which needs about so much memory.
+const roundFiles, roundFileBytes = 20_000, 4 << 10
+
+// listings has the files of a round, by the ID of the scan.
+type listings = map[uint32]*splits.Listing
+
+func (r *analysisRun) run(ctx context.Context) error {
+	s, index := r.s, r.s.analysis.Index
+	if index == nil { // one round shows whether the cache can hold all statistics
+		if err := s.files.ListAll(ctx, &r.plan); err != nil {
+			return err
+		}
+		listed, err := s.files.Splits(r.plan.Plan)
+		if err != nil {
+			return err
+		}
+		return r.round(ctx, listed)
+	}
+	last := listings{}
+	for _, stage := range r.plan.Plan.Stages {
+		for _, src := range stage.Scans { // there is at most one
+			rest, err := r.fullRounds(ctx, src, wire.ScanNode(stage, src).GetScan())
+			if err != nil {
+				return err
+			}
+			last[src.ScanId] = rest
+		}
+	}
+	return r.round(ctx, last)
+}
+
+// fullRounds lists a scan and runs all rounds but the last, whose files it returns with the warnings of the listing.
+func (r *analysisRun) fullRounds(
+	ctx context.Context, src *winnowpb.ScanSource, spec *winnowpb.Scan,
+) (*splits.Listing, error) {
+	cfg, most := r.s.files.Config(), budget.Lower(roundFiles, r.s.executor.MemoryBytes/roundFileBytes)
+	rest, files := &splits.Listing{}, int64(0)
+	return rest, splits.List(ctx, r.s.stores, src, spec, cfg, rest.Warn, func(split *winnowpb.Split) error {
+		if files >= most {
+			if err := cfg.View().Prolong(ctx); err != nil {
+				return err
+			}
+			if err := r.round(ctx, listings{src.ScanId: {Splits: rest.Splits}}); err != nil {
+				return err
+			}
+			r.s.analysis.Index.Release()
+			rest.Splits, files = nil, 0
+		}
+		rest.Splits = append(rest.Splits, split)
+		files += int64(len(split.Files))
+		return nil
+	})
+}
+
+func (r *analysisRun) round(ctx context.Context, listed listings) error {
+	s := r.s
+	for _, l := range listed {
+		for _, split := range l.Splits {
+			r.unsettled += countRanges(split, func(f *winnowpb.FileRange) bool { return f.Pack == 0 && f.Offset == 0 })
+		}
+	}
+	if err := r.findLayouts(ctx, listed); err != nil {
+		return err
+	}
+	if err := r.runPlan(ctx, listed); err != nil {
+		return err
+	}
+	unstored, err := r.lacking(ctx, listed, scan.CountsFile)
+	if err != nil {
+		return err
+	}
+	r.unstored += unstored
+	for _, seen := range s.watch.recorders {
+		if err := s.timeIndex(r.table).With(s.analysis.Index).Share(seen.Records()); err != nil {
+			return err
+		}
+		if err := s.keepLateFiles(ctx, r.table, seen.Records()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *analysisRun) runPlan(ctx context.Context, listed listings) error {
+	out, _, err := r.s.measureListed(ctx, new(r.plan), listed)
+	if err == nil {
+		r.plan.Read = out.Progress().Stats
+	}
+	return err
+}
+
+// findLayouts is the first pass of a round: it stores where the blocks of new large files begin.
+func (r *analysisRun) findLayouts(ctx context.Context, listed listings) error {
+	a := r.s.analysis
+	if a.Index == nil {
+		return nil
+	}
+	a.Layouts = true
+	defer func() { a.Layouts = false }()
+	if ranges, err := r.lacking(ctx, listed, func(*winnowpb.FileRange) bool { return true }); ranges == 0 || err != nil {
+		return err
+	}
+	withoutWarnings := listings{} // the second pass gives them
+	for id, l := range listed {
+		withoutWarnings[id] = &splits.Listing{Splits: l.Splits}
+	}
+	err := r.runPlan(ctx, withoutWarnings)
+	return cmp.Or(err, a.Index.CommitLayouts())
+}
+
+// lacking returns how many of the listed ranges that ANALYZE would still have to read are accepted by counts.
+func (r *analysisRun) lacking(
+	ctx context.Context, listed listings, counts func(*winnowpb.FileRange) bool,
+) (ranges int64, _ error) {
+	for _, stage := range r.plan.Plan.Stages {
+		for _, src := range stage.Scans {
+			skip, err := skipping.New(ctx, r.s.statisticsOf(&r.plan), stage, src, wire.ScanNode(stage, src))
+			if err != nil {
+				return 0, err
+			}
+			for _, split := range listed[src.ScanId].Splits {
+				left, _, err := skip.Apply(split)
+				if err != nil {
+					return 0, err
+				}
+				ranges += countRanges(left, counts)
+			}
+		}
+	}
+	return ranges, nil
+}
+
+func countRanges(split *winnowpb.Split, counts func(*winnowpb.FileRange) bool) (n int64) {
+	for _, f := range split.GetFiles() {
+		if counts(f) {
+			n++
+		}
+	}
+	return n
+}
