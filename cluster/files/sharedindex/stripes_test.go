@@ -3,6 +3,7 @@ package sharedindex
 import (
 	"bytes"
 	"encoding/binary"
+	"encoding/hex"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/winnowdb/winnow/exec/prune/summary"
+	"github.com/winnowdb/winnow/exec/text/words"
 )
 
 // These tests write Bloom filters as version 0.3.0 did.
@@ -129,16 +131,24 @@ func TestUnreadableStripeExcludesNothing(t *testing.T) {
 
 // TestFormat pins the bytes that other releases rely on. If it fails, raise Format.
 func TestFormat(t *testing.T) {
-	var text summary.Text
-	text.Add([]byte(`{"Grüße":"a\nlonger_than_sixteen_bytes 10.1.2.3"}`))
-	text.MarkIrregular()
+	// Version 0.3.0 has built it of {"Grüße":"a\nlonger_than_sixteen_bytes 10.1.2.3"}.
+	filter, err := hex.DecodeString("e0016c10c14408810810c48a6080b0a10001f145202b40c2f010100e600c88d0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for text, want := range map[string]bool{"Grüße longer_than_sixteen_bytes 10.1.2.3": true, "10.3.2.1": false} {
+		sought := words.Sought{AnyOf: []words.Pattern{words.Equal(text)}}
+		if summary.Bloom(filter).MayMatch(summary.NewLookup(sought.Terms(words.Source{})...)) != want {
+			t.Errorf("the hashes of %q have changed", text)
+		}
+	}
 	d := newDirectory([]entry{{keyOf(1).Member, Span{1, 2}, []byte("a"), 1, nil}}, 1)
 	plain, _ := s2.Decode(nil, d.encode())
 	var b bytes.Buffer
 	w := &sectionWriter{name: name{format: Format}, out: &b}
 	w.write(plain)
 	w.offset = w.name.head
-	d.writeStripes(w, text.Finish())
+	d.writeStripes(w, filter)
 	if xxh3.Hash(b.Bytes()) != 0x969391e81314bc21 {
 		t.Errorf("format %d has the hash %#x", Format, xxh3.Hash(b.Bytes()))
 	}
