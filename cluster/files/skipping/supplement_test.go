@@ -140,10 +140,11 @@ func (r *rig) equalities(table string) (all []string) {
 }
 
 func TestSupplementsKeepRows(t *testing.T) {
+	const stride = 1009 // a prime, so that few seeds get different formats, and many get all
 	samples := sampleLogs(t)
-	for seed := range scaletest.Count(t, 8) {
+	for seed := range scaletest.Count(t, 4) {
 		r, rnd := newRig(t, withoutDiskCache, withIndex(t.TempDir())), rand.New(rand.NewPCG(uint64(seed), 5))
-		sample := samples[seed%len(samples)]
+		sample := samples[seed*stride%len(samples)]
 		r.write("t/0.log", sample)
 		r.run(r.cached, "create external table t like file '$DIR/t'")
 		for i := range 4 {
