@@ -89,6 +89,17 @@ func TestFileThatCorrectsGuessIsRead(t *testing.T) {
 	}
 }
 
+func TestFileOfOtherFormatIsRead(t *testing.T) {
+	r := newRig(t, withoutDiskCache, withIndex(t.TempDir()))
+	r.fourFiles("n=1 s=id#")
+	r.run(r.cached, "create external table t like file '$DIR/t'")
+	r.write("t/4.log", `{"n":1,"s":"a"}`+"\n")
+	r.analyzeText("t")
+	if got := r.skipped("select n from t where s = 'id2'"); got != 3 {
+		t.Errorf("skipped %d files, want all but the match and the JSON", got)
+	}
+}
+
 // sampleLogs returns the logs with which inference and the built-in formats are tested.
 func sampleLogs(t *testing.T) (texts []string) {
 	for _, path := range []string{

@@ -42,7 +42,9 @@ func (s *scan) beginSupplement() {
 		w.supplement.builder.ListHashes()
 	}
 	w.supplement.builder.Reset()
-	w.supplement.gaveUp = false
+	// A file of another format may get the reader that was inferred for an earlier one, so its values depend on which
+	// of those files a query reads.
+	w.supplement.gaveUp = s.table.Inferred() != nil
 	s.reader.ChunkRecords = chunkRecords(slices.Concat(s.cols.Cols, w.supplement.cols.Cols))
 }
 
