@@ -11,6 +11,7 @@ import (
 
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/scaletest"
+	"github.com/winnowdb/winnow/proto/settings"
 )
 
 func (r *rig) analyzeText(table string) (filesRead int64) {
@@ -139,7 +140,8 @@ func (r *rig) equalities(table string) (all []string) {
 	for column := range strings.SplitSeq(columns, "\n") {
 		cells := strings.Split(column, " | ")
 		name, typ := "`"+cells[0]+"`", cells[1]
-		if typ != "string" && !strings.HasSuffix(typ, "int") {
+		hasTerms := typ == "string" || strings.HasSuffix(typ, "int")
+		if comparesAsTime := strings.Contains(name, "time"); comparesAsTime || !hasTerms {
 			continue
 		}
 		values, _ := r.run(r.plain, fmt.Sprintf("select distinct %s from %s where %[1]s is not null", name, table))
@@ -163,6 +165,7 @@ func TestSupplementsKeepRows(t *testing.T) {
 		}
 		r.write("t/other.log", samples[rnd.IntN(len(samples))])
 		r.write("t/strays.log", sample+samples[rnd.IntN(len(samples))])
+		r.run(r.cached, fmt.Sprintf("set %s=%d", settings.BlockBytes.Key, 256<<rnd.IntN(5)))
 		r.analyzeText("t")
 		conds := r.equalities("t")
 		rnd.Shuffle(len(conds), func(i, k int) { conds[i], conds[k] = conds[k], conds[i] })
