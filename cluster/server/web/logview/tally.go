@@ -87,13 +87,15 @@ func (t *tally) query(src *source, series *Field) string {
 		rows = append(rows, fmt.Sprintf("(%s, %s, %d)", start, value, records))
 	}
 	slices.Sort(rows)
-	item := ""
+	item, keys := "", "1"
 	if series != nil {
 		item = fmt.Sprintf("cast(series as %s) as %s, ", ast.TypeSQL(series.typ), seriesName(series))
+		keys = "1, 2"
 	}
-	const sql = "select bar as `time`, %srecords\nfrom (values %s) counted (bar, series, records)\n" +
-		"where records > 0\norder by 1, 2"
-	return fmt.Sprintf(sql, item, strings.Join(rows, ", "))
+	// A chart adds up its smaller series only if the query shows that the values are sums.
+	const sql = "select bar as `time`, %ssum(n) as records\nfrom (values %s) counted (bar, series, n)\n" +
+		"where n > 0\ngroup by %s\norder by %[3]s"
+	return fmt.Sprintf(sql, item, strings.Join(rows, ", "), keys)
 }
 
 // fileSet collects paths, as long as a query can name them all.
