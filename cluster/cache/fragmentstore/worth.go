@@ -1,6 +1,7 @@
 package fragmentstore
 
 import (
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/exec/values/vec"
@@ -18,6 +19,8 @@ const (
 	// the input, or smallOutput bytes.
 	firstOutputPart = 1024
 	smallOutput     = 4 << 10
+	// The requests for remote files are worth an output of this size, however little text they have.
+	remoteOutput = 64 << 10
 	// compressionRatio is assumed for a file whose name shows no compression, such as a columnar one.
 	compressionRatio = 16
 	// The size of a smaller batch may be mostly overhead, which would make the decision depend on the partitions.
@@ -52,6 +55,9 @@ func most(split *winnowpb.Split, text int64) int64 {
 	most := min(text/outputPart, largestOutput)
 	if IsFirstLocalRead(split) {
 		most = min(most, max(text/firstOutputPart, smallOutput))
+	}
+	if scheme := connectors.Scheme(split.Files[0].Path); scheme != "" && scheme != "file" {
+		most = max(most, remoteOutput)
 	}
 	return most
 }
