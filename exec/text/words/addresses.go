@@ -15,8 +15,9 @@ import (
 // This file finds the terms for IPv4 addresses.
 
 // appendAddresses appends a hash for each four numbers of the last text that are joined by dots, also within a longer
-// such chain. Their words alone are in nearly every file.
-func (w *Hasher) appendAddresses(dst []uint64) []uint64 {
+// such chain. Their words alone are in nearly every file. If withMiddles is set and an outer number is no octet, as in
+// the version 52.0.4625.1375, the part between those is a term too.
+func (w *Hasher) appendAddresses(dst []uint64, withMiddles bool) []uint64 {
 	var steps [3]numberStep
 	var lastDigit uint64
 	for i := range w.blocks {
@@ -29,8 +30,8 @@ func (w *Hasher) appendAddresses(dst []uint64) []uint64 {
 		for ; ends != 0; ends &= ends - 1 {
 			address := lastAddress(w.padded[:position(i, ends)])
 			dst = append(dst, xxh3.Hash(address))
-			if first, _, last := cutAddress(address); !isOctet(first) || !isOctet(last) {
-				dst = append(dst, oddAddress)
+			if first, middle, last := cutAddress(address); withMiddles && !(isOctet(first) && isOctet(last)) {
+				dst = append(dst, xxh3.Hash(middle))
 			}
 		}
 	}
@@ -78,7 +79,7 @@ func addressesOf(text string) []uint64 {
 	}
 	var w Hasher
 	w.AppendWords(nil, []byte(text))
-	return slices.DeleteFunc(w.appendAddresses(nil), func(term uint64) bool { return term == oddAddress })
+	return w.appendAddresses(nil, false)
 }
 
 // HasAddress reports whether text has an IPv4 address.
@@ -86,8 +87,8 @@ func HasAddress(text string) bool { return len(addressesOf(text)) > 0 }
 
 var addressPattern = lazyregexp.New(`\d+\.\d+\.\d+\.\d+`)
 
-// completions returns the addresses of which a text has one if it contains p and lacks the mark oddAddress: 10.1.2.3
-// is also a part of 110.1.2.34. It returns nil if p has no address.
+// completions returns the terms of which a text has one if it contains p: 10.1.2.3 is also a part of 110.1.2.34. It
+// returns nil if p has no address.
 func (p Part) completions() (terms []uint64) {
 	if !HasAddress(p.Text) { // much faster than the pattern
 		return nil
@@ -106,7 +107,7 @@ func (p Part) completions() (terms []uint64) {
 			terms = append(terms, xxh3.Hash(slices.Concat(first, middle, last)))
 		}
 	}
-	return terms
+	return append(terms, xxh3.Hash(middle))
 }
 
 func octetsWith(digits []byte, has func(octet, digits []byte) bool) (all [][]byte) {

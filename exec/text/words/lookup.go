@@ -60,7 +60,7 @@ func (s *Sought) Terms(from Source) (anyOf [][]uint64) {
 	l := lookup{Sought: s, Source: from}
 	if s.Steps&Parsed != 0 {
 		l.Change, l.NoJSON = Reprinted, false
-		l.mark(oddEscapes)
+		l.orOddEscapes = true
 	}
 	for _, p := range s.AnyOf {
 		for _, p := range l.unprinted(p.before(s.Steps)) {
@@ -71,20 +71,17 @@ func (s *Sought) Terms(from Source) (anyOf [][]uint64) {
 			anyOf = append(anyOf, more...)
 		}
 	}
-	return slices.AppendSeq(anyOf, slices.Chunk(l.marks, 1))
+	if l.orOddEscapes {
+		anyOf = append(anyOf, []uint64{oddEscapes})
+	}
+	return anyOf
 }
 
 // lookup holds the state of one call of Terms.
 type lookup struct {
 	*Sought
 	Source
-	marks []uint64 // a text with one of these may match without the terms
-}
-
-func (l *lookup) mark(term uint64) {
-	if !slices.Contains(l.marks, term) {
-		l.marks = append(l.marks, term)
-	}
+	orOddEscapes bool // a text with that mark may match without the terms
 }
 
 // mayBePrinted reports whether the string can have escapes that its record lacks.
@@ -109,11 +106,14 @@ func (l *lookup) unprinted(p Pattern) []Pattern {
 
 // alternatives returns those of one pattern.
 func (l *lookup) alternatives(p Pattern) [][]uint64 {
-	text := p.whole()
 	isChanged := l.Change != Unchanged || l.Steps != 0
-	if isChanged && (l.AnyOrder || strings.ContainsFunc(text, mayBeEscaped)) {
+	if isChanged && l.AnyOrder {
 		return nil
 	}
+	if isChanged && strings.ContainsFunc(p.whole(), mayBeEscaped) {
+		p = p.withoutEscapes()
+	}
+	text := p.whole()
 	var terms []uint64
 	var anyOf [][]uint64
 	all := Of(text)
@@ -154,10 +154,20 @@ func eachWith(anyOf [][]uint64, terms []uint64) [][]uint64 {
 // mayBeEscaped reports whether printing may put an escape in the place of r, or r may begin one.
 func mayBeEscaped(r rune) bool { return r < ' ' || r > '~' || r == '\\' }
 
+// withoutEscapes returns the weaker pattern that has a wildcard for each character for which mayBeEscaped holds.
+func (p Pattern) withoutEscapes() (weaker Pattern) {
+	for _, part := range p {
+		for text := range strings.FieldsFuncSeq(part.Text, mayBeEscaped) {
+			weaker = append(weaker, Part{Text: text})
+		}
+	}
+	return weaker
+}
+
 // allowForEscape is called for a part whose terms an escape at its start could complete.
 func (l *lookup) allowForEscape(p Part) {
 	if p.Start == Open && l.mayBePrinted() {
-		l.mark(oddEscapes)
+		l.orOddEscapes = true
 	}
 }
 
@@ -194,7 +204,6 @@ func (l *lookup) openAddress(p Pattern) [][]uint64 {
 	for _, part := range p {
 		if terms := part.completions(); terms != nil {
 			l.allowForEscape(part)
-			l.mark(oddAddress)
 			return slices.Collect(slices.Chunk(terms, 1))
 		}
 	}

@@ -18,20 +18,16 @@ type Edition uint32
 const (
 	// OnlyWords has words and IPv4 addresses, also those behind one level of JSON's escapes. Version 0.3.0 records it.
 	OnlyWords Edition = iota
-	// WithIDs adds UUIDs, pieces of long words, the values of numbers, the marks below, and the terms that further
+	// WithIDs adds UUIDs, pieces of long words, the values of numbers, oddEscapes, and the terms that further
 	// levels of escapes or a change of case reveal.
 	WithIDs
 
 	Newest = WithIDs // of AppendTerms
 )
 
-// Marks are terms for the rare texts that may yield a string without having its terms.
-const (
-	// oddEscapes: there are more than mostEscapeLevels, or printing an escape such as \f may complete an ID.
-	oddEscapes = 0x3c6ef372fe94f82b
-	// oddAddress: the first or last number of an address is not an octet.
-	oddAddress = 0xa54ff53a5f1d36f1
-)
+// oddEscapes marks the rare texts that may yield a string without having its terms: there are more than
+// mostEscapeLevels, or printing an escape such as \f may complete an ID.
+const oddEscapes = 0x3c6ef372fe94f82b
 
 // mostEscapeLevels is how deep JSON in the strings of JSON is decoded.
 const mostEscapeLevels = 4
@@ -55,7 +51,7 @@ func (w *Hasher) AppendTerms(dst []uint64, text []byte) []uint64 {
 // appendVisible appends the terms that text has as it stands.
 func (w *Hasher) appendVisible(dst []uint64, text []byte) []uint64 {
 	dst = w.AppendWords(dst, text)
-	dst = w.appendAddresses(dst)
+	dst = w.appendAddresses(dst, true)
 	dst = w.appendIDs(dst, text)
 	dst = w.appendNumbers(dst)
 	if w.hasControlBeforeID(text) {

@@ -101,7 +101,7 @@ func TestTermsArePinned(t *testing.T) {
 	for _, term := range slices.Compact(slices.Sorted(slices.Values(hasher.AppendTerms(nil, []byte(text))))) {
 		sum += term
 	}
-	if sum != 0x64ae301f2cd0925a {
+	if sum != 0xc99f3c2242f8bd5 {
 		t.Errorf("the sum of the terms is %#x", sum)
 	}
 }
@@ -148,6 +148,23 @@ func TestAddresses(t *testing.T) {
 			if got := len(addressesOf(strings.Repeat(" ", before) + text)); got != want {
 				t.Errorf("%q after %d spaces has %d addresses, want %d", text, before, got, want)
 			}
+		}
+	}
+}
+
+func TestOddTextsDoNotMatchEverything(t *testing.T) {
+	terms := new(Hasher).AppendTerms(nil, []byte(`Chrome/52.0.4625.1375 a%2010.1.2.3 "C:\\x\t`+someUUID+`"`))
+	hasAll := func(hashes []uint64) bool {
+		return !slices.ContainsFunc(hashes, func(h uint64) bool { return !slices.Contains(terms, h) })
+	}
+	for text, want := range map[string]bool{
+		"10.1.2.3": true, "52.0.4625.13": true, "10.1.9.3": false,
+		"C:\\x\t" + someUUID: true, "C:\\x\t11111111-2222-3333-4444-555555555555": false,
+	} {
+		sought := Sought{AnyOf: []Pattern{{{Text: text}}}}
+		anyOf := sought.Terms(Source{Edition: Newest, Change: Decoded})
+		if anyOf == nil || slices.ContainsFunc(anyOf, hasAll) != want {
+			t.Errorf("%q has %d alternatives; want a match: %t", text, len(anyOf), want)
 		}
 	}
 }
