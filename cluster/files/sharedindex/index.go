@@ -146,6 +146,25 @@ func (x *Index) list() error {
 	return nil
 }
 
+// OwnKinds returns the kinds of which the table has written segments.
+func (x *Index) OwnKinds() map[Kind]bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.of(Kind{})
+	own := map[Kind]bool{}
+	for n := range x.usage {
+		if n.owner == x.owner {
+			own[n.kind] = true
+		}
+	}
+	for kind := range x.terms {
+		if len(x.ownTerms(kind)) > 0 {
+			own[kind] = true
+		}
+	}
+	return own
+}
+
 // Summary is a stored summary.
 type Summary struct {
 	Data   []byte

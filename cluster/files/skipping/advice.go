@@ -54,51 +54,65 @@ func looksLikeID(p words.Part) bool {
 	})
 }
 
-// advice returns the note of the scan, at most once, if all ranges are read although the index knows the first.
+// advice returns the note of the scan, at most once, if all ranges are read although the table has an index.
 func (z *zones) advice() warning.List {
 	s := z.s
 	if s.watched == nil || len(z.files) == 0 || slices.Contains(z.excluded, true) {
 		return nil
 	}
-	at := slices.IndexFunc(s.texts, func(text *column) bool { return z.has(text, bounds.Words, 0) })
-	if at < 0 {
+	var text *column
+	if at := slices.IndexFunc(s.texts, z.isFirstIndexed); at >= 0 {
+		text = s.texts[at]
+	} else if !s.indexLacksText() { // the file is new, or the table was never analyzed
 		return nil
 	}
 	var why string
 	for _, anyOf := range s.watched {
-		why = z.whyUnserved(anyOf, s.texts[at].edition)
+		why = z.whyUnserved(anyOf, text)
 		if why == "" {
 			return nil
 		}
-	}
-	if _, ok := z.indexed(s.texts[at], bounds.Words, 0); !ok {
-		return nil
 	}
 	s.watched = nil
 	note := warning.Statistics.Newf("the index of %s cannot skip files for this search, because %s", s.spec.Table, why)
 	return warning.List{note.OnTable(s.spec.Table).AsNote()}
 }
 
-// whyUnserved returns a reason and a remedy, or "" if the statistics of the first range serve all alternatives.
-func (z *zones) whyUnserved(anyOf []*bounds.Search, edition words.Edition) string {
+func (z *zones) isFirstIndexed(text *column) bool {
+	_, ok := z.indexed(text, bounds.Words, 0)
+	return ok
+}
+
+// indexLacksText reports whether the table has written to the index, but no words for its present definition.
+func (s *Scan) indexLacksText() bool {
+	own := s.index.OwnKinds()
+	return len(own) > 0 && !slices.ContainsFunc(s.texts, func(text *column) bool { return own[text.kind(bounds.Words)] })
+}
+
+// whyUnserved returns a reason and a remedy, or "" if the statistics of the first range serve all alternatives. text is
+// the kind of its words, or nil.
+func (z *zones) whyUnserved(anyOf []*bounds.Search, text *column) string {
+	const lacksWords = "it has no words for this definition of the columns; run ANALYZE with $raw on this table or path"
 	for _, search := range anyOf {
 		c, sought := z.s.columns[search.Column.Index], &search.Sought
 		switch {
-		case z.s.textLookup(c, sought, edition) != nil:
-			if z.s.isSupplemented(c) && !z.has(z.s.supplement, bounds.Words, 0) && !z.columnServes(c, sought) {
-				return "they were indexed with another definition of the columns; run ANALYZE on this table or path"
-			}
 		case z.columnServes(c, sought):
+		case text == nil:
+			return lacksWords
+		case z.s.textLookup(c, sought, text.edition) != nil:
+			if z.s.isSupplemented(c) && !z.has(z.s.supplement, bounds.Words, 0) {
+				return lacksWords
+			}
 		case z.s.textLookup(c, sought, words.Newest) != nil:
 			return "an earlier version has indexed them; delete the folder _winnow-index and run ANALYZE again"
 		case !sought.MayHaveTerms():
 			return "it requires no whole word, UUID or ID of 32 characters; seek whole words with grep -w or " +
-				"search(`$raw`, '…'), and an address with grep -wF"
+				"with search() on $raw, and an address with grep -wF"
 		case c.isPlain() && sought.Steps&^words.Numeric == 0:
 			name := z.s.spec.DataColumns[c.source.Index].Name
 			return "the text may spell the values of " + name + " in other ways; name that column in ANALYZE"
 		default:
-			return "the text may spell the value in other ways; seek its words with search(`$raw`, '…')"
+			return "the text may spell the value in other ways; seek its words with search() on $raw"
 		}
 	}
 	return ""

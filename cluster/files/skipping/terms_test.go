@@ -72,6 +72,8 @@ func TestNoteOnSearchesThatReadEverything(t *testing.T) {
 	r := newRig(t, withoutDiskCache, withIndex(t.TempDir()))
 	r.orders()
 	r.requests(1)
+	r.logs()
+	r.run(r.cached, "analyze table t compute statistics for columns n")
 	prefix := grep(false, traceOf(1)[:12])
 	for from, want := range map[string]string{
 		"orders where " + prefix:                     "grep -w",
@@ -85,6 +87,7 @@ func TestNoteOnSearchesThatReadEverything(t *testing.T) {
 		"orders where msg like '%rote%' or n = 5":    "",
 		"orders where msg like '%rote%' and n > 5":   "",
 		"orders where `$path` like '%c4ca4238a0b9%'": "",
+		"t where id = 'customer2'":                   "run ANALYZE",
 		"requests where " + prefix:                   "", // it is not in the index
 	} {
 		_, sum := r.run(r.cached, "select 1 from "+from)
