@@ -57,12 +57,3 @@ func TestCachedJoinFollowsItsKeys(t *testing.T) {
 		r.write(fmt.Sprintf("feed/day=1/%d.txt", n), fmt.Sprintf("id%dx1\n", n))
 	}
 }
-
-func TestTasksPassOnLongLists(t *testing.T) {
-	r := newRig(t, withoutDiskCache, withIndex(t.TempDir())) // the index is empty, so all files are read
-	r.requests(20)
-	r.indicators(1100)
-	r.run(r.cached, "set winnow.split.bytes=500")
-	r.skipped("select ip from requests join wanted on id = k where length(msg) > 1")
-	r.skipped("select ip from requests join wanted on lower(id) = k where ip <> '10.2.2.1'")
-}

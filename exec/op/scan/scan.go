@@ -73,7 +73,6 @@ type scan struct {
 	learning   learning
 	summaries  summaries
 	text       textFilter
-	decoded    *decodedFilters // nil once they are released
 	unfiltered unfiltered
 	early      cachedFilters
 	missed     *atomic.Bool // see missedKey
@@ -101,10 +100,9 @@ func New(env *op.Env, n *winnowpb.Node) (op.Operator, error) {
 	if len(s.spec.Columns) != len(schema.Fields()) {
 		return nil, diag.Errorf(diag.Internal, "plan: scan of %s has %d columns and %d fields", s.spec.Table, len(s.spec.Columns), len(schema.Fields()))
 	}
-	if s.decoded, err = acquireFilters(env, s.spec); err != nil {
+	if s.filters, err = env.ExprsOf(s.spec.Filters); err != nil {
 		return nil, err
 	}
-	s.filters = slices.Clone(s.decoded.conds)
 	s.limits = newLimits(s.spec.Limit, env.Task.GetSession())
 	if s.columns, err = newColumnMap(s.spec, schema); err != nil {
 		return nil, err
@@ -247,7 +245,6 @@ func (s *scan) Close() error {
 	s.cache.close()
 	s.done = true
 	s.closeMemory()
-	s.releaseFilters()
 	return nil
 }
 
