@@ -210,8 +210,11 @@ func (k *Writer) Store(plan Digest, listed map[uint32]*splits.Listing, stats *wi
 	a := &Result{plan: plan, files: FilesDigest(listed), batches: k.batches, size: k.size + resultOverhead}
 	kept := &winnowpb.Stats{
 		BadRows: stats.BadRows, BadValues: stats.BadValues, ExtraFields: stats.ExtraFields, LongLines: stats.LongLines,
-		BadUtf8: stats.BadUtf8, Bad: stats.Bad, CodedWarnings: stats.CodedWarnings,
+		BadUtf8: stats.BadUtf8, Bad: stats.Bad,
 	}
+	// ANALYZE can outdate what was said about statistics, without changing a file.
+	isOfIndex := func(w *winnowpb.Warning) bool { return w.Code == string(warning.Statistics) }
+	kept.CodedWarnings = slices.DeleteFunc(slices.Clone(stats.CodedWarnings), isOfIndex)
 	if n := int64(proto.Size(kept)); n > 0 {
 		a.stats, a.size = kept, a.size+statsOverhead+statsFactor*n
 	}

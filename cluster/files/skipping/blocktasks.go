@@ -86,7 +86,7 @@ func (s *Scan) WithWindows(split *winnowpb.Split) (*winnowpb.Split, Skipped) {
 		})
 	}
 	_ = requests.Wait() // none fails: a block can be read without its window
-	return out, Skipped{IndexBytes: s.index.TakeBytes(), Warnings: s.index.Warnings()}
+	return out, Skipped{IndexBytes: s.index.TakeBytes(), Warnings: s.indexWarnings()}
 }
 
 func (s *Scan) loadWindows(blocks []*winnowpb.FileRange) {

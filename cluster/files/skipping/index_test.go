@@ -197,3 +197,28 @@ func TestAnalyzeInRounds(t *testing.T) {
 		t.Errorf("skipped %d files", got)
 	}
 }
+
+func TestSearchWarnsOfUnreadData(t *testing.T) {
+	r := newRig(t, withoutDiskCache, withIndex(t.TempDir()))
+	r.requests(2)
+	r.write("requests/dt=2024-03-01/hour=09/a.json.gz", gzipped("{}\n")+"\x00\x00"+gzipped(`{"id":"hidden1"}`))
+	r.run(r.cached, analyzeRequests)
+	_, sum := r.run(r.cached, "select ip from requests where id = 'hidden1'")
+	if sum.Stats.FilesSkipped != 9 || len(sum.Stats.WarningList().WithCode(warning.TrailingBytes)) != 1 {
+		t.Errorf("got %v", sum.Stats)
+	}
+}
+
+func TestAdviceEndsWithAnalyze(t *testing.T) {
+	r := newRig(t, withIndex(t.TempDir()))
+	r.requests(2)
+	r.hour(8, 5000)
+	conn := r.coord.Connect("ann") // with the result cache
+	r.run(conn, "set winnow.index.block.bytes=5000")
+	const query = "select ip from requests where id = 'id1x1'"
+	for i, sql := range []string{query, analyzeRequests, query} {
+		if _, sum := r.run(conn, sql); (len(sum.Stats.Warnings) > 0) != (i == 0) {
+			t.Errorf("statement %d has the warnings %q", i, sum.Stats.Warnings)
+		}
+	}
+}

@@ -327,9 +327,8 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 	s.keepCountable(split.Files, out.Files, caching)
 	skipped.countAsRead(out.Files)
 	skipped.IndexBytes = s.index.TakeBytes()
-	if !s.analyze { // which mends what is damaged
-		skipped.Warnings.AddNew(s.index.Warnings()...)
-	} else if err := s.index.Err(); err != nil {
+	skipped.Warnings.AddNew(s.indexWarnings()...)
+	if err := s.index.Err(); err != nil && s.analyze {
 		return nil, Skipped{}, err
 	}
 	if len(out.Files) == 0 {
@@ -352,6 +351,13 @@ func copyOf(f *winnowpb.FileRange) *winnowpb.FileRange {
 		Values: f.Values, Partition: f.Partition, Pack: f.Pack, Time: f.Time, Excerpt: f.Excerpt, Listed: f.Listed,
 		CopyName: f.CopyName, Block: f.Block,
 	}
+}
+
+func (s *Scan) indexWarnings() warning.List {
+	if s.analyze { // which mends what is missing or damaged
+		return nil
+	}
+	return s.index.Warnings()
 }
 
 // marked returns a copy of f that asks the task to build summaries of that range.

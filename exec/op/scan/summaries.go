@@ -176,13 +176,16 @@ func (s *scan) overfullWarnings(f *openFile) warning.List {
 // addFlaws tells the finished summaries of f what is wrong with its records, and with the values of their columns.
 func (s *scan) addFlaws(f *openFile, warnings warning.List) {
 	for _, sum := range f.stats.Summaries {
-		if sum.Of == nil { // the words of a text are there whether or not its records can be read
-			continue
-		}
-		sum.Header = f.found.Header
 		add := func(code warning.Code, column string) {
 			sum.Flaws = append(sum.Flaws, &winnowpb.Warning{Code: string(code), Column: column})
 		}
+		if sum.Of == nil { // the words of a text are there whether or not its records can be decoded
+			if len(warnings.WithCode(warning.TrailingBytes)) > 0 {
+				add(warning.TrailingBytes, "")
+			}
+			continue
+		}
+		sum.Header = f.found.Header
 		names := s.summarizedNames(sum.Of)
 		for _, w := range warnings {
 			if concerns := w.Column == "" || slices.Contains(names, w.Column); concerns && w.AffectsResult() {
