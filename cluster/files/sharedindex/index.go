@@ -264,22 +264,6 @@ func during[T any](all []T, spanOf func(T) Span, wanted func([]Span) ([]bool, er
 	return kept, err
 }
 
-// Release frees the memory for the files that were looked up so far. Commit still knows that they are needed.
-func (x *Index) Release() {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	x.segments = nil
-	for kind, b := range x.batches {
-		clear(b.added) // the next listing shows those that were written
-		for _, e := range b.entries {
-			b.added[e.member] = e.data
-		}
-		for _, s := range x.terms[kind] {
-			s.releaseFiles()
-		}
-	}
-}
-
 // isGone reports whether err says that a writer has merged a segment since the listing.
 func isGone(err error) bool {
 	return errors.Is(err, connectors.ErrChanged) || errors.Is(err, fs.ErrNotExist)

@@ -87,6 +87,9 @@ func (s site) analyze(x *Index, from, to int) (added int) {
 		if !hasEntry || !hasTerms {
 			added++
 		}
+		if file%700 == 699 {
+			x.EndRound()
+		}
 	}
 	s.check(x.Commit(true))
 	return added

@@ -26,11 +26,15 @@ func (x *Index) ownTerms(kind Kind) []*termSegment {
 	return own
 }
 
-// mergeNew keeps the segments of a long ANALYZE few. It is not yet known which files of the others are needed.
-func (x *Index) mergeNew(kind Kind) {
-	written := slices.DeleteFunc(x.ownTerms(kind), func(s *termSegment) bool { return !s.isNew || !s.mayGrow() })
-	if len(written) >= mostInputs {
-		x.merge(dueForMerge(written), false)
+// mergeDue merges those of the chosen segments of a kind that are due.
+func (x *Index) mergeDue(kind Kind, allFiles bool, isChosen func(*termSegment) bool) {
+	isLeftOut := func(s *termSegment) bool { return !isChosen(s) || !s.mayGrow() }
+	for x.writeError() == nil {
+		due := dueForMerge(slices.DeleteFunc(x.ownTerms(kind), isLeftOut))
+		if due == nil {
+			return
+		}
+		x.merge(due, allFiles)
 	}
 }
 
@@ -43,13 +47,7 @@ func (x *Index) tidyTerms(kind Kind, allFiles bool) {
 			x.merge([]*termSegment{s}, allFiles)
 		}
 	}
-	for x.writeError() == nil {
-		due := dueForMerge(slices.DeleteFunc(x.ownTerms(kind), func(s *termSegment) bool { return !s.mayGrow() }))
-		if due == nil {
-			break
-		}
-		x.merge(due, allFiles)
-	}
+	x.mergeDue(kind, allFiles, func(*termSegment) bool { return true })
 	for _, s := range own {
 		if errors.Is(s.err, errDamaged) {
 			x.remove(&s.segmentFile)
@@ -83,7 +81,7 @@ func dueForMerge(segments []*termSegment) (due []*termSegment) {
 // merge replaces segments with one that has their needed files. If one cannot be read, as when another writer has
 // merged it, it gets an error and all stay as they are.
 func (x *Index) merge(inputs []*termSegment, allFiles bool) {
-	if len(inputs) == 0 || x.writeError() != nil {
+	if x.writeError() != nil {
 		return
 	}
 	err := x.writeMerged(inputs, allFiles)

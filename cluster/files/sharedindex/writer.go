@@ -97,7 +97,6 @@ func (x *Index) flush(b *batch) {
 		x.err = x.writeLists(b)
 	}
 	clear(b.lists)
-	x.mergeNew(b.kind)
 	x.pending -= b.bytes
 	b.entries, b.bytes = nil, 0
 }
@@ -119,6 +118,24 @@ func (x *Index) remove(f *segmentFile) {
 	if remover, ok := x.store.(connectors.Remover); ok && x.writeError() == nil {
 		x.err = remover.Remove(x.ctx, f.object.Path)
 	}
+}
+
+// EndRound merges the new segments of a long ANALYZE, and frees the memory for the files that were looked up so far.
+// Commit still knows that they are needed. No task should be running, since a merge can hold up its result for minutes.
+func (x *Index) EndRound() {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	for kind, b := range x.batches {
+		clear(b.added) // the next listing shows those that were written
+		for _, e := range b.entries {
+			b.added[e.member] = e.data
+		}
+		x.mergeDue(kind, false, func(s *termSegment) bool { return s.isNew }) // the others may have files that are gone
+		for _, s := range x.terms[kind] {
+			s.releaseFiles()
+		}
+	}
+	x.segments = nil
 }
 
 // Commit writes what was added, merges the table's small segments, and removes the damaged ones. If allFiles is set,

@@ -25,8 +25,12 @@ type analysisRun struct {
 	unstored  int64 // files that another ANALYZE would read again
 }
 
-// A round has at most so many files, each of which needs about so much memory.
-const roundFiles, roundFileBytes = 20_000, 4 << 10
+const (
+	// A round has about so many files, each of which needs about so much memory.
+	roundFiles, roundFileBytes = 20_000, 4 << 10
+	// roundBytes limits the size of those files, and so the segments that wait for a merge.
+	roundBytes = 32 << 30
+)
 
 // listings has the files of a round, by the ID of the scan.
 type listings = map[uint32]*splits.Listing
@@ -61,20 +65,22 @@ func (r *analysisRun) fullRounds(
 	ctx context.Context, src *winnowpb.ScanSource, spec *winnowpb.Scan,
 ) (*splits.Listing, error) {
 	cfg, most := r.s.files.Config(), budget.Lower(roundFiles, r.s.executor.MemoryBytes/roundFileBytes)
-	rest, files := &splits.Listing{}, int64(0)
+	rest := &splits.Listing{}
+	var files, bytes int64
 	return rest, splits.List(ctx, r.s.stores, src, spec, cfg, rest.Warn, func(split *winnowpb.Split) error {
-		if files >= most {
+		if files >= most || bytes >= roundBytes {
 			if err := cfg.View().Prolong(ctx); err != nil {
 				return err
 			}
 			if err := r.round(ctx, listings{src.ScanId: {Splits: rest.Splits}}); err != nil {
 				return err
 			}
-			r.s.analysis.Index.Release()
-			rest.Splits, files = nil, 0
+			r.s.analysis.Index.EndRound()
+			rest.Splits, files, bytes = nil, 0, 0
 		}
 		rest.Splits = append(rest.Splits, split)
 		files += int64(len(split.Files))
+		bytes += splits.StoredBytes(split)
 		return nil
 	})
 }
