@@ -196,6 +196,11 @@ func TestAnalyzeInRounds(t *testing.T) {
 	if got := r.skipped("select count(*) from requests where id in ('id0', 'id599')"); got != files-2 {
 		t.Errorf("skipped %d files", got)
 	}
+	r.run(r.cached, "alter table requests set tblproperties ('winnow.time.column'='ts')")
+	_, sum := r.run(r.cached, analyzeRequests)
+	if late := sum.Stats.WarningList().WithCode(warning.LateRows); len(late) != 1 || !strings.Contains(late[0].Text, "=23/") {
+		t.Errorf("want one advice, for the last hour: %v", late)
+	}
 }
 
 func TestSearchWarnsOfUnreadData(t *testing.T) {

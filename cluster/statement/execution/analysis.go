@@ -7,9 +7,11 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/skipping"
 	"github.com/winnowdb/winnow/cluster/files/splits"
+	"github.com/winnowdb/winnow/cluster/files/timeindex"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/planner"
+	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -23,6 +25,8 @@ type analysisRun struct {
 
 	unsettled int64 // files that were modified too recently to get statistics
 	unstored  int64 // files that another ANALYZE would read again
+
+	farthest []timeindex.Record // beyond the slack, of each round
 }
 
 const (
@@ -86,7 +90,6 @@ func (r *analysisRun) fullRounds(
 }
 
 func (r *analysisRun) round(ctx context.Context, listed listings) error {
-	s := r.s
 	for _, l := range listed {
 		for _, split := range l.Splits {
 			r.unsettled += countRanges(split, func(f *winnowpb.FileRange) bool { return f.Pack == 0 && f.Offset == 0 })
@@ -103,15 +106,27 @@ func (r *analysisRun) round(ctx context.Context, listed listings) error {
 		return err
 	}
 	r.unstored += unstored
-	for _, seen := range s.watch.recorders {
-		if err := s.timeIndex(r.table).With(s.analysis.Index).Share(seen.Records()); err != nil {
-			return err
-		}
-		if err := s.keepLateFiles(ctx, r.table, seen.Records()); err != nil {
+	for _, scanned := range r.s.watch.scans {
+		if err := r.keepTimes(ctx, scanned); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// keepTimes stores the times of all files of the round, since the slack may have been declared after they were seen.
+func (r *analysisRun) keepTimes(ctx context.Context, scanned *logical.Scan) error {
+	s := r.s
+	records := s.watch.recorders[scanned.ID].Records()
+	if column := declaredTime(scanned); column != nil && !s.hidden {
+		if record, excess := farthestOf(records, column); excess > 0 {
+			r.farthest = append(r.farthest, record)
+		}
+	}
+	if err := s.timeIndex(r.table).With(s.analysis.Index).Share(records); err != nil {
+		return err
+	}
+	return s.keepLateFiles(ctx, r.table, records)
 }
 
 func (r *analysisRun) runPlan(ctx context.Context, listed listings) error {

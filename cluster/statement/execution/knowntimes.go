@@ -107,10 +107,9 @@ func (r *runningRows) keepTimes(ctx context.Context, failure error) error {
 		if failure != nil || r.times.hidden {
 			continue
 		}
-		if r.times.analyzing { // the slack may have been declared after the files were seen
-			fresh = records
+		if !r.times.analyzing { // which gives that advice after its last round
+			r.times.adviseSlack(scan, fresh, q.Warn)
 		}
-		r.times.adviseSlack(scan, fresh, q.Warn)
 		warnOfGaps(scan, recorder.Index, q.Warn)
 		if _, ok := r.times.advisable[scan.ID]; ok {
 			failure = r.times.adviseColumn(ctx, scan, q)
@@ -148,6 +147,17 @@ func warnOfGaps(scan *logical.Scan, index timeindex.Index, warn warning.Func) {
 	}
 }
 
+// farthestOf returns the record whose rows exceed the slack of column most, and by how much.
+func farthestOf(records []timeindex.Record, column *timecolumn.Column) (farthest timeindex.Record, most time.Duration) {
+	for _, r := range records {
+		excess := column.Excess(r.File)
+		if excess > most || (excess == most && r.Path < farthest.Path) {
+			farthest, most = r, excess
+		}
+	}
+	return farthest, most
+}
+
 // adviseSlack reports a file that contradicts a declared slack, to ANALYZE and to a query that has relied
 // on that slack. Other machines and unseen files still depend on it.
 func (w *timeWatch) adviseSlack(scan *logical.Scan, records []timeindex.Record, warn warning.Func) {
@@ -158,14 +168,8 @@ func (w *timeWatch) adviseSlack(scan *logical.Scan, records []timeindex.Record, 
 	if relied := scan.Pruned.Filter.Times != nil; !relied && !w.analyzing {
 		return
 	}
-	var farthest string
-	var most time.Duration
-	for _, r := range records {
-		excess := column.Excess(r.File)
-		if excess > most || (excess == most && r.Path < farthest) {
-			farthest, most = r.Path, excess
-		}
-	}
+	record, most := farthestOf(records, column)
+	farthest := record.Path
 	if t := scan.Table; most > 0 {
 		warn(warning.LateRows.Newf("%s has rows beyond the slack, and conditions on %s miss such files until they are read: %s",
 			farthest, column.Name, timerange.Mend(ast.QuoteTable(t.Database, t.Name), column.SlackFor(most))).

@@ -85,9 +85,10 @@ func (s *Statement) analyze(
 		s.Warn(warning.Statistics.Newf("the statistics of %s of %s were not stored: a file is damaged, "+
 			"the cache is too small or cannot be written", countOfFiles(r.unstored), t.FullName()))
 	}
-	for _, seen := range s.watch.recorders {
+	for _, scan := range s.watch.scans {
+		s.watch.adviseSlack(scan, r.farthest, s.Warn)
 		if allFiles {
-			seen.CloseGaps()
+			s.watch.recorders[scan.ID].CloseGaps()
 			s.timeIndex(t).With(a.Index).MarkShared()
 		}
 	}
