@@ -136,7 +136,10 @@ func (x *Index) list() error {
 		}
 		x.usage[f.name] = cmp.Or(x.usage[f.name], &usage{isLate: !isFirst})
 		s := &segment{segmentFile: f, usage: x.usage[f.name]}
-		s.directory = sync.OnceValues(s.readDirectory)
+		s.directory = s.recent
+		if s.directory == nil {
+			s.directory = sync.OnceValues(f.readDirectory)
+		}
 		before := x.segments[s.kind]
 		if last := len(before) - 1; last >= 0 && before[last].root == s.root {
 			before[last].next = s

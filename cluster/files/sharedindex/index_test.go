@@ -149,6 +149,20 @@ func TestRegularRunsRewriteLittle(t *testing.T) {
 	}
 }
 
+func TestDirectoryStaysWhileRoundsNeedIt(t *testing.T) {
+	s := newSite(t)
+	s.analyze(s.open(), 0, 10)
+	x := s.open()
+	s.store.requests.Store(0)
+	for round, c := range []struct{ file, requests int }{{1, 1}, {2, 1}, {99, 1}, {3, 2}} {
+		x.Find(entryKind, keyOf(c.file))
+		x.EndRound()
+		if got := s.store.requests.Load(); got != int64(c.requests) {
+			t.Errorf("%d requests up to round %d", got, round)
+		}
+	}
+}
+
 func TestSegmentsFollowTheFiles(t *testing.T) {
 	s, fresh := newSite(t), newSite(t)
 	const kept, step = 600, 30

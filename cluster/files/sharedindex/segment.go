@@ -22,10 +22,12 @@ type segment struct {
 	probed   []uint64                 // the hashes for which the next segments were read ahead
 }
 
-// usage tells Commit which entries of a segment are needed.
+// usage says which parts of a segment are needed.
 type usage struct {
 	used   []bool // by entry: a listed file has needed it; nil until the segment is opened
 	isLate bool   // it was listed after some lookups, so used is incomplete
+	// recent is its directory, if the last round has needed it. With a folder for each account, the next does too.
+	recent func() (*directory, error)
 }
 
 // segmentsAhead is how many segments are read before a scan reaches their files. Each request would else wait for the
@@ -38,15 +40,15 @@ func (s *segment) ahead(read func(*segment)) {
 	}
 }
 
-func (s *segment) readDirectory() (*directory, error) {
-	if s.object.Size > mostSegmentBytes {
+func (f *segmentFile) readDirectory() (*directory, error) {
+	if f.object.Size > mostSegmentBytes {
 		return nil, errDamaged
 	}
-	encoded, err := s.read(section{0, s.head})
+	encoded, err := f.read(section{0, f.head})
 	if err != nil {
 		return nil, err
 	}
-	return decodeDirectory(encoded, s.object.Size-s.head)
+	return decodeDirectory(encoded, f.object.Size-f.head)
 }
 
 // open returns the directory, or nil if it cannot be read.

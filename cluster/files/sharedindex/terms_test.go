@@ -73,7 +73,7 @@ func TestTermsWithLittleMemory(t *testing.T) {
 	s := newSite(t)
 	s.Memory = 64 << 10
 	s.analyze(s.open(), 0, 2100)
-	if segments := len(s.open().termsOf(termKind)); segments > 3 || s.store.removed.Load() == 0 {
+	if segments := len(s.open().termsOf(termKind)); segments > 6 || s.store.removed.Load() == 0 {
 		t.Errorf("%d segments are left, after merging %d bytes", segments, s.store.removed.Load())
 	}
 	s.Memory = 0

@@ -134,6 +134,12 @@ func (x *Index) EndRound() {
 		for _, s := range x.terms[kind] {
 			s.releaseFiles()
 		}
+		for _, s := range x.segments[kind] {
+			s.recent = nil
+			if s.places != nil {
+				s.recent = s.directory
+			}
+		}
 	}
 	x.segments = nil
 }
