@@ -21,7 +21,7 @@ import (
 
 var (
 	dir   = flag.String("dir", "year", "folder of the table")
-	hours = flag.Int("hours", 8760, "number of files")
+	hours = flag.Int("hours", 8760, "number of files; the last is that of the end of 2025")
 	lines = flag.Int("lines", 2200, "number of records in a file")
 )
 
@@ -33,7 +33,7 @@ func main() {
 	var all errgroup.Group
 	all.SetLimit(runtime.NumCPU())
 	for hour := range *hours {
-		all.Go(func() error { return write(time.Date(2025, 1, 1, hour, 0, 0, 0, time.UTC)) })
+		all.Go(func() error { return write(time.Date(2026, 1, 1, hour-*hours, 0, 0, 0, time.UTC)) })
 	}
 	if err := all.Wait(); err != nil {
 		log.Fatal(err)
