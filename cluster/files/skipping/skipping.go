@@ -81,6 +81,7 @@ type Scan struct {
 	searches     bool      // a filter seeks words in $raw
 	analyzesText bool
 	findsLayouts bool
+	listsHashes  bool // tasks return terms for the shared index, and no Bloom filters
 
 	recorded *column // the time for the index; nil: the scan does not decode it
 	recorder *timeindex.Recorder
@@ -166,6 +167,7 @@ func New(ctx context.Context, cfg Config, stage *winnowpb.Stage, src *winnowpb.S
 		return nil, err
 	}
 	s.identify()
+	s.listsHashes = s.fillsIndex() && len(s.kindsOfTerms()) > 0
 	s.division = s.newDivision(cfg)
 	return s, nil
 }
@@ -285,23 +287,15 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	split, err := s.inBlocks(split)
-	if err != nil {
-		return nil, Skipped{}, err
-	}
-	z := s.zones(split.Files)
-	defer z.close()
-	if err := z.exclude(); err != nil {
-		return nil, Skipped{}, err
-	}
 	var skipped Skipped
-	counted, err := z.count(&skipped)
+	z, counted, err := s.decide(split, false, &skipped)
 	if err != nil {
 		return nil, Skipped{}, err
 	}
+	defer z.close()
 	out, caching := &winnowpb.Split{ScanId: split.ScanId, Merged: split.Merged}, &winnowpb.Caching{Analyze: s.analyze}
-	out.Files = make([]*winnowpb.FileRange, 0, len(split.Files))
-	for i, f := range split.Files {
+	out.Files = make([]*winnowpb.FileRange, 0, len(z.files))
+	for i, f := range z.files {
 		z.recordAgain(i)
 		if counted[i] {
 			continue
@@ -324,7 +318,7 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 		}
 	}
 	skipped.Warnings.AddNew(z.advice()...)
-	s.keepCountable(split.Files, out.Files, caching)
+	s.keepCountable(z.files, out.Files, caching)
 	skipped.countAsRead(out.Files)
 	skipped.IndexBytes = s.index.TakeBytes()
 	skipped.Warnings.AddNew(s.indexWarnings()...)
@@ -338,10 +332,27 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 	if cachesColumns || s.analyzesText || slices.ContainsFunc(out.Files, (*winnowpb.FileRange).GetSummarize) {
 		out.Caching = caching
 	}
-	caching.ListsHashes = s.fillsIndex() && len(s.kindsOfTerms()) > 0
+	caching.ListsHashes = s.listsHashes
 	caching.SupplementsText = s.buildsSupplements()
 	caching.Again = cachesColumns && !s.analyze && s.readBefore(out.Files)
 	return out, skipped, nil
+}
+
+// decide returns the zones of the ranges and blocks of split, with those excluded that can be. It reports which others
+// the index has counted, and adds these to skipped. The caller closes z unless there is an error.
+func (s *Scan) decide(split *winnowpb.Split, onlyRanges bool, skipped *Skipped) (z *zones, counted []bool, err error) {
+	if split, err = s.inBlocks(split); err != nil {
+		return nil, nil, err
+	}
+	z = s.zones(split.Files)
+	z.onlyRanges = onlyRanges
+	if err = z.exclude(); err == nil {
+		counted, err = z.count(skipped)
+	}
+	if err != nil {
+		z.close()
+	}
+	return z, counted, err
 }
 
 // copyOf returns a shallow copy of f without its requests.
@@ -381,22 +392,13 @@ func (s *Scan) Estimate(split *winnowpb.Split, skipped *Skipped) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	split, err := s.inBlocks(split)
+	z, counted, err := s.decide(split, s.filterBytes > mostEstimateBytes, &Skipped{})
 	if err != nil {
 		return err
 	}
-	z := s.zones(split.Files)
 	defer z.close()
-	z.onlyRanges = s.filterBytes > mostEstimateBytes
-	if err := z.exclude(); err != nil {
-		return err
-	}
-	counted, err := z.count(&Skipped{})
-	if err != nil {
-		return err
-	}
 	var read []*winnowpb.FileRange
-	for i, f := range split.Files {
+	for i, f := range z.files {
 		if z.excluded[i] || counted[i] {
 			skipped.add(f)
 		} else {
