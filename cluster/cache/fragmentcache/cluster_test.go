@@ -1,10 +1,8 @@
 package fragmentcache_test
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,9 +17,8 @@ import (
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/cluster/node/dispatch"
 	"github.com/winnowdb/winnow/cluster/node/member"
-	"github.com/winnowdb/winnow/cluster/node/worker"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
-	"github.com/winnowdb/winnow/cluster/wire"
+	"github.com/winnowdb/winnow/cluster/statement/coord/coordtest"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -40,7 +37,7 @@ func (c *cluster) configure(cfg *coord.Config) {
 	c.cfg = cfg
 	c.workers = member.Fixed{c.newWorker("one"), c.newWorker("two")}
 	cfg.Members = &c.workers
-	cfg.Remote = dispatch.NewRemote(c.serve(func(*grpc.Server, *worker.Peers) {}))
+	cfg.Remote = dispatch.NewRemote(coordtest.Serve(c.T, cfg.Runner.(dispatch.InProcess).Base, "coordinator"))
 	cfg.Remote.KeepSmall = c.keepSmall
 }
 
@@ -48,32 +45,11 @@ func (c *cluster) newWorker(name string) member.Worker {
 	base := c.cfg.Runner.(dispatch.InProcess).Base
 	base.Cache = diskcache.NewDefault(filepath.Join(c.TempDir(), "cache"), 64<<20, time.Now)
 	c.caches = append(c.caches, base.Cache)
-	address, _ := c.serve(func(server *grpc.Server, peers *worker.Peers) {
-		winnowpb.RegisterWorkerServiceServer(server, worker.NewServer(base, name, "test", 1, peers))
-	})
-	return member.Worker{Name: name, Address: address, Slots: 1}
-}
-
-func (c *cluster) serve(register func(*grpc.Server, *worker.Peers)) (string, *worker.Peers) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		c.Fatal(err)
-	}
-	peers := worker.NewPeers(c.cfg.Machine, func(context.Context, string) error { return nil })
 	count := func(service any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, handle grpc.StreamHandler) error {
 		return handle(service, countedStream{stream, &c.replied})
 	}
-	server := grpc.NewServer(wire.Pings(), grpc.StreamInterceptor(count), grpc.WaitForHandlers(true))
-	winnowpb.RegisterExchangeServiceServer(server, peers.Exchange)
-	register(server, peers)
-	go server.Serve(listener) // ends with the test
-	c.Cleanup(func() {
-		server.Stop()
-		if err := peers.Close(); err != nil {
-			c.Error(err)
-		}
-	})
-	return listener.Addr().String(), peers
+	address, _ := coordtest.Serve(c.T, base, name, grpc.StreamInterceptor(count))
+	return member.Worker{Name: name, Address: address, Slots: 1}
 }
 
 type countedStream struct {

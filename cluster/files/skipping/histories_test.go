@@ -1,10 +1,8 @@
 package skipping_test
 
 import (
-	"context"
 	"fmt"
 	"math/rand/v2"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -13,16 +11,11 @@ import (
 
 	"github.com/zeebo/xxh3"
 	"golang.org/x/sync/errgroup"
-	"google.golang.org/grpc"
 
-	"github.com/winnowdb/winnow/cluster/node/dispatch"
-	"github.com/winnowdb/winnow/cluster/node/member"
-	"github.com/winnowdb/winnow/cluster/node/worker"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
-	"github.com/winnowdb/winnow/cluster/wire"
+	"github.com/winnowdb/winnow/cluster/statement/coord/coordtest"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/scaletest"
-	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // history changes the files of a table, and its index, at random.
@@ -152,36 +145,6 @@ func (h *history) query() string {
 	)
 }
 
-// withWorkers runs the tasks on two workers, which are reached over the network.
-func withWorkers(t *testing.T) func(*coord.Config) {
-	return func(cfg *coord.Config) {
-		serve := func(name string) (address string, peers *worker.Peers) {
-			listener, err := net.Listen("tcp", "127.0.0.1:0")
-			if err != nil {
-				t.Fatal(err)
-			}
-			peers = worker.NewPeers(cfg.Machine, func(context.Context, string) error { return nil })
-			server, base := grpc.NewServer(wire.Pings(), grpc.WaitForHandlers(true)), cfg.Runner.(dispatch.InProcess).Base
-			winnowpb.RegisterExchangeServiceServer(server, peers.Exchange)
-			winnowpb.RegisterWorkerServiceServer(server, worker.NewServer(base, name, "test", 1, peers))
-			go server.Serve(listener) // ends with the test
-			t.Cleanup(func() {
-				server.Stop()
-				if err := peers.Close(); err != nil {
-					t.Error(err)
-				}
-			})
-			return listener.Addr().String(), peers
-		}
-		var workers member.Fixed
-		for _, name := range []string{"one", "two"} {
-			address, _ := serve(name)
-			workers = append(workers, member.Worker{Name: name, Address: address, Slots: 1})
-		}
-		cfg.Members, cfg.Remote = workers, dispatch.NewRemote(serve("coordinator"))
-	}
-}
-
 func newHistory(t *testing.T, seed int) *history {
 	h := &history{rnd: rand.New(rand.NewPCG(uint64(seed), 3)), index: t.TempDir(), changed: time.Unix(17e8, 0)}
 	changes := []func(*coord.Config){withIndex(h.index)}
@@ -189,7 +152,7 @@ func newHistory(t *testing.T, seed int) *history {
 		changes = append(changes, withoutDiskCache)
 	}
 	if seed%2 == 1 {
-		changes = append(changes, withWorkers(t))
+		changes = append(changes, coordtest.WithWorkers(t))
 	}
 	h.rig = newRig(t, changes...)
 	h.write("requests/dt=2024-03-01/hour=05/a.json", h.record(h.time())+h.record(h.time()))
