@@ -1,10 +1,12 @@
 package skipping
 
 import (
+	"cmp"
 	"encoding/binary"
 	"slices"
 
 	"github.com/zeebo/xxh3"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/winnowdb/winnow/cluster/files/sharedindex"
 	"github.com/winnowdb/winnow/cluster/files/splits"
@@ -12,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/exec/prune/bounds"
 	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -21,7 +24,9 @@ import (
 
 // division is what a scan knows about blocks.
 type division struct {
-	blockBytes int64 // the setting; 0: the scan divides no range
+	blockBytes int64     // the setting; 0: the scan knows no blocks
+	splitsText bool      // the table can find its records from the middle of a file
+	analysis   *Analysis // nil for a query
 	// records identifies how the table assigns records to blocks. lines and objects do so for the files with
 	// Layout.verbatim and Layout.objects, in a way that other tables share; they may be "".
 	records, lines, objects string
@@ -29,11 +34,19 @@ type division struct {
 
 func (s *Scan) newDivision(cfg Config) (d division) {
 	format, props := s.spec.Format, s.spec.Properties
-	if s.index == nil || s.trusted == noStatistics || !serde.HasRecords(format) || !serde.SplitsText(format, props) {
+	if s.index == nil || s.trusted == noStatistics || !serde.HasRecords(format) {
 		return d
 	}
 	d.blockBytes = settings.BlockBytes.Get(cfg.Session.GetSettings())
-	text := s.identity.OfValues().Text()
+	d.splitsText, d.analysis = serde.SplitsText(format, props), cfg.Analysis
+	id := s.identity
+	if property.ShowsEveryLine(props) && property.DetectsFormat(props) {
+		// grep declares a footer of 0 lines to show context. That moves no record, so it keeps the blocks of its path.
+		spec := proto.CloneOf(s.spec)
+		delete(spec.Properties, property.Footer.Key)
+		id = scan.IdentityOf(spec)
+	}
+	text := id.OfValues().Text()
 	d.records = string(text[:])
 	d.lines, d.objects = serde.LineRule(format, props, false), serde.LineRule(format, props, true)
 	return d
@@ -41,7 +54,7 @@ func (s *Scan) newDivision(cfg Config) (d division) {
 
 // mayDivide reports whether f can have a layout.
 func (d *division) mayDivide(f *winnowpb.FileRange) bool {
-	return d.blockBytes > 0 && f.Pack != 0 && f.Excerpt == nil
+	return d.splitsText && f.Pack != 0 && f.Excerpt == nil
 }
 
 // isLarge reports whether f probably has the text for two blocks.
@@ -52,7 +65,7 @@ func (d *division) isLarge(f *winnowpb.FileRange) bool {
 // usesLayouts reports whether the layouts of some ranges should be looked up. A scan that does not need the index
 // otherwise lists it only for large ones.
 func (s *Scan) usesLayouts(files []*winnowpb.FileRange) bool {
-	if s.division.blockBytes == 0 {
+	if !s.division.splitsText {
 		return false
 	}
 	decides := func(c *column) bool { return c.decides && c.used != 0 }
@@ -163,15 +176,20 @@ func borderOf(listed *winnowpb.FileRange, layout *winnowpb.Layout, i int) int64 
 	return layout.Points[i].Bit / 8
 }
 
+// lineRule returns the rule that the table shares with others for a file whose records are its lines, or "".
+func (d *division) lineRule(layout *winnowpb.Layout) string {
+	switch {
+	case layout.GetObjects() && d.objects != "":
+		return d.objects
+	case layout.GetVerbatim():
+		return d.lines
+	}
+	return ""
+}
+
 // cutOf returns Block.cut. It is part of stored keys.
 func (d *division) cutOf(layout *winnowpb.Layout) uint64 {
-	rule := d.records
-	if layout.Objects && d.objects != "" {
-		rule = d.objects
-	} else if layout.Verbatim && d.lines != "" {
-		rule = d.lines
-	}
-	b := []byte(rule)
+	b := []byte(cmp.Or(d.lineRule(layout), d.records))
 	for _, p := range layout.Points {
 		b = binary.LittleEndian.AppendUint64(b, uint64(p.Text))
 	}

@@ -108,6 +108,7 @@ func TestHitReadsItsBlock(t *testing.T) {
 		for _, rest := range []string{
 			"large where id = 'id700x'", "large where id = 'id1x'", "'$DIR/large' where " + grep(true, "id700x"),
 			"large where ts = '" + middle + "'", "large order by ts desc nulls last limit 3",
+			"large where `$offset` between 20000 and 20100", "'$DIR/large' where `$offset` div 100 in (300, 301)",
 		} {
 			stats := r.costOf("select id, `$offset` from " + rest)
 			if stats.RowsRead > largeRecords/10 || stats.Files != 1 || stats.FilesSkipped != 0 {
@@ -148,6 +149,52 @@ func TestUndividedFilesAreReadOnce(t *testing.T) {
 		again, absent := r.analyzeInBlocks("large", 500), r.costOf("select id from large where "+grep(true, "absent"))
 		if again.Splits+absent.Splits != 0 {
 			t.Errorf("%s: ANALYZE has the statistics %v, and a search %v", name, again, absent)
+		}
+	}
+}
+
+func TestAnalyzeNotesUndividedFiles(t *testing.T) {
+	lines := numberedRecords(jsonRecord, largeRecords)
+	for _, c := range []struct {
+		name, codec, properties string
+		step                    int
+		remedy                  string // "": there is no note
+	}{
+		{"a.zst", "zstd", "", len(lines), "write smaller files, or compress them with gzip"},
+		{"a.gz", "gzip", ", 'skip.footer.line.count'='1'", 1000, "write smaller files"},
+		{"a.gz", "gzip", "", 1000, ""},
+	} {
+		r := newRig(t, withoutDiskCache, withIndex(t.TempDir()))
+		r.write("large/"+c.name, r.withPoints(c.codec, lines, c.step))
+		r.write("large/small.json", numberedRecords(jsonRecord, 10))
+		r.createLarge("stored as jsonfile", c.properties)
+		r.run(r.cached, "set winnow.index.block.bytes=2000")
+		for _, want := range []string{c.remedy, ""} {
+			_, sum := r.run(r.cached, "analyze large")
+			got := ""
+			for _, note := range sum.Stats.WarningList().WithCode(warning.Statistics) {
+				got += strings.TrimPrefix(note.Text, "1 file of default.large cannot be divided into blocks, "+
+					"so a match reads the whole file, as with "+r.dir+"/large/"+c.name+": ")
+			}
+			if got != want {
+				t.Errorf("%+v: got %q, want %q", c, got, want)
+			}
+		}
+	}
+}
+
+func TestOffsetsAtTheBordersOfBlocks(t *testing.T) {
+	for _, shape := range recordShapes {
+		r := newRig(t, withoutDiskCache, withIndex(t.TempDir()))
+		text := shape.head + numberedRecords(shape.pattern, 3)
+		r.write("large/a.gz", r.withPoints("gzip", text, 2))
+		r.write("large/b", text)
+		r.createLarge(shape.format, shape.properties)
+		r.run(r.cached, "create external table plain (line string) location '$DIR/large'")
+		r.analyzeInBlocks("plain", 2) // also the file that large cannot divide
+		offsets, _ := r.run(r.plain, "select distinct `$offset` from large")
+		for offset := range strings.FieldsSeq(offsets) {
+			r.costOf("select `$path`, `$raw` from large where `$offset` = " + offset)
 		}
 	}
 }
@@ -310,6 +357,8 @@ func TestBlocksHaveTheRowsOfTheirFiles(t *testing.T) {
 				for _, table := range tables {
 					id := func() string { return fmt.Sprintf("id%dx", rnd.IntN(records)) }
 					r.costOf("select `$path`, `$offset`, `$raw` from " + table + " where " + grep(true, id(), id(), id()))
+					r.costOf(fmt.Sprintf("select `$path`, `$raw` from %s where `$offset` div 20 in (%d, %d)",
+						table, rnd.IntN(len(text)/20), rnd.IntN(len(text)/20)))
 				}
 				r.costOf("select `$path`, id from large where ts >= '" + timeOfRecord(rnd.IntN(records)) + "'")
 				r.costOf("select count(*) from large where ts < '" + timeOfRecord(rnd.IntN(records)) + "'")

@@ -54,6 +54,9 @@ type Analysis struct {
 	Index   *sharedindex.Index // takes them; nil: the cache does
 	// Layouts makes scans build no summaries, but find where the blocks of large files begin, for Index.
 	Layouts bool
+
+	// undivided has the large files that are read as one block, by path. The value says that the codec is the cause.
+	undivided map[string]bool
 }
 
 // Scan decides which file ranges one scan of a query reads. It is safe for concurrent use.
@@ -231,7 +234,8 @@ func (s *Scan) addFilter(index int, cond expr.Expr) {
 		useless = bounds.Words
 	}
 	bounds.Needs(f.cond, func(col *expr.Column, need bounds.Need) {
-		f.needs |= s.use(s.columns[col.Index], need&^useless)
+		c := s.columns[col.Index]
+		f.needs |= s.use(c, need&^useless) | s.useOffsets(c, need)
 	})
 	expr.Walk(f.cond, func(e expr.Expr) bool {
 		if col, ok := e.(*expr.Column); ok && s.columns[col.Index].ofFile() {
@@ -311,6 +315,7 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 		switch summarize, filterText := z.request(i, caching), z.lacksText(i); {
 		case summarize || filterText:
 			out.Files = append(out.Files, s.marked(f, summarize, filterText))
+			s.division.noteIfUndivided(f)
 		case !s.analyze:
 			out.Files = append(out.Files, f)
 		case f.Pack != 0: // it has its statistics already

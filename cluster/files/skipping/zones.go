@@ -113,6 +113,8 @@ func (z *zones) describe(c *column) (*bounds.Column, error) {
 		return &bounds.Column{Value: values}, err
 	case c.used == 0 || z.s.trusted == noStatistics || z.isBlind():
 		return nil, nil
+	case c.isOffset():
+		return z.offsets(), nil
 	}
 	return z.withText(c, z.summarized(c)), nil
 }

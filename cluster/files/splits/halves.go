@@ -15,13 +15,17 @@ const (
 // Work estimates the cost of reading files, as a number of bytes of text.
 func Work(files ...*winnowpb.FileRange) (n int64) {
 	for _, f := range files {
-		text := f.Length
-		if textfile.HasCompressedName(f.Path) {
-			text *= inflation
-		}
-		n += openingBytes + text
+		n += openingBytes + TextBytes(f)
 	}
 	return n
+}
+
+// TextBytes estimates the length of the text of f.
+func TextBytes(f *winnowpb.FileRange) int64 {
+	if textfile.HasCompressedName(f.Path) {
+		return f.Length * inflation
+	}
+	return f.Length
 }
 
 // Groups maps the names of partitions to the groups whose files one task must read together.

@@ -85,6 +85,10 @@ func (s *Statement) analyze(
 		s.Warn(warning.Statistics.Newf("the statistics of %s of %s were not stored: a file is damaged, "+
 			"the cache is too small or cannot be written", countOfFiles(r.unstored), t.FullName()))
 	}
+	if files, example, remedy := a.Undivided(); files > 0 {
+		s.Warn(warning.Statistics.Newf("%s of %s cannot be divided into blocks, so a match reads the whole file, "+
+			"as with %s: %s", countOfFiles(files), t.FullName(), example, remedy).AsNote())
+	}
 	for _, scan := range s.watch.scans {
 		s.watch.adviseSlack(scan, r.farthest, s.Warn)
 		if allFiles {
