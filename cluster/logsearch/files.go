@@ -153,6 +153,9 @@ func (t *Table) Location() string { return t.location }
 // Excluded returns the patterns of the files at its location that t does not read, or "".
 func (t *Table) Excluded() string { return t.props[property.Exclude.Key] }
 
+// Index returns the folder of the shared index that t names, or "".
+func (t *Table) Index() string { return t.props[property.Index.Key] }
+
 // Files returns the paths of the files of t that are not empty. t.Records must be true.
 func (t *Table) Files(ctx context.Context, c client.Client) (paths []string, err error) {
 	res, err := run(ctx, c, "select path from "+t.files+" order by path")
@@ -163,8 +166,8 @@ func (t *Table) Files(ctx context.Context, c client.Client) (paths []string, err
 }
 
 // Lines returns a statement that creates a temporary table of the physical lines in the files of t, and a query for
-// those in paths, up to an offset. Its columns are path, offset and the number of bytes.
-func (t *Table) Lines(name string, paths []string, last int64) (create, query string) {
+// those in paths, between two offsets. Its columns are path, offset and the number of bytes.
+func (t *Table) Lines(name string, paths []string, first, last int64) (create, query string) {
 	props := map[string]string{
 		property.Recursive.Key: "true", property.LineDelimiter.Key: "10", property.OnBadFile.Key: "salvage",
 	}
@@ -185,7 +188,8 @@ func (t *Table) Lines(name string, paths []string, last int64) (create, query st
 	}
 	create = fmt.Sprintf("create temporary external table %s (line string) row format serde 'lines' location %s "+
 		"tblproperties (%s)", name, ast.Quote(t.Location()), strings.Join(entries, ", "))
-	query = fmt.Sprintf("select `$path`, `$offset`, octet_length(`$raw`) from %s where `$offset` <= %d", name, last)
+	query = fmt.Sprintf("select `$path`, `$offset`, octet_length(`$raw`) from %s where `$offset` between %d and %d",
+		name, first, last)
 	if len(paths) <= mostListed {
 		query += " and `$path` in " + t.list(paths)
 	}

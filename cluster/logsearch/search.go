@@ -153,7 +153,7 @@ func (s Search) timeless(t *Table) string {
 	if !s.WithTimeless {
 		return "0"
 	}
-	return "count(*) - count(" + t.Time + ")"
+	return "count(*) - count(" + cmp.Or(t.Time, NoTime) + ")"
 }
 
 // union returns the UNION ALL of a query for each table.

@@ -99,7 +99,7 @@ func (s *Shell) newGrepRun(g Grep, args []string) (*grepRun, error) {
 	src.needsBreaks = p.NeedsLineBreaks() && !src.needsFormat
 	src.needsBlanks = !p.NeedsWords() || g.hasContext()
 	// Only this kind of result shows what a brief sample has missed; see errTimeless.
-	src.hurries = g.printsRecords() && !g.hasContext() && !src.needsFormat && !g.showSQL
+	src.hurries = g.printsRecords() && !src.needsFormat && !g.showSQL
 	src.hurries = src.hurries && state.Level.Has(compat.EnrichedPaths) // brief samples have no plain form
 	r := &grepRun{Grep: g, logTables: src, began: time.Now()}
 	if s.person != nil && isTerminal(s.opts.Out) {
@@ -331,6 +331,7 @@ func (r *grepRun) places(ctx context.Context, sql string, unwritten error) (plac
 	err = r.query(ctx, sql, unwritten, func(c cells, i int) error {
 		text := func(column int) string { return strings.Clone(c.text(column, i)) }
 		p := logsearch.Place{Source: text(0), Path: text(1), Partition: text(2), Block: c.number(3, i)}
+		p.IsSmall = c.number(6, i) == 1
 		r.timeless[p.Source] += c.number(5, i)
 		if p.Records = c.number(4, i) - c.number(5, i); p.Records > 0 {
 			places = append(places, p)
@@ -340,20 +341,37 @@ func (r *grepRun) places(ctx context.Context, sql string, unwritten error) (plac
 	return places, err
 }
 
-func (r *grepRun) withContext(ctx context.Context, write func(record) error) error {
-	sql, err := r.search.Places(r.tables)
+// placesOfMatches runs Search.Places. It starts again with full samples if a brief one gives a match no time.
+func (r *grepRun) placesOfMatches(ctx context.Context) ([]logsearch.Place, error) {
+	search, isProbe := r.search, len(r.brief) > 0
+	search.WithTimeless = search.WithTimeless || isProbe
+	sql, err := search.Places(r.tables)
 	matches, err := r.places(ctx, sql, err)
+	hasTimeless := slices.ContainsFunc(r.tables, func(t *logsearch.Table) bool { return r.timeless[t.Name] > 0 })
+	if err != nil || !isProbe || !hasTimeless {
+		return matches, err
+	}
+	clear(r.timeless)
+	if err := r.inferInFull(ctx); err != nil {
+		return nil, r.shell.fail(err)
+	}
+	return r.placesOfMatches(ctx)
+}
+
+func (r *grepRun) withContext(ctx context.Context, write func(record) error) error {
+	matches, err := r.placesOfMatches(ctx)
 	if err != nil || len(matches) == 0 {
 		return err
 	}
-	sql, err = logsearch.Sizes(r.tables, matches)
-	sizes, err := r.places(ctx, sql, err)
+	reached, err := r.around.Reach(r.tables, matches, func(sql string, unwritten error) ([]logsearch.Place, error) {
+		return r.places(ctx, sql, unwritten)
+	})
 	if err != nil {
 		return err
 	}
 	var file origin
 	var run int64
-	sql, err = r.search.Around(r.tables, r.around.Reach(matches, sizes), r.around)
+	sql, err := r.search.Around(r.tables, reached, r.around)
 	err = r.query(ctx, sql, err, func(c cells, i int) error {
 		rec := c.record(i)
 		if (origin{rec.Source, rec.Path}) != file || c.number(6, i) != run {

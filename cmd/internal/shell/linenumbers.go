@@ -8,11 +8,13 @@ import (
 	"errors"
 	"io"
 	"maps"
+	"math"
 	"os"
 	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/cluster/logsearch"
+	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -68,20 +70,26 @@ func lineAt(lines []firstLine, offset int64) (int, bool) {
 	return slices.BinarySearchFunc(lines, offset, func(l firstLine, at int64) int { return cmp.Compare(l.offset, at) })
 }
 
-// count finds the line numbers of the records of t.
-func (n *numbering) count(ctx context.Context, s *Shell, t *logsearch.Table) error {
-	files, last := n.lines[t.Name], int64(0)
+// count finds the line numbers of the records of t. With onlyChecks, it only makes sure that they are lines.
+func (n *numbering) count(ctx context.Context, s *Shell, t *logsearch.Table, onlyChecks bool) error {
+	files, first, last := n.lines[t.Name], int64(math.MaxInt64), int64(0)
 	if len(files) == 0 {
 		return nil
 	}
 	for _, lines := range files {
 		slices.SortFunc(lines, func(a, b firstLine) int { return cmp.Compare(a.offset, b.offset) })
-		last = max(last, lines[len(lines)-1].offset)
+		first, last = min(first, lines[0].offset), max(last, lines[len(lines)-1].offset)
+	}
+	if !onlyChecks {
+		first = 0 // a shared index counts records, which are not always lines
 	}
 	const name = "winnow_grep_lines"
-	create, query := t.Lines(name, slices.Sorted(maps.Keys(files)), last)
+	create, query := t.Lines(name, slices.Sorted(maps.Keys(files)), first, last)
 	if _, err := s.do(ctx, create); err != nil {
 		return err
+	}
+	if t.Index() != "" { // a server may refuse the folder, which only costs time
+		_, _ = s.do(ctx, "alter table "+name+" set tblproperties ('winnow.index'="+ast.Quote(t.Index())+")")
 	}
 	_, err := s.doEach(ctx, query, func(c cells, i int) { // the search has shown the warnings about these files
 		lines := files[c.text(0, i)]
@@ -140,7 +148,7 @@ func (r *grepRun) withNumbers(ctx context.Context) error {
 		return err
 	}
 	for _, t := range r.tables {
-		if err := n.count(ctx, r.shell, t); errors.Is(err, errNotLines) {
+		if err := n.count(ctx, r.shell, t, !r.style.numbers); errors.Is(err, errNotLines) {
 			return err
 		} else if err != nil {
 			return r.shell.fail(err)

@@ -11,8 +11,9 @@ import (
 )
 
 const (
-	maxLines   = 1000 // before and after a record
-	maxRotated = 1e9  // bytes that are read to find a record again
+	maxLines   = 1000    // before and after a record
+	maxRotated = 1e9     // bytes that are read to find a record again
+	longLine   = 8 << 10 // bytes; the average line around a record is usually shorter
 )
 
 // Place identifies a record by its file and position at the time when a search found it.
@@ -48,9 +49,39 @@ func (p Planner) Around(ctx context.Context, at Place) (Lines, error) {
 		}
 	}
 	selected, err := src.selection(criteria{}, append(at.Partition, Filter{Column: file, Value: &at.Path}))
-	lines := "select `$offset`, `$raw` " + selected
-	return Lines{at.Path, fmt.Sprintf("(%[1]s and `$offset` <= %[2]d order by 1 desc limit %[3]d)\nunion all\n(%[1]s and `$offset` > %[2]d order by 1 limit %[4]d)\norder by 1",
-		lines, at.Offset, at.Lines+1, at.Lines)}, err
+	if err != nil {
+		return Lines{}, err
+	}
+	near, err := p.narrowed(ctx, selected, at)
+	const sides = "(%[1]s and `$offset` <= %[2]d order by 1 desc limit %[3]d)\nunion all\n" +
+		"(%[1]s and `$offset` > %[2]d order by 1 limit %[4]d)\norder by 1"
+	return Lines{at.Path, fmt.Sprintf(sides, "select `$offset`, `$raw` "+near, at.Offset, at.Lines+1, at.Lines)}, err
+}
+
+// narrowed adds bounds for the offsets to the selection of a file, if a shared index then skips blocks. A side that has
+// too few lines within its bound gets none.
+func (p Planner) narrowed(ctx context.Context, selected string, at Place) (string, error) {
+	radius := int64(at.Lines) * longLine
+	from, to := fmt.Sprint(" and `$offset` >= ", at.Offset-radius), fmt.Sprint(" and `$offset` <= ", at.Offset+radius)
+	sql := fmt.Sprintf("select count_if(`$offset` <= %[1]d) > %[2]d, count_if(`$offset` > %[1]d) >= %[2]d %[3]s",
+		at.Offset, at.Lines, selected)
+	whole, err := p.costOf(ctx, sql)
+	if err != nil {
+		return "", err
+	}
+	if part, err := p.costOf(ctx, sql+from+to); err != nil || part.bytes >= whole.bytes {
+		return selected, err
+	}
+	suffices, err := p.row(ctx, sql+from+to)
+	if err != nil {
+		return "", err
+	}
+	for side, bound := range []string{from, to} {
+		if *suffices[side] == "true" {
+			selected += bound
+		}
+	}
+	return selected, nil
 }
 
 // currentPath returns the path of the file that now contains the record, which may have been rotated. That is the record's original file, or else a file

@@ -13,6 +13,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/cluster/statement/coord/coordtest"
+	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -22,6 +23,7 @@ type fixture struct {
 	*testing.T
 	Planner
 	coordinator *coord.Coordinator
+	machine     *sys.Machine
 	dir         string
 }
 
@@ -34,8 +36,8 @@ func newFixture(t *testing.T, files map[string]string, statements ...string) fix
 		t.Fatal(err)
 	}
 	policy := &privileges.Policy{Admins: []string{"root"}, Rules: rules}
-	c, _ := coordtest.New(t, func(cfg *coord.Config) { cfg.Rights = func() *privileges.Policy { return policy } })
-	f := fixture{T: t, coordinator: c, dir: t.TempDir()}.as("root")
+	c, machine := coordtest.New(t, func(cfg *coord.Config) { cfg.Rights = func() *privileges.Policy { return policy } })
+	f := fixture{T: t, coordinator: c, machine: machine, dir: t.TempDir()}.as("root")
 	for name, text := range files {
 		name = filepath.Join(f.dir, name)
 		if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {

@@ -1,6 +1,7 @@
 package logview
 
 import (
+	"fmt"
 	"hash/crc32"
 	"os"
 	"strings"
@@ -45,6 +46,35 @@ func TestAroundAfterRotation(t *testing.T) {
 		lines, err := f.Around(t.Context(), Place{Table: "t", Path: f.dir + "/t/app.log", Offset: 6, Checksum: &sum, Lines: 1})
 		if want == "" && diag.KindOf(err) != diag.Changed || want != "" && (err != nil || lines.Path != f.dir+want || f.first(lines.SQL) != "0|"+text[:4]+"1") {
 			t.Errorf("%s: %+v, %v", text, lines, err)
+		}
+	}
+}
+
+func TestAroundReadsNearBlocks(t *testing.T) {
+	const width, count = 1000, 300
+	short := strings.Repeat(strings.Repeat("x", width-1)+"\n", count)
+	f := newFixture(t, map[string]string{"t/a": short + strings.Repeat("x", 20*width-1) + "\ny\nz\n"},
+		"create external table t (line string) location '$DIR/t' tblproperties ('winnow.index'='$DIR/index')",
+		"set winnow.index.block.bytes=10000")
+	f.machine.Now = func() time.Time { return time.Now().Add(time.Hour) } // a new file gets no statistics
+	f.first("analyze table t compute statistics for columns `$raw`")
+	for _, c := range []struct {
+		offsets   []int64 // the second is that of the record
+		mostBytes int64
+	}{
+		{[]int64{149_000, 150_000, 151_000}, 60_000},
+		{[]int64{299_000, 300_000, 320_000}, 60_000},
+		{[]int64{300_000, 320_000, 320_002}, 350_000},
+		{[]int64{320_000, 320_002}, 60_000},
+	} {
+		lines, err := f.Around(t.Context(), Place{Table: "t", Path: f.dir + "/t/a", Offset: c.offsets[1], Lines: 1})
+		if err != nil {
+			t.Fatal(err)
+		}
+		read, err := f.costOf(t.Context(), lines.SQL)
+		got := "[" + f.column(lines.SQL, "cast(`$offset` as string)") + "]"
+		if err != nil || got != fmt.Sprint(c.offsets) || read.bytes > c.mostBytes {
+			t.Errorf("%+v: got %s for %d bytes, %v", c, got, read.bytes, err)
 		}
 	}
 }
