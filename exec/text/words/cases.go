@@ -1,6 +1,7 @@
 package words
 
 import (
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/winnowdb/winnow/exec/text/textscan"
@@ -29,6 +30,21 @@ func asciiCase(r rune) string {
 		return [...]string{"ff", "fi", "fl", "ffi", "ffl", "st", "st"}[r-'ﬀ']
 	}
 	return ""
+}
+
+// mayBeExpansion reports whether r can be one of several characters, not all in ASCII, that are the other case of a
+// single one, as ΑΙ is of ᾳ. No term records those spellings.
+func mayBeExpansion(r rune) bool {
+	return r >= utf8.RuneSelf && (r == 'ʼ' || r == 'ʾ' || unicode.In(r, unicode.Mn, unicode.Greek, unicode.Armenian))
+}
+
+// inAnyCase returns a pattern whose terms a text has if it matches p after changes of case.
+func (p Pattern) inAnyCase() Pattern {
+	p = p.without(mayBeExpansion)
+	for i := range p {
+		p[i].Text = string(appendRespelled(nil, []byte(p[i].Text)))
+	}
+	return p
 }
 
 // respell returns the runs that have such characters, with their letters in ASCII. text is the last text.

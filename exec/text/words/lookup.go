@@ -33,6 +33,9 @@ func (p Pattern) before(steps Steps) Pattern {
 	for i := range p {
 		p[i] = p[i].before(steps)
 	}
+	if steps&Cased != 0 {
+		return p.inAnyCase()
+	}
 	return p
 }
 
@@ -77,6 +80,17 @@ func (s *Sought) Terms(from Source) (anyOf [][]uint64) {
 	return anyOf
 }
 
+// MayComeFrom reports whether the steps can make a matching string of text.
+func (s *Sought) MayComeFrom(text string) bool {
+	return matches(new(Hasher).AppendTerms(nil, []byte(text)), s.Terms(Source{Edition: Newest}))
+}
+
+func matches(terms []uint64, anyOf [][]uint64) bool {
+	isAbsent := func(term uint64) bool { return !slices.Contains(terms, term) }
+	hasAll := func(all []uint64) bool { return !slices.ContainsFunc(all, isAbsent) }
+	return anyOf == nil || slices.ContainsFunc(anyOf, hasAll)
+}
+
 // lookup holds the state of one call of Terms.
 type lookup struct {
 	*Sought
@@ -87,31 +101,47 @@ type lookup struct {
 // mayBePrinted reports whether the string can have escapes that its record lacks.
 func (l *lookup) mayBePrinted() bool { return l.Change != Unchanged && !l.NoJSON }
 
-// escapeTail matches what follows the backslash in the escape of a control character.
-var escapeTail = lazyregexp.New(`^(?i:[bfnrt]|u00[01][[:xdigit:]])`)
+// isPlainText reports whether p fixes a first character with which neither printed JSON nor a number begins.
+func (p Pattern) isPlainText() bool {
+	hasStart := len(p) > 0 && p[0].Start == Anchored && p[0].Text != ""
+	return hasStart && !strings.Contains(`{["+-.0123456789`, p[0].Text[:1])
+}
 
-// unprinted returns patterns of which one matches without such escapes: the word tea may be a tab and ea.
+// controlEscape matches the only escapes of datatype.AppendQuoted that change words. Its other two, for a quote and a
+// backslash, separate words as those characters do, and it never escapes a character beyond ASCII.
+var controlEscape = lazyregexp.New(`\\(?i:[bfnrt]|u00[01][[:xdigit:]])`)
+
+// unprinted returns patterns of which one matches without such escapes: \tea may have the word tea or the word ea.
 func (l *lookup) unprinted(p Pattern) []Pattern {
-	if len(p) == 0 || p[0].Start != Bounded || !l.mayBePrinted() {
-		return []Pattern{p}
+	const mostReadings = 16
+	readings := []Pattern{p}
+	if !l.mayBePrinted() || p.isPlainText() {
+		return readings
 	}
-	tail := escapeTail().FindString(p[0].Text)
-	if tail == "" {
-		return []Pattern{p}
+	for i, part := range p {
+		neighbour := " "
+		if part.Start == Bounded {
+			neighbour = `\`
+		}
+		for _, at := range slices.Backward(controlEscape().FindAllStringIndex(neighbour+part.Text, -1)) {
+			if len(readings) == mostReadings {
+				return []Pattern{p.before(Cut).without(func(r rune) bool { return r == '\\' })}
+			}
+			for _, reading := range readings {
+				reading = slices.Clone(reading)
+				text := reading[i].Text
+				reading[i].Text = text[:at[0]] + text[at[1]-len(neighbour):] // the backslash stays as a separator
+				readings = append(readings, reading)
+			}
+		}
 	}
-	rest := slices.Clone(p)
-	rest[0].Text = rest[0].Text[len(tail):]
-	return []Pattern{p, rest}
+	return readings
 }
 
 // alternatives returns those of one pattern.
 func (l *lookup) alternatives(p Pattern) [][]uint64 {
-	isChanged := l.Change != Unchanged || l.Steps != 0
-	if isChanged && l.AnyOrder {
+	if l.Change != Unchanged && l.AnyOrder {
 		return nil
-	}
-	if isChanged && strings.ContainsFunc(p.whole(), mayBeEscaped) {
-		p = p.withoutEscapes()
 	}
 	text := p.whole()
 	var terms []uint64
@@ -151,15 +181,14 @@ func eachWith(anyOf [][]uint64, terms []uint64) [][]uint64 {
 	return anyOf
 }
 
-// mayBeEscaped reports whether printing may put an escape in the place of r, or r may begin one.
-func mayBeEscaped(r rune) bool { return r < ' ' || r > '~' || r == '\\' }
-
-// withoutEscapes returns the weaker pattern that has a wildcard for each character for which mayBeEscaped holds.
-func (p Pattern) withoutEscapes() (weaker Pattern) {
+// without returns the weaker pattern that has wildcards in the place of some characters.
+func (p Pattern) without(isWildcard func(rune) bool) (weaker Pattern) {
 	for _, part := range p {
-		for text := range strings.FieldsFuncSeq(part.Text, mayBeEscaped) {
-			weaker = append(weaker, Part{Text: text})
+		for at := strings.IndexFunc(part.Text, isWildcard); at >= 0; at = strings.IndexFunc(part.Text, isWildcard) {
+			weaker = append(weaker, Part{part.Text[:at], part.Start, Open})
+			part = Part{strings.TrimLeftFunc(part.Text[at:], isWildcard), Open, part.End}
 		}
+		weaker = append(weaker, part)
 	}
 	return weaker
 }
@@ -217,7 +246,7 @@ func (l *lookup) mayInvent(word string, p Pattern) bool {
 		return l.Change != Unchanged
 	}
 	isAlone := p[0] == Part{word, Anchored, Anchored} // a number that is printed anew has a point
-	return l.Change == Reprinted && mayBeNumber(word) && !isAlone
+	return l.Change == Reprinted && mayBeNumber(word) && !isAlone && !p.isPlainText()
 }
 
 // mayBeNumber reports whether word may be a part of a printed number, as 5e10 is of 1.5e10.

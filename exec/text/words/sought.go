@@ -41,7 +41,7 @@ type Edge uint8
 // The edges. Each says more than the one before.
 const (
 	Open     Edge = iota // anything
-	Bounded              // no word character
+	Bounded              // no word character, if the part has one at that end
 	Anchored             // the start or the end of the string
 )
 

@@ -11,26 +11,23 @@ import (
 
 	textcases "golang.org/x/text/cases"
 	"golang.org/x/text/language"
+
+	"github.com/winnowdb/winnow/proto/scaletest"
 )
 
 const someID, someUUID = "9f86d081884c7d659a2feaa0c55ad015", "0c1d77aa-12e4-4b1e-9c07-d2a4e8f61b35"
-
-func matches(terms []uint64, anyOf [][]uint64) bool {
-	isAbsent := func(term uint64) bool { return !slices.Contains(terms, term) }
-	hasAll := func(all []uint64) bool { return !slices.ContainsFunc(all, isAbsent) }
-	return anyOf == nil || slices.ContainsFunc(anyOf, hasAll)
-}
 
 // TestTextHasTheTermsOfItsSubstrings is why a word filter never excludes a match.
 func TestTextHasTheTermsOfItsSubstrings(t *testing.T) {
 	pieces := []string{
 		"1", "23", ".", ".4", ".56.7", "10.0.0.1", "a", "É", "_", " ", " ", `\n`, `\u0031`, `\u002e`, `\\`, `\"`, "–", "-",
 		strings.Repeat("8", 70), someID, someID[1:], someID[9:], someUUID, someUUID[1:], "ß", "İ", `\ufb00`, `\\n`,
-		`\\u0041`, `\u000c`, `\u0009`, "\x11", "0x", "e",
+		`\\u0041`, `\u000c`, `\u0009`, "\x11", "0x", "e", `\\`, `\t`, "bob", "ẞ", "ᾳ", "ŉ", "ǰ", "և", "\u0345", "я", `\u00f6`,
+		`\ud801\udc00`, `\ud800`, `\n\r\t\b`,
 	}
 	decoded := func(text string) string { return string(appendUnescaped(nil, []byte(text))) }
 	rnd := rand.New(rand.NewPCG(1, 2))
-	for range 10000 {
+	for range scaletest.Count(t, 10000) {
 		stored := strings.Repeat(" ", rnd.IntN(64))
 		start := len(stored)
 		for range rnd.IntN(12) {
@@ -51,6 +48,7 @@ func TestTextHasTheTermsOfItsSubstrings(t *testing.T) {
 			{stored[start:], 0, Unchanged}, {value, 0, Unchanged}, {string(printed), 0, Decoded},
 			{decoded(value), Parsed, Decoded}, {textcases.Upper(language.Und).String(value), Cased, Unchanged},
 			{textcases.Lower(language.Und).String(value), Cased, Unchanged},
+			{strings.ToUpper(string(printed)), Cased, Decoded},
 		} {
 			part := randomPart(rnd, []rune(c.text))
 			sought := Sought{AnyOf: []Pattern{{part}}, Steps: c.steps}
@@ -85,6 +83,7 @@ func TestEditionsAreAskedForTheirTerms(t *testing.T) {
 		{Equal(someID), 0, 1, 1}, {Pattern{{Text: someID}}, 0, 0, 2}, {Pattern{{Text: someID[1:]}}, 0, 0, 0},
 		{Equal(someUUID), 0, 5, 1}, {Pattern{{Text: someUUID}}, 0, 3, 1}, {Pattern{{Text: "10.1.2.99"}}, 0, 2, 4},
 		{OfInteger(-7000), Numeric, 0, 1}, {OfInteger(1), Numeric, 0, 0}, {Equal("a"), Cased, 0, 1},
+		{Equal("josé garcía"), Cased, 0, 2}, {Equal("a ΑΙ b"), Cased, 0, 2}, {Equal(`C:\bob\1`), Parsed, 0, 4},
 	} {
 		sought := Sought{AnyOf: []Pattern{c.pattern}, Steps: c.steps}
 		count := func(e Edition) int { return len(slices.Concat(sought.Terms(Source{Edition: e})...)) }
@@ -136,6 +135,12 @@ func TestASCIICaseIsComplete(t *testing.T) {
 		want := strings.TrimFunc(upper.String(lower.String(string(r))), func(r rune) bool { return r >= utf8.RuneSelf })
 		if !strings.EqualFold(asciiCase(r), want) {
 			t.Errorf("%c gives %q, want %q", r, asciiCase(r), want)
+		}
+		text := "a" + string(r) + "ß"
+		for _, other := range []string{upper.String(text), lower.String(text), lower.String(upper.String(text))} {
+			if sought := (Sought{AnyOf: []Pattern{Equal(other)}, Steps: Cased}); !sought.MayComeFrom(text) {
+				t.Errorf("%s lacks a term of %s", text, other)
+			}
 		}
 	}
 }
