@@ -1,12 +1,16 @@
 package skipping
 
 import (
+	"cmp"
+	"net/netip"
 	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/prune/bounds"
 	"github.com/winnowdb/winnow/exec/text/words"
+	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -14,32 +18,116 @@ import (
 // This file tells people why the shared index does not serve their search, and which form it would serve. A search is
 // a condition on the text of records, or one that seeks an ID in a column. Other conditions get no note.
 
-// watchSearch keeps a filter for zones.advice if all its alternatives are searches.
+// search is such a condition, or an AND or OR that contains one. nil stands for any other condition.
+type search struct {
+	allOf, anyOf []*search
+
+	inColumns []*bounds.Search // nil: word filters cannot follow its expressions
+	compares  bool             // the ranges or values of a column can decide it too
+}
+
+// watchSearch keeps a filter for zones.advice if it has a search.
 func (s *Scan) watchSearch(cond expr.Expr) {
 	if s.index == nil || s.analyze || s.trusted != allStatistics {
 		return
 	}
-	var anyOf []*bounds.Search
-	for _, e := range expr.Disjuncts(cond) {
-		call, ok := e.(*expr.Call)
-		if !ok || !s.isSearch(s.memo.SearchOf(call)) {
-			return
-		}
-		anyOf = append(anyOf, s.memo.SearchOf(call))
-	}
-	s.watched = append(s.watched, anyOf)
+	s.watched = append(s.watched, s.searchesIn([]expr.Expr{cond})...)
 }
 
-func (s *Scan) isSearch(search *bounds.Search) bool {
-	if search == nil {
-		return false
+// searchesIn returns an entry for each condition, or nil if none has a search.
+func (s *Scan) searchesIn(conds []expr.Expr) (all []*search) {
+	for _, cond := range conds {
+		all = append(all, s.searchIn(cond))
 	}
-	c := s.columns[search.Column.Index]
-	if c.isRecord() && search.Steps&^words.Cased == 0 {
-		return !isBlank(search.AnyOf[0])
+	if cmp.Or(all...) == nil {
+		return nil
 	}
-	isStored := c.isRecord() || c.source.Source == winnowpb.ScanColumn_DATA
-	return isStored && !c.ofTime && slices.ContainsFunc(search.AnyOf[0], looksLikeID)
+	return all
+}
+
+func (s *Scan) searchIn(cond expr.Expr) *search {
+	var found search
+	switch e := cond.(type) {
+	case *expr.Case:
+		parts := []expr.Expr{e.Else}
+		for _, w := range e.Whens {
+			if !expr.IsFalse(w.Then) { // which would negate its condition
+				parts = append(parts, w.Cond, w.Then)
+			}
+		}
+		found.allOf = s.searchesIn(parts)
+	case *expr.Call:
+		switch e.Name {
+		case "and", "istrue":
+			found.allOf = s.searchesIn(e.Args)
+		case "or":
+			found.anyOf = s.searchesIn(e.Args)
+		default:
+			return s.searchBy(e)
+		}
+	}
+	if found.allOf == nil && found.anyOf == nil {
+		return nil
+	}
+	return &found
+}
+
+func (s *Scan) searchBy(predicate *expr.Call) *search {
+	found := &search{inColumns: s.memo.SearchesOf(predicate)}
+	isComputed := func(in *bounds.Search) bool { return !s.columns[in.Column.Index].isStored() }
+	if slices.ContainsFunc(found.inColumns, isComputed) {
+		found.inColumns = nil
+	}
+	isSearch := slices.ContainsFunc(found.inColumns, s.isSearch)
+	if hasPatterns := found.inColumns != nil && found.inColumns[0].AnyOf[0] != nil; !isSearch && !hasPatterns {
+		isSearch = s.testsStoredValues(predicate) && bounds.SeemsToSeek(predicate, looksLikeID)
+	}
+	if !isSearch {
+		return nil
+	}
+	bounds.Needs(predicate, func(_ *expr.Column, need bounds.Need) {
+		found.compares = found.compares || need != bounds.Words
+	})
+	return found
+}
+
+// isStored reports whether c is the text of records, or a column of the files other than their event time.
+func (c *column) isStored() bool {
+	return c.isRecord() || (c.source.Source == winnowpb.ScanColumn_DATA && !c.ofTime)
+}
+
+// testsStoredValues reports whether cond reads such a column, and computes neither a time nor a quantity.
+func (s *Scan) testsStoredValues(cond expr.Expr) bool {
+	var isStored, measures bool
+	expr.Walk(cond, func(e expr.Expr) bool {
+		col, ok := e.(*expr.Column)
+		isStored = isStored || (ok && s.columns[col.Index].isStored())
+		measures = measures || datatype.IsMoment(e.Type()) || isQuantity(e)
+		return true
+	})
+	return isStored && !measures
+}
+
+// isQuantity reports whether e is a number from arithmetic or from a function of times, which all declare an Order.
+func isQuantity(e expr.Expr) bool {
+	call, ok := e.(*expr.Call)
+	return ok && call.Name != expr.CastName && datatype.IsNumeric(call.T) && call.Traits().Order != nil
+}
+
+func (s *Scan) isSearch(in *bounds.Search) bool {
+	if s.columns[in.Column.Index].isRecord() && in.Steps&^words.Cased == 0 {
+		return !isBlank(in.AnyOf[0])
+	}
+	hasID := func(p words.Pattern) bool {
+		return slices.ContainsFunc(p, func(part words.Part) bool { return looksLikeID(part.Text) })
+	}
+	return slices.ContainsFunc(in.AnyOf, hasID) || losesWordsToCase(&in.Sought)
+}
+
+// losesWordsToCase reports whether whole words are sought that a change of case hides, as it does Greek ones.
+func losesWordsToCase(sought *words.Sought) bool {
+	return sought.Steps&words.Cased != 0 && sought.MayHaveTerms() &&
+		sought.Terms(words.Source{Edition: words.Newest}) == nil
 }
 
 // isBlank reports whether p has only wildcards, and so asks for all records.
@@ -47,10 +135,17 @@ func isBlank(p words.Pattern) bool {
 	return len(p) > 0 && !slices.ContainsFunc(p, func(part words.Part) bool { return part.Text != "" })
 }
 
-func looksLikeID(p words.Part) bool {
+// compactTime matches words such as 20240301 and 20240301t1030z.
+var compactTime = lazyregexp.New(`^20\d\d(?:0[1-9]|1[0-2])[0-3]\d(?:t?(?:\d\d){1,3}z?)?$`)
+
+func looksLikeID(text string) bool {
 	const shortestID = 8
-	return words.HasAddress(p.Text) || slices.ContainsFunc(words.Of(p.Text), func(word string) bool {
-		return len(word) >= shortestID && strings.ContainsAny(word, "0123456789")
+	if words.HasAddress(text) {
+		_, notNetwork := netip.ParsePrefix(text)
+		return notNetwork != nil
+	}
+	return slices.ContainsFunc(words.Of(text), func(word string) bool {
+		return len(word) >= shortestID && strings.ContainsAny(word, "0123456789") && !compactTime().MatchString(word)
 	})
 }
 
@@ -66,12 +161,9 @@ func (z *zones) advice() warning.List {
 	} else if !s.indexLacksText() { // the file is new, or the table was never analyzed
 		return nil
 	}
-	var why string
-	for _, anyOf := range s.watched {
-		why = z.whyUnserved(anyOf, text)
-		if why == "" {
-			return nil
-		}
+	why, _ := z.judge(&search{allOf: s.watched}, text)
+	if why == "" {
+		return nil
 	}
 	s.watched = nil
 	note := warning.Statistics.Newf("the index of %s cannot skip files for this search, because %s", s.spec.Table, why)
@@ -89,14 +181,39 @@ func (s *Scan) indexLacksText() bool {
 	return len(own) > 0 && !slices.ContainsFunc(s.texts, func(text *column) bool { return own[text.kind(bounds.Words)] })
 }
 
-// whyUnserved returns a reason and a remedy, or "" if the statistics of the first range serve all alternatives. text is
-// the kind of its words, or nil.
-func (z *zones) whyUnserved(anyOf []*bounds.Search, text *column) string {
+// judge is whyUnserved for any condition. One that depends on more than searches has no reason and is not served.
+func (z *zones) judge(cond *search, text *column) (why string, served bool) {
+	if cond == nil {
+		return "", false
+	}
+	if cond.allOf == nil && cond.anyOf == nil {
+		why = z.whyUnserved(cond, text)
+		return why, why == ""
+	}
+	served = true
+	for _, part := range slices.Concat(cond.allOf, cond.anyOf) {
+		reason, ok := z.judge(part, text)
+		if ok && cond.allOf != nil {
+			return "", true
+		}
+		why = cmp.Or(why, reason)
+		served = served && ok
+	}
+	return why, served
+}
+
+// whyUnserved returns a reason and a remedy, or "" if the statistics of the first range serve a predicate. text is the
+// kind of its words, or nil.
+func (z *zones) whyUnserved(predicate *search, text *column) string {
 	const lacksWords = "it has no words for this definition of the columns; run ANALYZE with $raw on this table or path"
-	for _, search := range anyOf {
-		c, sought := z.s.columns[search.Column.Index], &search.Sought
+	if predicate.inColumns == nil {
+		return "it cannot look up the value through this expression; compare the column itself with = or IN, or " +
+			"add search() on $raw with whole words"
+	}
+	for _, in := range predicate.inColumns {
+		c, sought := z.s.columns[in.Column.Index], &in.Sought
 		switch {
-		case z.columnServes(c, sought):
+		case z.columnServes(c, sought, predicate.compares):
 		case text == nil:
 			return lacksWords
 		case z.s.textLookup(c, sought, text.edition) != nil:
@@ -108,7 +225,7 @@ func (z *zones) whyUnserved(anyOf []*bounds.Search, text *column) string {
 		case !sought.MayHaveTerms():
 			return "it requires no whole word, UUID or ID of 32 characters; seek whole words with grep -w or " +
 				"with search() on $raw, and an address with grep -wF"
-		case c.isPlain() && sought.Steps&^words.Numeric == 0:
+		case c.isPlain() && sought.Steps&^words.Numeric == 0 && (predicate.compares || sought.Words() != nil):
 			name := z.s.spec.DataColumns[c.source.Index].Name
 			return "the text may spell the values of " + name + " in other ways; name that column in ANALYZE"
 		default:
@@ -122,9 +239,10 @@ func (z *zones) whyUnserved(anyOf []*bounds.Search, text *column) string {
 func (c *column) isPlain() bool { return !c.isRecord() && len(c.parts) == 0 }
 
 // columnServes reports whether the first range has a summary of c itself for a search.
-func (z *zones) columnServes(c *column, sought *words.Sought) bool {
+func (z *zones) columnServes(c *column, sought *words.Sought, compares bool) bool {
 	if c.isRecord() {
 		return false
 	}
-	return z.has(c, bounds.Values, 0) || (z.s.lookups.OfWords(sought) != nil && z.has(c, bounds.Words, 0))
+	byValues := compares && z.has(c, bounds.Values, 0)
+	return byValues || (z.s.lookups.OfWords(sought) != nil && z.has(c, bounds.Words, 0))
 }

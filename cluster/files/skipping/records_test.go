@@ -5,6 +5,7 @@ import (
 	"compress/gzip"
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -93,6 +94,8 @@ func conditionFor(rnd *rand.Rand, value, text string) string {
 		{"%s = %s", string(runes)}, {"%s in ('other', %s)", string(runes)}, {"%s like %s", "%" + part + "%"},
 		{"%s like %s", part + "%"}, {"%s ilike %s", "%" + part + "%"}, {"%s rlike %s", `(?iu)other|\Q` + part + `\E`},
 		{"instr(%s, %s) > 0", part}, {"search(%s, %s)", string(runes)}, {"contains(%s, %s) or %[1]s = 'other'", part},
+		{"%[2]s in ('other', %[1]s)", string(runes)}, {"coalesce(%s, 'kite') = %s", string(runes)},
+		{"%s rlike %s", `(?iu)\b` + regexp.QuoteMeta(part) + `\b`},
 	}
 	f := forms[rnd.IntN(len(forms))]
 	return fmt.Sprintf(f.sql, value, ast.Quote(f.text))

@@ -75,7 +75,7 @@ type Scan struct {
 
 	memo    *bounds.Memo
 	lookups summary.Lookups
-	watched [][]*bounds.Search // the alternatives of each filter that may deserve a note
+	watched []*search // the filters that may deserve a note
 
 	identity     scan.Identity
 	definition   uint64    // a hash of the whole table

@@ -25,10 +25,12 @@ func (r *rig) orders() {
 	for n := range 4 {
 		r.write(fmt.Sprintf("orders/%d", n), fmt.Sprintf(`{"trace":"%s","msg":"wrote x%sy for 10.1.2.%d5","n":7000000%[3]d,`+
 			`"items":["sku%[3]d"],"parts":[{"k":500%[3]d}],"tags":{"a":"t%[3]d"},"body":"{\"k\":\"a\\nw%[3]d\"}",`+
-			`"short":"customer%[3]d"}`+"\n", traceOf(n), uuidOf(n), n+1))
+			`"short":"customer%[3]d","file":"C:\\bob\\tool%[3]d.exe","name":"Jos\u00e9%[3]d","why":"Größe\t99887%[3]d"}`+"\n",
+			traceOf(n), uuidOf(n), n+1))
 	}
 	r.run(r.cached, `create external table orders (trace string, msg string, n bigint, items array<string>,
-		parts array<struct<k:int>>, tags map<string,string>, body string, short varchar(9))
+		parts array<struct<k:int>>, tags map<string,string>, body string, short varchar(9),
+		file string, name string, why string)
 		stored as jsonfile location '$DIR/orders'`)
 	r.run(r.cached, "analyze table orders compute statistics for columns `$raw`")
 }
@@ -46,6 +48,9 @@ func TestTypedFormsUseTheIndex(t *testing.T) {
 		"json_extract_scalar(`$raw`, '$.n') = '70000002'", "json_extract_scalar(`$raw`, '$.tags.a') = 't2'",
 		"split_part(json_extract_scalar(body, '$.k'), chr(10), 2) = 'w2'", "substr(msg, 8, 36) = '$UUID'",
 		"trace in (" + strings.Repeat("'absent', ", 300) + "'$ID')",
+		"name = 'José2'", "upper(name) = 'JOSÉ2'", "why = 'Größe\t998872'", "lower(why) = 'größe\t998872'",
+		"'$ID' in (msg, trace)", "70000002 in (n, element_at(parts, 1).k)", "coalesce(trace, lower(msg)) = '$ID'",
+		"coalesce(msg, '') like '%$UUID%'", "coalesce(n, 0) = 70000002", "if(n > 5, trace, 'none') = '$ID'",
 	}
 	for _, c := range []struct {
 		dialect, quote string
@@ -54,8 +59,13 @@ func TestTypedFormsUseTheIndex(t *testing.T) {
 		{"hive", "`", []string{
 			grep(false, traceOf(1), traceOf(9)), "instr(trace, '$ID') >= 1", "locate('$ID', trace) > 0",
 			"items[0] = 'sku2'", "array_contains(parts.k, 5002)", "get_json_object(`$raw`, '$.trace') = '$ID'",
+			`file = 'C:\\bob\\tool2.exe'`, `file like '%\\tool2.exe'`, `file rlike '\\btool2\\b'`,
+			"nvl(trace, msg) = '$ID'",
 		}},
-		{"athena", `"`, []string{"items[1] = 'sku2'", "json_value(`$raw`, 'lax $.trace') = '$ID'"}},
+		{"athena", `"`, []string{
+			"items[1] = 'sku2'", "json_value(`$raw`, 'lax $.trace') = '$ID'",
+			`file like '%\tool2.exe'`, `regexp_like(file, '\b(tool2|other)\b')`,
+		}},
 	} {
 		r.run(r.cached, "set winnow.dialect="+c.dialect)
 		r.run(r.plain, "set winnow.dialect="+c.dialect)
@@ -89,6 +99,26 @@ func TestNoteOnSearchesThatReadEverything(t *testing.T) {
 		"orders where `$path` like '%c4ca4238a0b9%'": "",
 		"t where id = 'customer2'":                   "run ANALYZE",
 		"requests where " + prefix:                   "", // it is not in the index
+
+		"orders where concat(trace, msg) like '%c4ca4238a0%'":          "this expression",
+		"orders where replace(msg, '-', '') = 'c4ca4238a0'":            "this expression",
+		"orders where cast(n as string) in ('1', '70000002')":          "this expression",
+		"orders where find_in_set('customer2', msg) > 0":               "this expression",
+		"orders where arrays_overlap(items, array('customer2'))":       "this expression",
+		"orders where size(filter(items, i -> i = 'customer2')) > 0":   "this expression",
+		"orders where coalesce(trace, 'customer2') = 'customer2'":      "this expression",
+		"orders where 'customer2' in (trace, `$path`)":                 "this expression",
+		"orders where (reverse(msg) = 'customer2' and n > 5) or n = 5": "this expression",
+		"orders where msg rlike 'customer2[ab]'":                       "search(",
+		"orders where lower(name) = 'νίκος'":                           "other ways",
+		"orders where reverse(msg) <> 'customer2'":                     "",
+		"orders where reverse(msg) not in ('customer2', 'a')":          "",
+		"orders where find_in_set('customer2', msg) = 0":               "",
+		"orders where replace(msg, 'customer2', '') = 'a'":             "",
+		"orders where n % 10000000 = 2 and n + 1 > 10000000":           "",
+		"orders where replace(msg, '-', '') = '20240301'":              "",
+		"orders where unix_timestamp(msg) = 1700000000":                "",
+		"orders where if(reverse(msg) = 'customer2', false, n > 5)":    "",
 	} {
 		_, sum := r.run(r.cached, "select 1 from "+from)
 		notes := sum.Stats.WarningList().Where(warning.Warning.IsNote).WithCode(warning.Statistics)
@@ -104,6 +134,7 @@ func TestTermsKeepRows(t *testing.T) {
 	texts := []string{
 		id, id, id[1:], id[:20], uuid, uuid[1:], "10.1.2.3", ".1.2.3", "7", "1e4", "12345", "Straße", "İ", "ﬀ", "\u212a",
 		"é", " ", " ", "-", "kite", "\t", "\x1f", `\u000c`, `\\u000c`, `\n`, `\\n`, `\u0041`, `\\u0041`, `\\\\`, `\u0009`,
+		`\\`, `\\`, `\t`, "bob", `\u00f6`, "ẞ", "ᾳ", "\u0345", "я", "%", `\"`,
 	}
 	numbers := []string{
 		"%d", "-%d", "+%d", "00%d", "%d.9", "%de1", "%d.5E+2", "%d0e-1", ".%de5", "%d.e1", "%dd", "0x%d", "0x%d.8p1",
@@ -124,6 +155,7 @@ func TestTermsKeepRows(t *testing.T) {
 	values := []string{
 		"s", "a[0]", "`$raw`", "get_json_object(s, '$.k')", "get_json_object(`$raw`, '$.s')",
 		"json_extract_scalar(get_json_object(`$raw`, '$.s'), '$.k')", "get_json_object(upper(s), '$.K')",
+		"coalesce(a[0], s)", "if(n > 5000, s, 'kite')",
 	}
 	functions := []string{
 		"%s", "%s", "lower(%s)", "upper(%s)", "trim(%s)", "trim(%s, 'c1')", "substr(%s, 2)", "split_part(%s, '-', 1)",

@@ -87,8 +87,8 @@ const mostInCache = 256
 func (s *Scan) hasWideSearch(cond expr.Expr) (found bool) {
 	expr.Walk(cond, func(e expr.Expr) bool {
 		if call, ok := e.(*expr.Call); ok && !found {
-			search := s.memo.SearchOf(call)
-			found = search != nil && len(search.AnyOf) > mostInCache
+			searches := s.memo.SearchesOf(call)
+			found = searches != nil && len(searches[0].AnyOf) > mostInCache
 		}
 		return !found
 	})

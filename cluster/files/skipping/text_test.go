@@ -81,6 +81,8 @@ func TestOneWordFilterServesAllReaders(t *testing.T) {
 		"id in ('id2x2', 'id4x4')":      6,
 		"msg like 'a_fault3 b'":         0,
 		"id = 'id2x2' or hour = '07'":   6,
+		"id rlike '^αι$'":               8,
+		"id rlike '(?iu)^αι$'":          0, // it matches the word α before a mark
 		"id <> 'id2x2'":                 0,
 	} {
 		r := newRig(t)

@@ -104,7 +104,9 @@ func needsOfCall(e *expr.Call, each func(*expr.Column, Need)) {
 			need(e.Args[0], Range)
 		}
 	}
-	if s := searchOf(e); s != nil && s.MayHaveTerms() {
-		each(s.Column, Words)
+	for _, s := range searchesOf(e) {
+		if s.MayHaveTerms() {
+			each(s.Column, Words)
+		}
 	}
 }

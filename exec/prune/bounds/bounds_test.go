@@ -273,6 +273,10 @@ func (w *world) condition(depth int) expr.Expr {
 	case kind == 6:
 		y, _ := w.value()
 		return w.call(op, x, y)
+	case kind == 8:
+		return w.call("in", constant(), x, pick[expr.Expr](w, constant(), pick(w, w.columns...)))
+	case kind == 9 && datatype.IsText(x.Type()):
+		return w.call("=", w.call("coalesce", x, pick[expr.Expr](w, constant(), pick(w, w.columns...))), constant())
 	case kind == 7:
 		return w.call(op, constant(), x)
 	}

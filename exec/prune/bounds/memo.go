@@ -8,13 +8,13 @@ import (
 // Memo tests the same conditions on one list of zones after another. It prepares their constants only once, and passes
 // the same pointers to Column.Has and Column.HasWords each time. It is not safe for concurrent use.
 type Memo struct {
-	searches map[*expr.Call]*Search
+	searches map[*expr.Call][]*Search
 	lists    map[*expr.Call]*valueList
 }
 
 // NewMemo returns an empty Memo.
 func NewMemo() *Memo {
-	return &Memo{searches: map[*expr.Call]*Search{}, lists: map[*expr.Call]*valueList{}}
+	return &Memo{searches: map[*expr.Call][]*Search{}, lists: map[*expr.Call]*valueList{}}
 }
 
 // Test is like the function Test, but also uses Column.HasWords. It leaves some arrays to the garbage collector, so the
@@ -25,11 +25,11 @@ func (m *Memo) Test(c *funcs.Ctx, cond expr.Expr, zones int, column func(*expr.C
 	return t.verdicts(cond)
 }
 
-// SearchOf returns the search that e is, or nil.
-func (m *Memo) SearchOf(e *expr.Call) *Search {
+// SearchesOf returns searches of which one finds each row for which e is true, or nil.
+func (m *Memo) SearchesOf(e *expr.Call) []*Search {
 	s, ok := m.searches[e]
 	if !ok {
-		s = searchOf(e)
+		s = searchesOf(e)
 		m.searches[e] = s
 	}
 	return s

@@ -54,6 +54,9 @@ func soughtByPattern(e *expr.Call) (sought words.Sought) {
 		p, sought.AnyOrder = words.Pattern{{Text: text, Start: words.Bounded, End: words.Bounded}}, true
 	default:
 		sought.AnyOf = regexpPatterns(text, words.Open, words.Open)
+		if foldedIota().MatchString(text) {
+			sought.Steps = words.Cased
+		}
 	}
 	if sought.AnyOf == nil {
 		sought.AnyOf = []words.Pattern{p}
@@ -71,15 +74,19 @@ func hasUnusedEscape(e *expr.Call) bool {
 	return ok && utf8.RuneCountInString(escape) <= 1 && !strings.ContainsAny(text, escape)
 }
 
-// likeParts returns the texts between the wildcards of a LIKE pattern. It treats a backslash as a wildcard, which is
-// safe whether or not the backslash escapes the next character.
+// likeParts returns the texts between the wildcards of a LIKE pattern. It drops a backslash before a wildcard, which is
+// safe whether or not the backslash escapes it. Any other backslash stands for itself.
 func likeParts(text string) (parts words.Pattern) {
 	for start := words.Anchored; ; start = words.Open {
-		end := strings.IndexAny(text, `%_\`)
+		end := strings.IndexAny(text, `%_`)
 		if end < 0 {
 			return append(parts, words.Part{Text: text, Start: start, End: words.Anchored})
 		}
-		parts = append(parts, words.Part{Text: text[:end], Start: start})
+		part := words.Part{Text: strings.TrimSuffix(text[:end], `\`), Start: start}
+		if strings.HasSuffix(text[:end+1], `\%`) { // one of the two follows
+			part.End = words.Bounded
+		}
+		parts = append(parts, part)
 		text = text[end+1:]
 	}
 }

@@ -13,7 +13,9 @@ import (
 
 var (
 	harmlessFlags = lazyregexp.New(`^(?:\(\?[dimsu]+\))+`)
-	wildcard      = lazyregexp.New(`^(?:\(\?s:\.\*?\)|\\b|(?:\.|\\[dswDSW])[*+]?\??)`)
+	wildcard      = lazyregexp.New(`^(?:\(\?s:\.\*?\)|(?:\.|\\[dswDSW])[*+]?\??)`)
+	// An iota in any case also matches the mark U+0345, which separates words.
+	foldedIota = lazyregexp.New(`(?s)\(\?[dmsu]*i.*(?i:ι)`)
 )
 
 // regexpPatterns returns patterns of which each match of re has one, or nil. start and end are the edges around re.
@@ -51,12 +53,12 @@ func branchPatterns(re string, start, end words.Edge) []words.Pattern {
 	if strings.HasPrefix(re, "(?") {
 		re = re[len(harmlessFlags().FindString(re)):]
 	}
-	for _, edge := range []string{words.Before, words.LookBefore, "^"} {
+	for _, edge := range []string{words.Before, words.LookBefore, "^", `\b`} {
 		if rest, ok := strings.CutPrefix(re, edge); ok {
 			re, start = rest, words.Bounded
 		}
 	}
-	for _, edge := range []string{words.After, words.LookAfter, `\r?$`, "$", `\z`} {
+	for _, edge := range []string{words.After, words.LookAfter, `\r?$`, "$", `\z`, `\b`} {
 		if rest, ok := strings.CutSuffix(re, edge); ok && !strings.HasSuffix(rest, `\`) {
 			re, end = rest, words.Bounded
 		}
@@ -84,11 +86,14 @@ func regexpParts(re string, start, end words.Edge) (parts words.Pattern) {
 			literal, re = append(literal, re[1]), re[2:]
 			continue
 		}
-		size := len(wildcard().FindString(re))
+		size, edge := len(wildcard().FindString(re)), words.Open
+		if strings.HasPrefix(re, `\b`) { // its word characters include those of package words
+			size, edge = len(`\b`), words.Bounded
+		}
 		if size == 0 {
 			return nil
 		}
-		parts = append(parts, words.Part{Text: string(literal), Start: start})
-		literal, re, start = literal[:0], re[size:], words.Open
+		parts = append(parts, words.Part{Text: string(literal), Start: start, End: edge})
+		literal, re, start = literal[:0], re[size:], edge
 	}
 }

@@ -12,6 +12,8 @@ func TestRegexpPatterns(t *testing.T) {
 		`(?dmiu)a\.b|c\|d\$`:                     "[[{a.b 0 0}] [{c|d$ 0 0}]]",
 		words.Before + "(?:a|b.c)" + words.After: "[[{a 1 1}] [{b 1 0} {c 0 1}]]",
 		words.Before + `(?:a\S*)`:                "[[{a 1 0} { 0 0}]]",
+		`\b(a|b)\b`:                              "[[{a 1 1}] [{b 1 1}]]",
+		`a\b.\bc\\b`:                             `[[{a 0 1} { 1 0} { 0 1} {c\b 1 0}]]`,
 		`^a|b$`:                                  "[[{a 1 0}] [{b 0 1}]]",
 		`^(?:a)\r?$`:                             "[[{a 1 1}]]",
 		`(?:(?i)a)|b(?s:.*)c|`:                   "[[{a 0 0}] [{b 0 0} {c 0 0}] [{ 0 0}]]",
@@ -22,6 +24,7 @@ func TestRegexpPatterns(t *testing.T) {
 	}
 	for _, re := range []string{
 		`ab?`, `a\.*`, `a{0}`, `(a)?`, `(a|b)(c|d)`, `(?!a)`, `(?x)a b`, `[a|b]`, `\Qa|b\E`, `^?a`, `a|\x41`, `(a\)`, `a\`,
+		`\b?a`, `a\b*`, `\Ba`,
 	} {
 		if got := regexpPatterns(re, words.Open, words.Open); got != nil {
 			t.Errorf("%s: got %v, want nothing", re, got)

@@ -1,6 +1,7 @@
 package bounds
 
 import (
+	"slices"
 	"unicode/utf8"
 
 	"github.com/winnowdb/winnow/exec/expr"
@@ -12,38 +13,63 @@ import (
 
 // This file finds the strings and numbers that a predicate seeks in a column.
 
-// Search is a predicate that is true only for rows whose Column has what is sought.
+// Search describes the rows whose Column has what is sought.
 type Search struct {
 	Column *expr.Column
 	words.Sought
 }
 
-// searchOf returns nil if e is no such predicate.
-func searchOf(e *expr.Call) *Search {
+// searchesOf returns searches of which one finds each row for which e is true, or nil.
+func searchesOf(e *expr.Call) []*Search {
 	x, sought := soughtBy(e)
+	operands := []expr.Expr{x}
+	if isReversed := nameOf(e) == "in" && isConstant(x) && datatype.Equal(x.Type(), e.Args[1].Type()); isReversed {
+		operands, sought = e.Args[1:], soughtValues(x)
+	}
 	if len(sought.AnyOf) == 0 {
 		return nil
 	}
-	for {
-		if col := plainColumn(x); col != nil {
-			return &Search{col, sought}
-		}
-		call, ok := x.(*expr.Call)
+	anyOf, _ := searchesInAny(operands, sought)
+	return anyOf
+}
+
+func searchesInAny(operands []expr.Expr, sought words.Sought) (anyOf []*Search, ok bool) {
+	for _, x := range operands {
+		more, ok := searchesIn(x, sought)
 		if !ok {
-			return nil
+			return nil, false
 		}
-		if keepsValue(call) {
-			x = call.Args[0]
-			continue
-		}
-		step := stepOf(call)
-		changesEscapes := step == words.Cased && sought.Steps&words.Parsed != 0 // \N is not \n
-		if step == 0 || changesEscapes {
-			return nil
-		}
-		sought.Steps |= step
-		x = call.Args[0]
+		anyOf = append(anyOf, more...)
 	}
+	return anyOf, true
+}
+
+// searchesIn follows x to the columns from which it can get what is sought. ok is false if there are other origins.
+func searchesIn(x expr.Expr, sought words.Sought) (anyOf []*Search, ok bool) {
+	switch x := x.(type) {
+	case *expr.Column:
+		return []*Search{{x, sought}}, true
+	case *expr.Literal:
+		isScalar := datatype.IsText(x.Type()) || datatype.IsInteger(x.Type())
+		return nil, expr.IsNull(x) || (isScalar && !sought.MayComeFrom(datatype.Text(x.Value, 0)))
+	case *expr.Case: // which is also the form of some calls of coalesce in Athena's dialect
+		results := []expr.Expr{x.Else}
+		for _, w := range x.Whens {
+			results = append(results, w.Then)
+		}
+		return searchesInAny(results, sought)
+	case *expr.Call:
+		if nameOf(x) == "coalesce" {
+			return searchesInAny(x.Args, sought)
+		}
+		step := stepOf(x)
+		changesEscapes := step == words.Cased && sought.Steps&words.Parsed != 0 // \N is not \n
+		if keepsValue(x) || (step != 0 && !changesEscapes) {
+			sought.Steps |= step
+			return searchesIn(x.Args[0], sought)
+		}
+	}
+	return nil, false
 }
 
 func stepOf(call *expr.Call) words.Steps {
@@ -59,7 +85,7 @@ func stepOf(call *expr.Call) words.Steps {
 
 // soughtBy returns the operand that e tests, and what e seeks in it. That has no alternatives if e is no search.
 func soughtBy(e *expr.Call) (expr.Expr, words.Sought) {
-	if find := positionIn(e); find != nil {
+	if find := nonzeroIn(e); find != nil && find.Traits().Implies != nil {
 		return soughtByTrait(find)
 	}
 	switch nameOf(e) {
@@ -79,8 +105,8 @@ func soughtBy(e *expr.Call) (expr.Expr, words.Sought) {
 	return soughtByTrait(e)
 }
 
-// positionIn returns the call whose result e requires to be other than 0, as instr(s, 'a') > 0 does, or nil.
-func positionIn(e *expr.Call) *expr.Call {
+// nonzeroIn returns the call whose result e requires to be other than 0, as instr(s, 'a') > 0 does, or nil.
+func nonzeroIn(e *expr.Call) *expr.Call {
 	if len(e.Args) != 2 {
 		return nil
 	}
@@ -89,7 +115,7 @@ func positionIn(e *expr.Call) *expr.Call {
 		find, ok = find.Args[0].(*expr.Call)
 	}
 	n, isInteger := expr.IntOf(e.Args[1])
-	if !ok || !isInteger || find.Traits().Implies == nil {
+	if !ok || !isInteger {
 		return nil
 	}
 	switch op := nameOf(e); {
@@ -124,9 +150,9 @@ func soughtByTrait(e *expr.Call) (x expr.Expr, sought words.Sought) {
 // soughtInElements returns what the body of a lambda seeks in its parameter.
 func soughtInElements(body expr.Expr) words.Sought {
 	if call, ok := body.(*expr.Call); ok {
-		if s := searchOf(call); s != nil && s.Column.Index == 0 {
-			s.Steps |= words.Selected
-			return s.Sought
+		if anyOf := searchesOf(call); len(anyOf) == 1 && anyOf[0].Column.Index == 0 {
+			anyOf[0].Steps |= words.Selected
+			return anyOf[0].Sought
 		}
 	}
 	return words.Sought{}
@@ -154,21 +180,48 @@ func validText(e expr.Expr) (string, bool) {
 
 // withWords removes true from out, the truth values of e, in the zones that lack what e seeks.
 func (t *tester) withWords(e *expr.Call, out []outcome) []outcome {
-	if t.memo == nil {
+	if t.memo == nil || t.memo.SearchesOf(e) == nil {
 		return out
 	}
-	s := t.memo.SearchOf(e)
-	if s == nil {
-		return out
-	}
-	c := t.column(s.Column)
-	if c == nil || c.Value != nil || c.HasWords == nil {
-		return out
+	found := make([]bool, len(out))
+	for _, s := range t.memo.SearchesOf(e) {
+		c := t.column(s.Column)
+		if c == nil || c.Value != nil || c.HasWords == nil {
+			return out
+		}
+		for i, o := range out {
+			found[i] = found[i] || (o&isTrue != 0 && c.HasWords(i, &s.Sought))
+		}
 	}
 	for i, o := range out {
-		if o&isTrue != 0 && !c.HasWords(i, &s.Sought) {
+		if !found[i] {
 			out[i] = o.mapped(isFalse, isFalse, isNull)
 		}
 	}
 	return out
+}
+
+// SeemsToSeek guesses whether a condition with any functions looks for a constant that accept accepts. Constants that
+// are excluded, that limit a range or that only help to compute an operand do not count. The guess suits only advice.
+func SeemsToSeek(cond expr.Expr, accept func(text string) bool) bool {
+	e, ok := cond.(*expr.Call)
+	if !ok {
+		return false
+	}
+	if find := nonzeroIn(e); find != nil && find.Traits().Keeps == nil && SeemsToSeek(find, accept) {
+		return true
+	}
+	seeks := func(x expr.Expr) bool { return SeemsToSeek(x, accept) }
+	switch nameOf(e) {
+	case "not", "<>", "<", "<=", ">", ">=", "none_match", "all_match", "%", "pmod", "&":
+		return false
+	case "and", "or", "coalesce", "istrue", "size", "cardinality":
+		return slices.ContainsFunc(e.Args, seeks)
+	}
+	isAccepted := func(x expr.Expr) bool {
+		l, ok := x.(*expr.Literal)
+		isMeasure := datatype.IsFloating(x.Type()) || datatype.IsDecimal(x.Type())
+		return ok && !isMeasure && !expr.IsNull(l) && accept(datatype.Text(l.Value, 0))
+	}
+	return slices.ContainsFunc(e.Args, isAccepted) || (len(e.Lambdas) > 0 && seeks(e.Lambdas[0].Body))
 }
