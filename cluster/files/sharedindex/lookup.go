@@ -52,7 +52,7 @@ func (x *Index) answerOf(s *termSegment, l *summary.Lookup) *answer {
 	}
 	asked := []*termSegment{s}
 	for _, other := range x.terms[s.kind] {
-		if _, ok := other.answers[l.Digest]; !ok && other != s && other.listedBytes > 0 {
+		if _, ok := other.answers[l.Digest]; !ok && other != s && other.isAnnounced {
 			asked = append(asked, other)
 		}
 	}

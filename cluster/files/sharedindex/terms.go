@@ -46,6 +46,7 @@ func (s *termSegment) warn() {
 // Listed is a range of a file that a scan has listed.
 type Listed struct {
 	Key
+	// Bytes is 0 for a range that will be announced again. It then only helps to recognize the files before it.
 	Bytes int64
 }
 
@@ -53,6 +54,16 @@ type Listed struct {
 type listing struct {
 	ids         []fileID
 	bytesBefore []int64 // for each file and for the end
+}
+
+// between returns the files from least to largest, and their size.
+func (l *listing) between(least, largest fileID) (_ []fileID, bytes int64) {
+	first, _ := slices.BinarySearchFunc(l.ids, least, fileID.compare)
+	count, hasLargest := slices.BinarySearchFunc(l.ids[first:], largest, fileID.compare)
+	if hasLargest {
+		count++
+	}
+	return l.ids[first : first+count], l.bytesBefore[first+count] - l.bytesBefore[first]
 }
 
 // Announce says for which files FindTerms will be called, and reorders them. It only saves requests: their segments are
@@ -64,21 +75,36 @@ func (x *Index) Announce(kinds []Kind, files []Listed) {
 	byRoot := map[uint64]*listing{}
 	var concerned []*termSegment
 	for _, kind := range kinds {
-		for _, s := range x.termsOf(kind) {
+		segments := x.termsOf(kind)
+		announced, ahead := countOf(len(segments), func(i int) bool { return segments[i].isAnnounced }), 0
+		for _, s := range segments {
 			if byRoot[s.root] == nil {
 				byRoot[s.root] = s.below(files)
 			}
-			l := byRoot[s.root]
-			first, end := between(l.ids, fileID{s.from, 0}, fileID{s.to, math.MaxUint64})
-			if first < end && !slices.Contains(concerned, s) {
-				s.listedBytes += l.bytesBefore[end] - l.bytesBefore[first]
-				clear(s.answers) // more terms may be worth their requests now
-				concerned = append(concerned, s)
+			_, bytes := byRoot[s.root].between(fileID{s.from, 0}, fileID{s.to, math.MaxUint64})
+			switch {
+			case slices.Contains(concerned, s):
+				continue
+			case bytes > 0 && !s.isAnnounced:
+				ahead = announcedAhead * announced
+			case bytes > 0:
+			case ahead > 0 && len(byRoot[s.root].ids) > 0:
+				ahead--
+			default:
+				continue
 			}
+			s.isAnnounced = true
+			s.listedBytes += bytes
+			clear(s.answers) // more terms may be worth their requests now
+			concerned = append(concerned, s)
 		}
 	}
-	x.inAll(concerned, func(s *termSegment) { s.recognize(byRoot[s.root].ids) })
+	x.inAll(concerned, func(s *termSegment) { s.recognize(byRoot[s.root]) })
 }
+
+// When a later part of a listing reaches a new segment, so many of the following ones are asked with it for each that
+// was asked before. The round trips then grow only with the logarithm of the listing.
+const announcedAhead = 3
 
 // below returns those of the sorted files that are in the folder of s.
 func (s *termSegment) below(files []Listed) *listing {

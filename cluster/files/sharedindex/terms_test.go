@@ -2,6 +2,7 @@ package sharedindex
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"slices"
 	"testing"
@@ -56,6 +57,41 @@ func TestCostOfALookup(t *testing.T) {
 		if !slices.Equal(got, c.want) || requests != c.requests || bytes > 2*termBytes {
 			t.Errorf("%s: found %v with %d bytes in %d requests", name, got, bytes, requests)
 		}
+	}
+}
+
+func TestFewPartsOfALongListingMakeRequests(t *testing.T) {
+	const segments, perSegment, perPart = 50, 20, 17
+	const files = segments * perSegment
+	s := newSite(t)
+	for i := range segments {
+		s.Files = fmt.Sprint(i) // or they would be merged
+		s.analyze(s.open(), i*perSegment, (i+1)*perSegment)
+	}
+	x, l := s.open(), summary.NewLookup([]uint64{word(777)})
+	s.store.requests.Store(0)
+	var toRead []int
+	var requests []int64 // of the parts that make any
+	for part := range slices.Chunk(numbers(0, files), perPart) {
+		var listed []Listed
+		for file := part[0]; file < min(files, part[0]+perPart+perSegment); file++ {
+			listed = append(listed, Listed{Key: keyOf(file)})
+		}
+		for i := range part {
+			listed[i].Bytes = 1000
+		}
+		x.Announce([]Kind{termKind}, listed)
+		for _, file := range part {
+			if found, ok := x.FindTerms(termKind, keyOf(file), Part{}); !ok || found.Filter.MayMatch(l) {
+				toRead = append(toRead, file)
+			}
+		}
+		if n := s.store.requests.Swap(0); n > 0 {
+			requests = append(requests, n)
+		}
+	}
+	if !slices.Equal(toRead, []int{777}) || !slices.Equal(requests, []int64{2, 8, 32, 58}) {
+		t.Errorf("found %v with %v requests", toRead, requests)
 	}
 }
 

@@ -20,6 +20,7 @@ type termSegment struct {
 	used      bitset // by file: a listed file has needed it
 	isNew     bool   // this Index has written it, so all its files are needed
 
+	isAnnounced bool                       // it is asked along with the other such segments
 	listedBytes int64                      // of the listed files that it may have
 	found       map[postings.Term][]uint32 // the blocks of the terms that were looked up
 	answers     map[xxh3.Uint128]*answer   // by summary.Lookup.Digest
@@ -90,31 +91,21 @@ func (s *termSegment) releaseFiles() {
 	}
 }
 
-// recognize gets the pages of files that a sorted listing needs. It reads only those that differ from the listing.
-func (s *termSegment) recognize(listed []fileID) {
+// recognize gets the pages of files that a listing needs. It reads only those that differ from the listing.
+func (s *termSegment) recognize(l *listing) {
 	var needed []int
 	for page := range s.roster.pages {
 		p := &s.roster.pages[page]
-		first, end := between(listed, p.first, p.last)
-		if first == end {
+		listed, bytes := l.between(p.first, p.last)
+		if bytes == 0 {
 			continue
 		}
 		needed = append(needed, page)
-		if p.ids == nil && xxh3.Hash(appendIDs(nil, listed[first:end]...)) == p.digest {
-			p.ids = listed[first:end]
+		if p.ids == nil && xxh3.Hash(appendIDs(nil, listed...)) == p.digest {
+			p.ids = listed
 		}
 	}
 	s.readFiles(needed...)
-}
-
-// between returns the positions of the sorted files from least to largest.
-func between(ids []fileID, least, largest fileID) (first, end int) {
-	first, _ = slices.BinarySearchFunc(ids, least, fileID.compare)
-	count, hasLargest := slices.BinarySearchFunc(ids[first:], largest, fileID.compare)
-	if hasLargest {
-		count++
-	}
-	return first, first + count
 }
 
 // numberOf returns the number of a file.

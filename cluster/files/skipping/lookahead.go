@@ -18,7 +18,8 @@ type Lookahead struct {
 	s     *Scan
 	emit  func(*winnowpb.Split) error
 	held  []*winnowpb.Split
-	files int
+	files int // in those splits
+	ready int // the number of those that belong to the next part
 
 	kinds    []sharedindex.Kind // see kindsOfTerms
 	hasTerms func() bool        // the index has one of those
@@ -40,21 +41,33 @@ func (l *Lookahead) Add(split *winnowpb.Split) error {
 		return l.emit(split)
 	}
 	l.held, l.files = append(l.held, split), l.files+len(split.Files)
-	if l.files > listing.KeptFiles {
-		return l.Flush()
+	if l.files <= listing.KeptFiles {
+		l.ready = len(l.held)
+	}
+	if l.files > listing.KeptFiles+overlapFiles {
+		return l.passOn(max(1, l.ready))
 	}
 	return nil
 }
 
+// overlapFiles is the number of files after a part that the shared index is told with it. It would otherwise have to
+// read the page of its list of files in which the part ends.
+const overlapFiles = 4096
+
 // Flush passes on the held splits. It must be called after the last one.
-func (l *Lookahead) Flush() error {
+func (l *Lookahead) Flush() error { return l.passOn(len(l.held)) }
+
+// passOn passes on the first count of the held splits.
+func (l *Lookahead) passOn(count int) error {
 	if l.hasTerms() {
-		l.announce()
+		l.announce(count)
 	}
-	held := l.held
-	l.held, l.files = nil, 0
-	l.s.foresee(held)
-	for _, split := range held {
+	part := l.held[:count]
+	l.held = slices.Clone(l.held[count:])
+	l.ready = len(l.held)
+	l.s.foresee(part)
+	for _, split := range part {
+		l.files -= len(split.Files)
 		if err := l.emit(split); err != nil {
 			return err
 		}
@@ -77,13 +90,17 @@ func (s *Scan) kindsOfTerms() (all []sharedindex.Kind) {
 	return all
 }
 
-// announce tells the shared index which files will be looked up.
-func (l *Lookahead) announce() {
+// announce tells the shared index that the files of the first count splits will be looked up.
+func (l *Lookahead) announce(count int) {
 	files := make([]sharedindex.Listed, 0, l.files)
-	for _, split := range l.held {
+	for i, split := range l.held {
 		for _, f := range split.Files {
+			listed := sharedindex.Listed{Key: indexKey(f, scan.Member(f))}
+			if i < count {
+				listed.Bytes = max(1, f.Length)
+			}
 			if f.Pack != 0 {
-				files = append(files, sharedindex.Listed{Key: indexKey(f, scan.Member(f)), Bytes: f.Length})
+				files = append(files, listed)
 			}
 		}
 	}
