@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/files/postings"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
+	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/prune/summary"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag/redact"
@@ -30,6 +31,8 @@ type Place struct {
 	// Files is the same for tables that have the same files. They merge and remove each other's segments.
 	Files  string
 	Memory int64 // of the statement; 0: no limit
+	// Spill creates a file for the entries that exceed that memory. If it is nil, they stay in memory.
+	Spill func() (sys.File, error)
 	// MayBeEmpty is set if the user has not asked for the index, so that its absence is worth no warning.
 	MayBeEmpty bool
 }
@@ -55,7 +58,8 @@ type Index struct {
 	rootPath    string
 	root, owner uint64
 	mayBeEmpty  bool
-	room        int64         // for each of: the stripes in memory, the blocks of found terms, and what is not yet written
+	spill       func() (sys.File, error)
+	room        int64         // for each of: stripes, entries, the blocks of found terms, and what is not yet written
 	held        atomic.Int64  // bytes of those stripes
 	read        atomic.Int64  // see TakeBytes
 	requests    chan struct{} // a semaphore; see requestsAtOnce
@@ -67,11 +71,14 @@ type Index struct {
 	mu       sync.Mutex
 	unlisted error                   // why the folder cannot be listed
 	segments map[Kind][]*segment     // nil: the next lookup lists the folder
-	usage    map[name]*usage         // of those, which outlasts a listing
+	byName   map[name]*segment       // those of the last listing
 	terms    map[Kind][]*termSegment // from the first listing
 	first    *segment                // whose filters were tested first
 	warnings warning.List
 	writer
+
+	searchableBytes int64     // of the entries that lookups have needed
+	overflow        *overflow // nil: they are all in memory
 }
 
 // memoryPart is the divisor of a statement's memory for Index.room.
@@ -87,6 +94,7 @@ func (p *Place) Open(ctx context.Context) *Index {
 		ctx: ctx, folder: strings.TrimSuffix(strings.TrimSuffix(p.Folder, "/"), own) + own + "/",
 		rootPath: p.Root, root: rootOf(p.Root), owner: xxh3.HashString(p.Files), mayBeEmpty: p.MayBeEmpty,
 		room:     budget.Lower(segmentBytes, p.Memory/memoryPart),
+		spill:    p.Spill,
 		requests: make(chan struct{}, requestsAtOnce),
 		writer:   writer{batches: map[Kind]*batch{}},
 	}
@@ -125,8 +133,9 @@ func (x *Index) list() error {
 	})
 	isFirst := x.terms == nil
 	if isFirst {
-		x.terms, x.usage = map[Kind][]*termSegment{}, map[name]*usage{}
+		x.terms = map[Kind][]*termSegment{}
 	}
+	byName := map[name]*segment{}
 	for _, f := range all {
 		if f.format == termsFormat {
 			if isFirst {
@@ -134,18 +143,15 @@ func (x *Index) list() error {
 			}
 			continue
 		}
-		x.usage[f.name] = cmp.Or(x.usage[f.name], &usage{isLate: !isFirst})
-		s := &segment{segmentFile: f, usage: x.usage[f.name]}
-		s.directory = s.recent
-		if s.directory == nil {
-			s.directory = sync.OnceValues(f.readDirectory)
-		}
+		s := x.relisted(f)
+		byName[f.name] = s
 		before := x.segments[s.kind]
 		if last := len(before) - 1; last >= 0 && before[last].root == s.root {
 			before[last].next = s
 		}
 		x.segments[s.kind] = append(before, s)
 	}
+	x.byName = byName
 	return nil
 }
 
@@ -155,7 +161,7 @@ func (x *Index) OwnKinds() map[Kind]bool {
 	defer x.mu.Unlock()
 	x.of(Kind{})
 	own := map[Kind]bool{}
-	for n := range x.usage {
+	for n := range x.byName {
 		if n.owner == x.owner {
 			own[n.kind] = true
 		}
@@ -184,25 +190,10 @@ func (x *Index) Find(kind Kind, key Key) (_ Summary, ok bool) {
 	if data, ok := x.batchOf(kind).added[key.Member]; ok {
 		return Summary{data, summary.Bloom(nil)}, true
 	}
-	if s, i := x.locate(kind, key); s != nil {
-		return Summary{s.open().entries[i].data, filter{s, i}}, true
+	if found, ok := x.locate(kind, key); ok {
+		return Summary{found.data, filter{found.segment, found.entry}}, true
 	}
 	return Summary{}, false
-}
-
-// locate returns the stored entry with a key, and marks it as used. The segment is nil if there is none.
-func (x *Index) locate(kind Kind, key Key) (_ *segment, entry int) {
-	for _, s := range x.of(kind) {
-		if !s.mayKnow(key) {
-			continue
-		}
-		s.open()
-		if i, ok := s.places[key.Member]; ok {
-			s.used[i] = true
-			return s, i
-		}
-	}
-	return nil, 0
 }
 
 // During returns the data of the summaries of a kind whose spans are wanted, if they were added for the table's folder

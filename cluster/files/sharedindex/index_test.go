@@ -149,17 +149,61 @@ func TestRegularRunsRewriteLittle(t *testing.T) {
 	}
 }
 
-func TestDirectoryStaysWhileRoundsNeedIt(t *testing.T) {
+// limitedFile is a spill file on a disk that fills up.
+type limitedFile struct {
+	sys.File
+	room int
+}
+
+func (f *limitedFile) Write(b []byte) (int, error) {
+	n, err := f.File.Write(b[:min(len(b), f.room)])
+	f.room -= n
+	if n < len(b) {
+		err = io.ErrShortWrite
+	}
+	return n, err
+}
+
+// Each round looks up the files of one account, which are spread over all segments.
+func TestEntriesBeyondMemoryAreReadOnce(t *testing.T) {
+	const files, accounts = 3000, 10
 	s := newSite(t)
-	s.analyze(s.open(), 0, 10)
-	x := s.open()
-	s.store.requests.Store(0)
-	for round, c := range []struct{ file, requests int }{{1, 1}, {2, 1}, {99, 1}, {3, 2}} {
-		x.Find(entryKind, keyOf(c.file))
-		x.EndRound()
-		if got := s.store.requests.Load(); got != int64(c.requests) {
-			t.Errorf("%d requests up to round %d", got, round)
+	s.Memory = 200 << 10
+	s.analyze(s.open(), 0, files)
+	for name, c := range map[string]struct {
+		folder string
+		room   int
+		spills bool
+	}{
+		"enough space": {t.TempDir(), 1 << 30, true},
+		"a full disk":  {t.TempDir(), 50_000, false},
+		"no folder":    {t.TempDir() + "/missing", 0, false},
+	} {
+		s.Spill = func() (sys.File, error) {
+			f, err := sys.Host(c.folder).Spill()
+			return &limitedFile{f, c.room}, err
 		}
+		x := s.open()
+		s.store.requests.Store(0)
+		for account := range accounts {
+			for file := account; file < files; file += accounts {
+				replaced := keyOf(file)
+				replaced.Member.Version++
+				_, hasReplaced := x.Find(entryKind, replaced)
+				if found, _ := x.Find(entryKind, keyOf(file)); string(found.Data) != fmt.Sprint(file) || hasReplaced {
+					t.Fatalf("%s: file %d has %q; its next version is found: %v", name, file, found.Data, hasReplaced)
+				}
+			}
+			x.EndRound()
+		}
+		s.check(x.Commit(true))
+		if requests := s.store.requests.Load(); requests != int64(len(x.of(entryKind))) {
+			t.Errorf("%s: %d requests for %d segments", name, requests, len(x.of(entryKind)))
+		}
+		if inMemory := len(x.overflow.rest); (inMemory == 0) != c.spills {
+			t.Errorf("%s: %d bytes of the overflow are in memory", name, inMemory)
+		}
+		s.verify(0, files)
 	}
 }
 

@@ -101,18 +101,14 @@ func (x *Index) HasLayouts() bool {
 
 // FindLayout returns the layout of a listed range without its windows, or nil.
 func (x *Index) FindLayout(key Key) *winnowpb.Layout {
-	s, i := x.layoutEntry(key)
-	if s == nil {
-		return nil
-	}
 	layout := &winnowpb.Layout{}
-	if d, err := s.directory(); err != nil || proto.Unmarshal(d.entries[i].data, layout) != nil {
+	if found, ok := x.layoutEntry(key); !ok || proto.Unmarshal(found.data, layout) != nil {
 		return nil
 	}
 	return layout
 }
 
-func (x *Index) layoutEntry(key Key) (_ *segment, entry int) {
+func (x *Index) layoutEntry(key Key) (_ located, ok bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.batchOf(layoutKind) // so that Commit removes the layouts of files that are gone
@@ -123,11 +119,11 @@ func (x *Index) layoutEntry(key Key) (_ *segment, entry int) {
 // a stored window. One that cannot be read stays unset, and Warnings says why.
 func (x *Index) LoadWindows(key Key, points []*winnowpb.RestartPoint) {
 	for range mostListings {
-		s, entry := x.layoutEntry(key)
-		if s == nil {
+		found, ok := x.layoutEntry(key)
+		if !ok {
 			return
 		}
-		if err := s.readWindows(entry, points); err == nil || !x.recoversFrom(s, err) {
+		if err := found.segment.readWindows(found.entry, points); err == nil || !x.recoversFrom(found.segment, err) {
 			return
 		}
 	}

@@ -2,6 +2,7 @@ package sharedindex
 
 import (
 	"sync"
+	"sync/atomic"
 
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 )
@@ -9,34 +10,58 @@ import (
 // segment is a listed segment of format 1, whose sections are read when they are needed.
 type segment struct {
 	segmentFile
-	*usage
+	usage
 	next *segment // of its kind and root, in the order of time
 
-	// directory and stripe may be called without the lock of the index, to read ahead.
-	directory func() (*directory, error)
-	stripes   sync.Map // of func() (*stripe, error), by number
+	// The directory and the stripes may be read without the lock of the index, to read ahead.
+	loaded  atomic.Pointer[func() (*directory, error)]
+	stripes sync.Map // of func() (*stripe, error), by number
 
-	opened   bool
-	places   map[diskcache.Member]int // of its entries; nil if it cannot be read
-	expected []uint64                 // see expect
-	probed   []uint64                 // the hashes for which the next segments were read ahead
+	opened, isUnusable bool
+	// Once a lookup has needed the segment, one of these two finds its entries.
+	places     map[diskcache.Member]int
+	inOverflow int // its number there
+
+	expected []uint64 // see expect
+	probed   []uint64 // the hashes for which the next segments were read ahead
 }
 
 // usage says which parts of a segment are needed.
 type usage struct {
 	used   []bool // by entry: a listed file has needed it; nil until the segment is opened
 	isLate bool   // it was listed after some lookups, so used is incomplete
-	// recent is its directory, if the last round has needed it. With a folder for each account, the next does too.
-	recent func() (*directory, error)
 }
+
+// relisted returns the segment of a listed file, with what an earlier listing has learnt about it.
+func (x *Index) relisted(f segmentFile) *segment {
+	known := x.byName[f.name]
+	if known != nil && known.isSearchable() && known.object == f.object {
+		known.next = nil
+		return known
+	}
+	s := &segment{segmentFile: f, usage: usage{isLate: x.byName != nil}}
+	if known != nil {
+		s.usage = known.usage
+	}
+	s.releaseDirectory()
+	return s
+}
+
+func (s *segment) directory() (*directory, error) { return (*s.loaded.Load())() }
+
+// releaseDirectory makes the next call of directory read it.
+func (s *segment) releaseDirectory() { s.loaded.Store(new(sync.OnceValues(s.readDirectory))) }
 
 // segmentsAhead is how many segments are read before a scan reaches their files. Each request would else wait for the
 // one before it.
 const segmentsAhead = 4
 
-func (s *segment) ahead(read func(*segment)) {
+// ahead passes on the segments after s.
+func (s *segment) ahead(yield func(*segment) bool) {
 	for n, next := 0, s.next; n < segmentsAhead && next != nil; n, next = n+1, next.next {
-		go read(next)
+		if !yield(next) {
+			return
+		}
 	}
 }
 
@@ -53,24 +78,105 @@ func (f *segmentFile) readDirectory() (*directory, error) {
 
 // open returns the directory, or nil if it cannot be read.
 func (s *segment) open() *directory {
-	first := !s.opened
-	if first {
+	if !s.opened {
 		s.opened = true
-		s.ahead(func(next *segment) { _, _ = next.directory() }) // its own open gets the error
+		for next := range s.ahead {
+			if !next.opened {
+				read := *next.loaded.Load() // now, since the goroutine may start after the directory's release
+				go read()                   // its own open gets the error
+			}
+		}
 	}
 	d, err := s.directory()
-	switch {
-	case !first:
-	case err != nil:
-		s.index.failed(s.object.Path, err)
-	default:
-		if s.used == nil {
-			s.used = make([]bool, len(d.entries))
-		}
+	if err != nil {
+		s.fail(err)
+	} else if s.used == nil {
+		s.used = make([]bool, len(d.entries))
+	}
+	return d
+}
+
+func (s *segment) fail(err error) {
+	s.isUnusable = true
+	s.index.failed(s.object.Path, err)
+}
+
+func (s *segment) isSearchable() bool { return !s.isUnusable && (s.places != nil || s.inOverflow != 0) }
+
+// makeSearchable reads the directory, and keeps its entries in memory while there is room.
+func (s *segment) makeSearchable() {
+	x, d := s.index, s.open()
+	if d == nil {
+		return
+	}
+	for _, e := range d.entries {
+		x.searchableBytes += e.bytes()
+	}
+	if x.searchableBytes <= x.room/2 {
 		s.places = make(map[diskcache.Member]int, len(d.entries))
 		for i, e := range d.entries {
 			s.places[e.member] = i
 		}
+		return
 	}
-	return d
+	if x.overflow == nil {
+		x.overflow = newOverflow(x.ctx, x.spill, x.room/4)
+	}
+	s.inOverflow = x.overflow.add(s.kind, d.entries)
+	if !d.hasFilters() { // a search would need the directory again at once
+		s.releaseDirectory()
+	}
+}
+
+// located is a stored entry.
+type located struct {
+	segment *segment
+	entry   int
+	data    []byte
+}
+
+// locate returns the stored entry with a key, and marks it as used.
+func (x *Index) locate(kind Kind, key Key) (_ located, ok bool) {
+	var overflowed []overflowed
+	asked := 0 // the segments that the overflow had when it returned those
+	for _, s := range x.of(kind) {
+		if s.isUnusable || !s.mayKnow(key) {
+			continue
+		}
+		if !s.isSearchable() {
+			s.makeSearchable()
+		}
+		if i, ok := s.places[key.Member]; ok {
+			return s.use(i, s.open().entries[i].data), true
+		}
+		if s.inOverflow > asked {
+			overflowed, asked = x.findOverflowed(kind, key), x.overflow.segments
+		}
+		for _, found := range overflowed {
+			if found.segment == s.inOverflow {
+				return s.use(found.entry, found.data), true
+			}
+		}
+	}
+	return located{}, false
+}
+
+func (x *Index) findOverflowed(kind Kind, key Key) []overflowed {
+	all, err := x.overflow.find(kind, key.Member)
+	if err != nil {
+		x.failed(x.overflow.file.Name(), err)
+	}
+	return all
+}
+
+func (s *segment) use(entry int, data []byte) located {
+	s.used[entry] = true
+	return located{s, entry, data}
+}
+
+// trim frees the directory of s unless lookups need it.
+func (s *segment) trim() {
+	if s.places == nil && !s.isUnusable {
+		s.releaseDirectory()
+	}
 }

@@ -100,7 +100,9 @@ func (x *Index) prepareProbe(s *segment, hash uint64) {
 	x.first = cmp.Or(x.first, s)
 	if s != x.first && len(s.probed) < hashesAhead && !slices.Contains(s.probed, hash) {
 		s.probed = append(s.probed, hash)
-		s.ahead(func(next *segment) { next.prefetch(hash) })
+		for next := range s.ahead {
+			go next.prefetch(hash)
+		}
 	}
 }
 
@@ -138,15 +140,14 @@ func (s *segment) readStripe(d *directory, k int) (*stripe, error) {
 // mayHave tests the filter of entry i.
 func (s *segment) mayHave(i int, hash uint64) bool {
 	d := s.open()
-	e := &d.entries[i]
-	if e.blocks == 0 || s.places == nil {
+	if s.isUnusable || d.entries[i].blocks == 0 {
 		return true
 	}
+	e := &d.entries[i]
 	s.index.prepareProbe(s, hash)
 	found, err := s.stripe(hash)
 	if err != nil {
-		s.places = nil
-		s.index.failed(s.object.Path, err)
+		s.fail(err)
 		return true
 	}
 	first, _ := d.span(e, summary.BlockOf(hash, len(d.ends)))

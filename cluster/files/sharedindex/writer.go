@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	// A batch is written when it has so many bytes or entries.
-	segmentBytes, segmentEntries = 64 << 20, 8192
-	mostSegmentBytes             = 2 * segmentBytes
+	// A batch is written when it has so many bytes, entries, or files with terms.
+	segmentBytes, segmentEntries, segmentLists = 64 << 20, 8192, 32768
+	mostSegmentBytes                           = 2 * segmentBytes
 )
 
 // writer is the state of an Index that adds entries.
@@ -41,6 +41,13 @@ func (w *writer) batchOf(kind Kind) *batch {
 	return w.batches[kind]
 }
 
+func (b *batch) forgetWritten() {
+	clear(b.added)
+	for _, e := range b.entries {
+		b.added[e.member] = e.data
+	}
+}
+
 // Add adds a summary, and retains its data. It is stored by Commit at the latest, which also reports any error.
 func (x *Index) Add(kind Kind, key Key, data []byte) {
 	x.mu.Lock()
@@ -62,7 +69,7 @@ func (x *Index) add(b *batch, e entry) {
 func (x *Index) hold(b *batch, bytes int64) {
 	b.bytes += bytes
 	x.pending += bytes
-	if len(b.entries) == segmentEntries {
+	if len(b.entries) == segmentEntries || len(b.lists) == segmentLists {
 		x.flush(b)
 	}
 	if x.pending >= x.room {
@@ -126,19 +133,13 @@ func (x *Index) EndRound() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	for kind, b := range x.batches {
-		clear(b.added) // the next listing shows those that were written
-		for _, e := range b.entries {
-			b.added[e.member] = e.data
-		}
+		b.forgetWritten()                                                     // the next listing shows them
 		x.mergeDue(kind, false, func(s *termSegment) bool { return s.isNew }) // the others may have files that are gone
 		for _, s := range x.terms[kind] {
 			s.releaseFiles()
 		}
 		for _, s := range x.segments[kind] {
-			s.recent = nil
-			if s.places != nil {
-				s.recent = s.directory
-			}
+			s.trim()
 		}
 	}
 	x.segments = nil
@@ -168,7 +169,9 @@ func (x *Index) commitEntries(b *batch, allFiles bool) {
 	for _, s := range own {
 		if x.absorb(b, s, allFiles) {
 			replaced = append(replaced, s)
+			b.forgetWritten()
 		}
+		s.trim()
 	}
 	x.flush(b)
 	for _, s := range replaced {

@@ -122,16 +122,12 @@ func (s *Scan) asksIndex(c *column, need bounds.Need) bool {
 
 // indexed returns a summary of file range i from the shared index.
 func (z *zones) indexed(c *column, need bounds.Need, i int) (found stored, ok bool) {
-	f := z.files[i]
-	if f.Pack == 0 || !z.s.asksIndex(c, need) {
-		return found, false
-	}
 	found, ok = z.inverted(c, need, i)
 	if !ok {
-		return storedOf(z.s.entryOf(c.kindOf(need, f), f))
+		return z.entered(c, need, i)
 	}
 	if z.s.analyze { // which would drop a Bloom filter of the file that version 0.3.0 still needs
-		z.s.entryOf(c.kind(need), f)
+		z.s.entryOf(c.kind(need), z.files[i])
 	}
 	return found, true
 }
@@ -148,6 +144,15 @@ func (z *zones) inverted(c *column, need bounds.Need, i int) (stored, bool) {
 		}
 	}
 	return stored{}, false
+}
+
+// entered is like indexed, but only for the segments of entries.
+func (z *zones) entered(c *column, need bounds.Need, i int) (stored, bool) {
+	f := z.files[i]
+	if f.Pack == 0 || !z.s.asksIndex(c, need) {
+		return stored{}, false
+	}
+	return storedOf(z.s.entryOf(c.kindOf(need, f), f))
 }
 
 func storedOf(sum sharedindex.Summary, ok bool) (stored, bool) {
@@ -182,7 +187,7 @@ func (z *zones) find(c *column, need bounds.Need, i int) (stored, bool) {
 	if found, _, ok := z.cached(c, need, i); ok {
 		return found, true
 	}
-	return z.indexed(c, need, i)
+	return z.entered(c, need, i)
 }
 
 // has reports whether a summary of file range i need not be built. ANALYZE copies a range into the shared index if only

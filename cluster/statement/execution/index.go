@@ -33,7 +33,7 @@ func (s *Statement) indexOf(t *catalog.Table) *sharedindex.Place {
 		property.Recursive.Get(props), property.Template.Get(props))
 	return &sharedindex.Place{
 		Stores: s.executor.Set, Folder: strings.TrimPrefix(folder, "file://"), Root: root, Files: files,
-		Memory: s.executor.MemoryBytes,
+		Memory: s.executor.MemoryBytes, Spill: s.executor.Machine.Spill,
 	}
 }
 
