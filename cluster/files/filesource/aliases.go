@@ -15,10 +15,13 @@ import (
 // because a link such as dt=latest is meant to have rows. The levels of a layout share one.
 type aliases struct {
 	mu       sync.Mutex
-	first    map[uint64]connectors.Object // the first name of each file, by its ID
+	first    map[uint64]firstName // by the ID of the file
 	resolver catalog.Resolver
 	told     map[bool]bool // the warnings, by whether the file is read once
 }
+
+// firstName is what connectors.Holder.SameFile needs of an Object. One is kept for each listed file.
+type firstName struct{ path, etag string }
 
 // isAlias reports whether the file o is read under another name.
 func (w *walk) isAlias(o connectors.Object) bool {
@@ -31,12 +34,13 @@ func (w *walk) isAlias(o connectors.Object) bool {
 	defer a.mu.Unlock()
 	id := store.FileID(o)
 	if first, ok := a.first[id]; ok {
-		return id != 0 && store.SameFile(first, o) && a.readsOnce(first.Path, o.Path, w.warn)
+		isSame := id != 0 && store.SameFile(connectors.Object{Path: first.path, ETag: first.etag}, o)
+		return isSame && a.readsOnce(first.path, o.Path, w.warn)
 	}
 	if a.first == nil {
-		a.first, a.told = map[uint64]connectors.Object{}, map[bool]bool{}
+		a.first, a.told = map[uint64]firstName{}, map[bool]bool{}
 	}
-	a.first[id] = o
+	a.first[id] = firstName{o.Path, o.ETag}
 	return false
 }
 

@@ -138,20 +138,22 @@ func (x Index) Add(records []Record) (fresh []Record) {
 		for _, group := range members.read(old, directory) {
 			groups[groupOf(group.Extent)] = group
 		}
-		changed := false
-		for name, records := range added {
-			before := members.read(old, name)
-			added[name] = merge(before, records)
-			fresh = append(fresh, added[name][len(before):]...)
+		isChanged := func(name uint64) bool {
 			_, isListed := groups[name]
-			changed = changed || !isListed || !slices.EqualFunc(before, added[name], Record.equal)
+			before := members.read(old, name)
+			return !isListed || !slices.EqualFunc(before, merge(before, added[name]), Record.equal)
 		}
-		if !changed {
+		if !slices.ContainsFunc(slices.Collect(maps.Keys(added)), isChanged) {
 			return
 		}
-		for name, records := range added { // also the unchanged ones, since damage elsewhere removes the whole entry
-			groups[name] = summaryOf(records)
-			write(w, name, records)
+		// The unchanged groups are written too, since damage elsewhere removes the whole entry. Only one is in memory
+		// at a time, because the days of a few files can have those of the whole archive.
+		for name, records := range added {
+			before := members.read(old, name)
+			merged := merge(before, records)
+			fresh = append(fresh, merged[len(before):]...)
+			groups[name] = summaryOf(merged)
+			write(w, name, merged)
 		}
 		write(w, directory, slices.Collect(maps.Values(groups)))
 	})
