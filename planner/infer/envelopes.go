@@ -314,6 +314,8 @@ func (w wrapping) prefixTable(samples []Sample) (*Guess, []Sample) {
 	return g, payloads
 }
 
+const emptyDockerEvent = `{"log":"\n","stream":"stdout","time":"2000-01-01T00:00:00Z"}` + "\n"
+
 // jsonTable is like prefixTable for events that are JSON objects. The table is nil if the samples do not show it.
 func (w wrapping) jsonTable(samples []Sample) (*Guess, []Sample) {
 	g := &Guess{}
@@ -329,7 +331,12 @@ func (w wrapping) jsonTable(samples []Sample) (*Guess, []Sample) {
 		g.Columns = append(g.Columns, Column{Name: c.Name, Type: c.Type, Sure: 100})
 	}
 	if w.columns == "" {
-		if g = objectTable(events); g == nil {
+		g = objectTable(events)
+		if areAllDamaged := g == nil && w.Format == envelope.Docker; areAllDamaged {
+			// A scan that has met an intact log reads this one like it, and rows must not depend on that.
+			g = objectTable([]Sample{{Text: []byte(emptyDockerEvent), Whole: true}})
+		}
+		if g == nil {
 			return nil, nil
 		}
 	}
