@@ -17,7 +17,8 @@ import (
 //   - If it expects few matches, it runs the query of the records and counts them. The browser then gets them from
 //     the result cache. If they fill the list after all, counting takes a second pass.
 //   - Otherwise it counts the matches by file, and limits the query of the records to the files that the list shows.
-//     Only those are read twice.
+//     Only those are read twice. One query for both would decode all fields of every match: for a million matches,
+//     max_by takes twice the CPU time, and a shared CTE four times the memory.
 
 const (
 	// fewFiles is the number of files of which a list of records is likely to need all.

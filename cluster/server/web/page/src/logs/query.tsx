@@ -55,6 +55,6 @@ export function useRows(q: Query): Query & { rows?: Part["rows"] } {
 /** Waiting stands in for a result: it shows how far its query is, or why it has failed. */
 export function Waiting({ of: { status: s, trouble } }: { of: Query }) {
   if (trouble) return <div class="waiting"><p class="note err" role="alert"><Icon name="fail" /> {trouble}</p></div>;
-  if (s?.state !== "running") return <div class="waiting soft late" role="status">Preparing…</div>;
+  if (s?.state !== "running") return <div class="waiting soft late" role="status">Searching… <progress aria-label="Scan progress" /></div>;
   return <div class="waiting soft" role="status">Searching for {duration(s.seconds)} <progress value={s.progress} max={1} aria-label="Scan progress" /></div>;
 }
