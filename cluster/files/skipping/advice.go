@@ -208,7 +208,7 @@ func (z *zones) whyUnserved(predicate *search, text *column) string {
 	const lacksWords = "it has no words for this definition of the columns; run ANALYZE with $raw on this table or path"
 	if predicate.inColumns == nil {
 		return "it cannot look up the value through this expression; compare the column itself with = or IN, or " +
-			"add search() on $raw with whole words"
+			"seek whole words with grep -wF or with search() on $raw"
 	}
 	for _, in := range predicate.inColumns {
 		c, sought := z.s.columns[in.Column.Index], &in.Sought
@@ -223,8 +223,8 @@ func (z *zones) whyUnserved(predicate *search, text *column) string {
 		case z.s.textLookup(c, sought, words.Newest) != nil:
 			return "an earlier version has indexed them; delete the folder _winnow-index and run ANALYZE again"
 		case !sought.MayHaveTerms():
-			return "it requires no whole word, UUID or ID of 32 characters; seek whole words with grep -w or " +
-				"with search() on $raw, and an address with grep -wF"
+			return "the pattern has no literal whole word, UUID or ID of 32 characters; seek words, host names and " +
+				"addresses with grep -wF, or with search() on $raw"
 		case c.isPlain() && sought.Steps&^words.Numeric == 0 && (predicate.compares || sought.Words() != nil):
 			name := z.s.spec.DataColumns[c.source.Index].Name
 			return "the text may spell the values of " + name + " in other ways; name that column in ANALYZE"

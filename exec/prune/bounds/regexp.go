@@ -14,6 +14,8 @@ import (
 var (
 	harmlessFlags = lazyregexp.New(`^(?:\(\?[dimsu]+\))+`)
 	wildcard      = lazyregexp.New(`^(?:\(\?s:\.\*?\)|(?:\.|\\[dswDSW])[*+]?\??)`)
+	// wordEdge matches the translations of grep's \< and \>, which only narrow \b.
+	wordEdge = lazyregexp.New(`\(\?:\\b\(\?[=!]\[_(?:\\p\{\w+\})+\]\)\)`)
 	// An iota in any case also matches the mark U+0345, which separates words.
 	foldedIota = lazyregexp.New(`(?s)\(\?[dmsu]*i.*(?i:ι)`)
 )
@@ -52,6 +54,9 @@ func branchesOf(re string) (branches []string) {
 func branchPatterns(re string, start, end words.Edge) []words.Pattern {
 	if strings.HasPrefix(re, "(?") {
 		re = re[len(harmlessFlags().FindString(re)):]
+	}
+	if strings.Contains(re, `\b(`) {
+		re = wordEdge().ReplaceAllLiteralString(re, `\b`)
 	}
 	for _, edge := range []string{words.Before, words.LookBefore, "^", `\b`} {
 		if rest, ok := strings.CutPrefix(re, edge); ok {
