@@ -22,6 +22,8 @@ type analysisRun struct {
 	s     *Statement
 	table *catalog.Table
 	plan  planner.Planned // its Read has the metrics of the finished runs
+	// onlyWords is set if an earlier run has dealt with the layouts and the times.
+	onlyWords bool
 
 	unsettled int64 // files that were modified too recently to get statistics
 	unstored  int64 // files that another ANALYZE would read again
@@ -90,6 +92,9 @@ func (r *analysisRun) fullRounds(
 }
 
 func (r *analysisRun) round(ctx context.Context, listed listings) error {
+	if r.onlyWords {
+		return r.runPlan(ctx, listed)
+	}
 	for _, l := range listed {
 		for _, split := range l.Splits {
 			r.unsettled += countRanges(split, func(f *winnowpb.FileRange) bool { return f.Pack == 0 && f.Offset == 0 })

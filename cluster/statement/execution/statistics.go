@@ -129,10 +129,10 @@ func (s *Statement) filterEveryLine(ctx context.Context, t *catalog.Table, query
 	}
 	s.analysis = &skipping.Analysis{Text: true, Index: s.analysis.Index}
 	p, err := s.PlanAndAdmit(ctx, n)
-	if err == nil {
-		_, _, err = s.Measure(ctx, p)
+	if err != nil {
+		return err
 	}
-	return err
+	return (&analysisRun{s: s, plan: *p, onlyWords: true}).run(ctx)
 }
 
 func countOfFiles(n int64) string {
