@@ -2448,12 +2448,13 @@ type FileSummary struct {
 	Offset     int64                  `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
 	Of         *WantedSummary         `protobuf:"bytes,4,opt,name=of,proto3" json:"of,omitempty"` // not set for the word filter of the text
 	Data       []byte                 `protobuf:"bytes,5,opt,name=data,proto3" json:"data,omitempty"`
-	Flaws      []*Warning             `protobuf:"bytes,6,rep,name=flaws,proto3" json:"flaws,omitempty"`             // what is wrong with the records or values that it summarizes: only code and column
-	Header     *Header                `protobuf:"bytes,7,opt,name=header,proto3" json:"header,omitempty"`           // of the file, without the table and the file
-	Verbatim   bool                   `protobuf:"varint,8,opt,name=verbatim,proto3" json:"verbatim,omitempty"`      // the word filter of the text serves all tables for which serde.ReadsVerbatim holds
-	Layout     *Layout                `protobuf:"bytes,70,opt,name=layout,proto3" json:"layout,omitempty"`          // the answer to FileRange.block_bytes, in place of statistics
-	Edition    uint32                 `protobuf:"varint,80,opt,name=edition,proto3" json:"edition,omitempty"`       // the words.Edition of the word filter of the text
-	Supplement bool                   `protobuf:"varint,85,opt,name=supplement,proto3" json:"supplement,omitempty"` // it is not the word filter of the text, but its summary.Supplement
+	Flaws      []*Warning             `protobuf:"bytes,6,rep,name=flaws,proto3" json:"flaws,omitempty"`                            // what is wrong with the records or values that it summarizes: only code and column
+	Header     *Header                `protobuf:"bytes,7,opt,name=header,proto3" json:"header,omitempty"`                          // of the file, without the table and the file
+	Verbatim   bool                   `protobuf:"varint,8,opt,name=verbatim,proto3" json:"verbatim,omitempty"`                     // the word filter of the text serves all tables for which serde.ReadsVerbatim holds
+	Layout     *Layout                `protobuf:"bytes,70,opt,name=layout,proto3" json:"layout,omitempty"`                         // the answer to FileRange.block_bytes, in place of statistics
+	Edition    uint32                 `protobuf:"varint,80,opt,name=edition,proto3" json:"edition,omitempty"`                      // the words.Edition of the word filter of the text
+	EveryLine  bool                   `protobuf:"varint,81,opt,name=every_line,json=everyLine,proto3" json:"every_line,omitempty"` // that filter also serves the table with property.ForEveryLine
+	Supplement bool                   `protobuf:"varint,85,opt,name=supplement,proto3" json:"supplement,omitempty"`                // it is not the word filter of the text, but its summary.Supplement
 	// countable says that the summary can replace a scan of its column, which gives no warning but that of converted.
 	Countable     bool `protobuf:"varint,90,opt,name=countable,proto3" json:"countable,omitempty"`
 	Converted     bool `protobuf:"varint,91,opt,name=converted,proto3" json:"converted,omitempty"` // timestamps of the column were converted to UTC
@@ -2559,6 +2560,13 @@ func (x *FileSummary) GetEdition() uint32 {
 		return x.Edition
 	}
 	return 0
+}
+
+func (x *FileSummary) GetEveryLine() bool {
+	if x != nil {
+		return x.EveryLine
+	}
+	return false
 }
 
 func (x *FileSummary) GetSupplement() bool {
@@ -7467,7 +7475,7 @@ const file_plan_proto_rawDesc = "" +
 	"\rWantedSummary\x12\x16\n" +
 	"\x06column\x18\x01 \x01(\rR\x06column\x12\x12\n" +
 	"\x04need\x18\x02 \x01(\rR\x04need\x12\x16\n" +
-	"\x06fields\x18\x03 \x03(\rR\x06fields\"\xa2\x03\n" +
+	"\x06fields\x18\x03 \x03(\rR\x06fields\"\xc1\x03\n" +
 	"\vFileSummary\x12\x17\n" +
 	"\ascan_id\x18\x01 \x01(\rR\x06scanId\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x16\n" +
@@ -7478,7 +7486,9 @@ const file_plan_proto_rawDesc = "" +
 	"\x06header\x18\a \x01(\v2\x11.winnow.v1.HeaderR\x06header\x12\x1a\n" +
 	"\bverbatim\x18\b \x01(\bR\bverbatim\x12)\n" +
 	"\x06layout\x18F \x01(\v2\x11.winnow.v1.LayoutR\x06layout\x12\x18\n" +
-	"\aedition\x18P \x01(\rR\aedition\x12\x1e\n" +
+	"\aedition\x18P \x01(\rR\aedition\x12\x1d\n" +
+	"\n" +
+	"every_line\x18Q \x01(\bR\teveryLine\x12\x1e\n" +
 	"\n" +
 	"supplement\x18U \x01(\bR\n" +
 	"supplement\x12\x1c\n" +

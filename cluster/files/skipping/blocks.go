@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/zeebo/xxh3"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/winnowdb/winnow/cluster/files/sharedindex"
 	"github.com/winnowdb/winnow/cluster/files/splits"
@@ -14,7 +13,6 @@ import (
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/exec/prune/bounds"
 	"github.com/winnowdb/winnow/proto/settings"
-	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -39,14 +37,7 @@ func (s *Scan) newDivision(cfg Config) (d division) {
 	}
 	d.blockBytes = settings.BlockBytes.Get(cfg.Session.GetSettings())
 	d.splitsText, d.analysis = serde.SplitsText(format, props), cfg.Analysis
-	id := s.identity
-	if property.ShowsEveryLine(props) && property.DetectsFormat(props) {
-		// grep declares a footer of 0 lines to show context. That moves no record, so it keeps the blocks of its path.
-		spec := proto.CloneOf(s.spec)
-		delete(spec.Properties, property.Footer.Key)
-		id = scan.IdentityOf(spec)
-	}
-	text := id.OfValues().Text()
+	text := s.identity.OfValues().ForEveryLine().Text() // further lines move no record to another block
 	d.records = string(text[:])
 	d.lines, d.objects = serde.LineRule(format, props, false), serde.LineRule(format, props, true)
 	return d

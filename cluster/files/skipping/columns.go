@@ -38,8 +38,9 @@ type column struct {
 	value   expr.Expr              // of a computed time, as filters have it; nil: they do not
 	shifted rowKinds               // the rows in which it differs from Scan.recorded, if it is derivable
 
-	edition  words.Edition // if it stands for a word filter of the text
-	verbatim bool          // that serves other tables too
+	edition   words.Edition // if it stands for a word filter of the text
+	verbatim  bool          // that serves other tables too
+	everyLine bool          // it also serves winnow grep, so it takes only the files of which no text was skipped
 
 	used    bounds.Need // the summaries that are looked up
 	decides bool        // they can exclude files from this scan

@@ -25,11 +25,17 @@ import (
 // addText prepares the kinds of word filters of the text, the newest edition first. Each edition has its own kinds, so
 // that no version mistakes the filters of another.
 func (s *Scan) addText(id scan.Identity) {
+	own, ofGrep := id.Text(), id.ForEveryLine().Text()
 	for _, edition := range []words.Edition{words.WithIDs, words.OnlyWords} {
 		if serde.ReadsVerbatim(s.spec.Format, s.spec.Properties) {
 			s.texts = append(s.texts, textColumn("", edition))
 		}
-		s.texts = append(s.texts, textColumn(fmt.Sprintf("%s %s", id.Text(), decoders), edition))
+		if edition != words.OnlyWords && ofGrep != own {
+			shared := textColumn(fmt.Sprintf("%s %s", ofGrep, decoders), edition)
+			shared.everyLine = true
+			s.texts = append(s.texts, shared)
+		}
+		s.texts = append(s.texts, textColumn(fmt.Sprintf("%s %s", own, decoders), edition))
 	}
 }
 
@@ -160,6 +166,7 @@ func (z *zones) hasText(i int) (found bool) {
 // textOf returns the column under which a task's word filter of a text is stored. A later edition has all known terms.
 func (s *Scan) textOf(sum *winnowpb.FileSummary) *column {
 	return s.texts[slices.IndexFunc(s.texts, func(text *column) bool {
-		return text.edition <= words.Edition(sum.Edition) && (sum.Verbatim || !text.verbatim)
+		servesItsReaders := (sum.Verbatim || !text.verbatim) && (sum.EveryLine || !text.everyLine)
+		return text.edition <= words.Edition(sum.Edition) && servesItsReaders
 	})]
 }

@@ -33,9 +33,12 @@ func (f *Format) readsVerbatim(p props) bool {
 // ShowsAllWords reports whether the records of the file opened last are all its lines that have words,
 // unless it is Undivided.
 func (t *Table) ShowsAllWords() bool {
-	skips := property.SkipsText(t.spec.props) || t.detector != nil || isWordByte(t.sep)
+	skips := t.SkipsText() || isWordByte(t.sep)
 	return t.own.Format.readsVerbatim(t.own.spec.props) && t.Format.readsVerbatim(t.spec.props) && !skips
 }
+
+// SkipsText reports whether lines of the file opened last may be left out although they are not blank.
+func (t *Table) SkipsText() bool { return property.SkipsText(t.spec.props) || t.detector != nil }
 
 func isWordByte(c byte) bool { return c > '~' || len(words.Of(string(c))) > 0 }
 

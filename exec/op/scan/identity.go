@@ -78,6 +78,19 @@ func (id Identity) OfValues() Identity {
 	return id
 }
 
+// ForEveryLine returns the identity with which winnow grep reads the same path, unless the table has a header, a footer
+// or comments. Then it returns id.
+func (id Identity) ForEveryLine() Identity {
+	spec := id.spec
+	if len(spec.Properties) == 0 || property.SkipsText(spec.Properties) {
+		return id
+	}
+	return IdentityOf(&winnowpb.Scan{
+		Format: spec.Format, Properties: property.ForEveryLine(spec.Properties), DataColumns: spec.DataColumns,
+		Strict: id.strict, Guessed: id.guessed,
+	})
+}
+
 // Whole returns a digest of the whole definition.
 func (id Identity) Whole() [sha256.Size]byte {
 	return id.sum(len(id.spec.DataColumns))

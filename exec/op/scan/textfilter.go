@@ -14,6 +14,7 @@ type textFilter struct {
 	on        bool
 	lists     bool                // see Caching.lists_hashes
 	verbatim  bool                // so far; see FileSummary.verbatim
+	everyLine bool                // see FileSummary.every_line
 	objects   bool                // so far; see serde.AreObjects
 	converter *textfile.Converter // nil: the text is UTF-8
 	builder   *summary.Text       // nil until a file needs it
@@ -28,6 +29,7 @@ func (w *textFilter) begin(t *serde.Table, f *openFile) {
 	}
 	isOfWholeFile := f.rng.Length == f.rng.Size || f.rng.Block.GetVerbatim()
 	w.verbatim = isOfWholeFile && !f.found.Undivided && t.ShowsAllWords()
+	w.everyLine = !t.SkipsText()
 	w.objects = t.Inferred() == nil
 	w.converter = t.NewConverter()
 	if w.builder == nil {
@@ -70,7 +72,7 @@ func (w *textFilter) finish(scanID uint32, f *winnowpb.FileRange) *winnowpb.File
 	}
 	return &winnowpb.FileSummary{
 		ScanId: scanID, Path: f.Path, Offset: f.Offset, Data: w.builder.Finish(), Verbatim: w.verbatim,
-		Edition: uint32(words.Newest),
+		Edition: uint32(words.Newest), EveryLine: w.everyLine,
 	}
 }
 
