@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -155,20 +156,22 @@ func (x *Index) list() error {
 	return nil
 }
 
-// OwnKinds returns the kinds of which the table has written segments.
+// OwnKinds returns the kinds of which the table has written segments, or else those of other tables with its folder.
 func (x *Index) OwnKinds() map[Kind]bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.of(Kind{})
-	own := map[Kind]bool{}
-	for n := range x.byName {
-		if n.owner == x.owner {
-			own[n.kind] = true
+	names := slices.Collect(maps.Keys(x.byName))
+	for _, ofKind := range x.terms {
+		for _, s := range ofKind {
+			names = append(names, s.name)
 		}
 	}
-	for kind := range x.terms {
-		if len(x.ownTerms(kind)) > 0 {
-			own[kind] = true
+	hasWritten := slices.ContainsFunc(names, func(n name) bool { return n.owner == x.owner })
+	own := map[Kind]bool{}
+	for _, n := range names {
+		if standsIn := !hasWritten && n.root == x.root; standsIn || n.owner == x.owner {
+			own[n.kind] = true
 		}
 	}
 	return own

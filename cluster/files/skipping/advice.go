@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/text/words"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
+	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -214,6 +215,9 @@ func (z *zones) whyUnserved(predicate *search, text *column) string {
 		c, sought := z.s.columns[in.Column.Index], &in.Sought
 		switch {
 		case z.columnServes(c, sought, predicate.compares):
+		case text == nil && z.s.readsLikeGrep():
+			return "it has no words for these files as grep reads them; run ANALYZE with $raw on this path, or if " +
+				"that was done, add --where true to search only the records of their format"
 		case text == nil:
 			return lacksWords
 		case z.s.textLookup(c, sought, text.edition) != nil:
@@ -233,6 +237,12 @@ func (z *zones) whyUnserved(predicate *search, text *column) string {
 		}
 	}
 	return ""
+}
+
+// readsLikeGrep reports whether the table is of the sort that winnow grep makes for a path to show all its lines.
+func (s *Scan) readsLikeGrep() bool {
+	isPlainLines := s.spec.Format == "lines" && s.spec.Properties[property.LineDelimiter.Key] != ""
+	return isPlainLines || property.ShowsEveryLine(s.spec.Properties)
 }
 
 // isPlain reports whether ANALYZE can build the summaries of c, which it cannot for the entry of a map.
