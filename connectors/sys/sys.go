@@ -19,8 +19,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/client/breaker"
 )
 
-// File is a spill file: written once from the start, then read at any offset, then closed,
-// which deletes it.
+// File is a spill file: appended to, read at any offset, and then closed, which deletes it.
 type File interface {
 	io.Writer
 	io.ReaderAt

@@ -27,6 +27,12 @@
 // each term. It usually reads no page of files, because the digest shows that the listing has the same files. Segments
 // merge page by page, so their size does not depend on memory.
 //
+// # Memory
+//
+// Entries beyond a share of the statement's memory go to a spill file (overflow.go). What still grows with the archive
+// is a byte for each entry, 16 bytes for each file in the pages of files that a listing needs, and the description of
+// each block of a divided file.
+//
 // # Layouts
 //
 // A layout says where the blocks of a large file begin. Layouts are a kind of their own in segments of format 1, so

@@ -76,22 +76,21 @@ func (x *Index) Announce(kinds []Kind, files []Listed) {
 	var concerned []*termSegment
 	for _, kind := range kinds {
 		segments := x.termsOf(kind)
-		announced, ahead := countOf(len(segments), func(i int) bool { return segments[i].isAnnounced }), 0
+		announced := countOf(len(segments), func(i int) bool { return segments[i].isAnnounced })
+		ahead := 0 // so many further segments are asked without listed files
 		for _, s := range segments {
 			if byRoot[s.root] == nil {
 				byRoot[s.root] = s.below(files)
 			}
 			_, bytes := byRoot[s.root].between(fileID{s.from, 0}, fileID{s.to, math.MaxUint64})
-			switch {
-			case slices.Contains(concerned, s):
+			isListed, isAhead := bytes > 0, ahead > 0 && len(byRoot[s.root].ids) > 0
+			if !(isListed || isAhead) || slices.Contains(concerned, s) {
 				continue
-			case bytes > 0 && !s.isAnnounced:
-				ahead = announcedAhead * announced
-			case bytes > 0:
-			case ahead > 0 && len(byRoot[s.root].ids) > 0:
+			}
+			if !isListed {
 				ahead--
-			default:
-				continue
+			} else if !s.isAnnounced {
+				ahead = announcedAhead * announced
 			}
 			s.isAnnounced = true
 			s.listedBytes += bytes
