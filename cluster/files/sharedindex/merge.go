@@ -122,7 +122,8 @@ func (x *Index) writeMerged(inputs []*termSegment, allFiles bool) error {
 		in := &mergeInput{termSegment: s, numbers: numbers, aheadBytes: x.room / 2 / int64(len(inputs))}
 		sources[i] = &source{parts: len(s.termPages), part: in.page}
 	}
-	return x.writeTerms(inputs[0].kind, blocks, bytes, sources...)
+	kind := inputs[0].kind
+	return x.writeTerms(kind, blocks, pagesFor(bytes, x.ownBytes(kind)), sources...)
 }
 
 func (s *termSegment) readAllFiles() {

@@ -60,6 +60,21 @@ func TestCostOfALookup(t *testing.T) {
 	}
 }
 
+// Two equal segments are not merged, which is the most costly state for a lookup.
+func TestASecondSegmentAddsHalfThePageBytes(t *testing.T) {
+	s := newSite(t)
+	var bytes []int64
+	for _, files := range []int{3000, 6000} {
+		s.analyze(s.open(), 0, files)
+		x := s.open()
+		search(x, numbers(0, files), word(77))
+		bytes = append(bytes, x.TakeBytes())
+	}
+	if 2*bytes[1] > 3*bytes[0] {
+		t.Errorf("the lookups have read %v bytes", bytes)
+	}
+}
+
 func TestFewPartsOfALongListingMakeRequests(t *testing.T) {
 	const segments, perSegment, perPart = 50, 20, 17
 	const files = segments * perSegment

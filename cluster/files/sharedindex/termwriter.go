@@ -60,7 +60,8 @@ func (x *Index) writeLists(b *batch) error {
 		return sorter.Sort(unsorted), nil
 	}}
 	const usualPostingBits = 20
-	return x.writeTerms(b.kind, blocks, int64(terms)*usualPostingBits/8, in)
+	bytes := int64(terms) * usualPostingBits / 8
+	return x.writeTerms(b.kind, blocks, pagesFor(bytes, x.ownBytes(b.kind)+bytes), in)
 }
 
 // source yields sorted postings in parts.
@@ -90,20 +91,24 @@ func (in *source) before(end postings.Term) (_ []postings.Posting, err error) {
 // termBytes is about what one term costs a lookup in all segments together. Less would be no faster.
 const termBytes = 64 << 10
 
-// pagesFor returns the number of pages for a new segment of about the given size.
-func (x *Index) pagesFor(kind Kind, bytes int64) int {
-	others := int64(0)
-	for _, s := range x.ownTerms(kind) {
-		others += s.object.Size
-	}
+// pagesFor returns the number of pages for a segment of about the given size. total is the size of all segments of its
+// kind once it is written. A page has the share of termBytes that the segment has of them.
+func pagesFor(bytes, total int64) int {
 	withHeadOfOnePage := int(math.Sqrt(float64(bytes / pageLengthBytes))) // more would make a lookup read more
-	return max(1, min(int(max(bytes, others)/termBytes), withHeadOfOnePage))
+	return max(1, min(int(total/termBytes), withHeadOfOnePage))
 }
 
-// writeTerms writes a segment of about the given size. The sources refer to the blocks by their positions.
-func (x *Index) writeTerms(kind Kind, blocks []fileBlock, bytes int64, sources ...*source) error {
+func (x *Index) ownBytes(kind Kind) (bytes int64) {
+	for _, s := range x.ownTerms(kind) {
+		bytes += s.object.Size
+	}
+	return bytes
+}
+
+// writeTerms writes a segment with so many pages of terms. The sources refer to the blocks by their positions.
+func (x *Index) writeTerms(kind Kind, blocks []fileBlock, pages int, sources ...*source) error {
 	r := newRoster(blocks)
-	s := &termSegment{roster: r, termPages: make([]section, x.pagesFor(kind, bytes)), used: newBitset(r.files), isNew: true}
+	s := &termSegment{roster: r, termPages: make([]section, pages), used: newBitset(r.files), isNew: true}
 	head := appendBytes(nil, r.encode())
 	span := Span{blocks[0].file.modified, blocks[len(blocks)-1].file.modified}
 	s.index, s.name = x, x.newName(termsFormat, kind, span, len(head)+pageLengthBytes*len(s.termPages))
