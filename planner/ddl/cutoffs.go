@@ -14,7 +14,6 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/logical"
-	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
@@ -39,15 +38,20 @@ func (e *Env) CheckDeleted(
 func (e *Env) checkCutoffs(
 	ctx context.Context, t *catalog.Table, removed []catalog.PartitionSpec, conds ...expr.Expr,
 ) error {
+	keys, err := e.typedKeys(ctx, t, removed)
+	if err != nil {
+		return err
+	}
+	defer keys.Release()
 	for _, cond := range expr.Conjuncts(conds...) {
 		branches := expr.Disjuncts(cond)
 		if len(branches) == 1 {
-			if err := e.checkComparison(ctx, t, removed, cond); err != nil {
+			if err := e.checkComparison(ctx, t, keys, cond); err != nil {
 				return err
 			}
 			continue
 		}
-		for i, own := range e.chosenAlone(ctx, t, branches, removed) {
+		for i, own := range e.chosenAlone(ctx, branches, removed, keys) {
 			if err := e.checkCutoffs(ctx, t, own, branches[i]); err != nil {
 				return err
 			}
@@ -56,9 +60,7 @@ func (e *Env) checkCutoffs(
 	return nil
 }
 
-func (e *Env) checkComparison(
-	ctx context.Context, t *catalog.Table, removed []catalog.PartitionSpec, cond expr.Expr,
-) error {
+func (e *Env) checkComparison(ctx context.Context, t *catalog.Table, removed arrow.Record, cond expr.Expr) error {
 	call, isCall := cond.(*expr.Call)
 	if isCall && call.Name == "not" {
 		return e.checkComparison(ctx, t, removed, call.Args[0])
@@ -83,11 +85,18 @@ func (e *Env) checkComparison(
 	return nil
 }
 
-// mistakeOf says how a comparison of operand with cutoff misjudges the removed partitions, or returns "".
+// mistakeOf says how a comparison of operand with cutoff misjudges the partitions with the keys in removed, or
+// returns "".
 func (e *Env) mistakeOf(
-	ctx context.Context, t *catalog.Table, removed []catalog.PartitionSpec, operand expr.Expr, cutoff string,
+	ctx context.Context, t *catalog.Table, removed arrow.Record, operand expr.Expr, cutoff string,
 ) (string, error) {
-	values := e.valuesOf(ctx, t, operand, removed)
+	const notYearFirst = " is compared with a date, but is no date that begins with its full year"
+	values := e.valuesOf(ctx, operand, removed)
+	areDates := len(values) > 0 && !slices.ContainsFunc(values, func(value string) bool { return !isDate(value) })
+	isNoCutoff := otherDate().MatchString(cutoff) || placeholder().MatchString(cutoff)
+	if areDates && isNoCutoff && datatype.IsText(operand.Type()) {
+		return cutoff + notYearFirst, nil
+	}
 	// Parts of a date, such as months or hours. Hexadecimal shards have the order of their text.
 	areParts := !slices.ContainsFunc(values, func(value string) bool { return !shortNumber().MatchString(value) })
 	for _, value := range values {
@@ -107,20 +116,26 @@ func (e *Env) mistakeOf(
 		if date == nil || date == operand {
 			return "", nil
 		}
-		operand, values = date, e.valuesOf(ctx, t, date, removed)
+		operand, values = date, e.valuesOf(ctx, date, removed)
 	}
-	const notYearFirst = " is compared with a date, but is no date that begins with its full year"
 	if i := slices.IndexFunc(values, otherDate().MatchString); i >= 0 {
 		return values[i] + notYearFirst, nil
 	}
-	isDate := func(value string) bool { return dateParts(value) != nil }
 	if len(values) == 0 || slices.ContainsFunc(values, isDate) {
 		return "", nil
 	}
 	// A few stray folders among dates may go. A metastore can take minutes to list all, so this comes last.
 	all, err := e.Partitions(ctx, t)
-	if err != nil || slices.ContainsFunc(e.valuesOf(ctx, t, operand, all), isDate) {
+	if err != nil {
 		return "", err
+	}
+	keys, err := e.typedKeys(ctx, t, all)
+	if err != nil {
+		return "", err
+	}
+	defer keys.Release()
+	if slices.ContainsFunc(e.valuesOf(ctx, operand, keys), isDate) {
+		return "", nil
 	}
 	return values[0] + notYearFirst, nil
 }
@@ -137,9 +152,9 @@ func timeWithin(x expr.Expr) (found expr.Expr) {
 	return found
 }
 
-// valuesOf returns the values that x has for the partitions, if they begin with a digit.
-func (e *Env) valuesOf(ctx context.Context, t *catalog.Table, x expr.Expr, parts []catalog.PartitionSpec) []string {
-	return slices.DeleteFunc(e.evaluate(ctx, t, x, parts), func(value string) bool {
+// valuesOf returns the values that x has for the keys of partitions, if they begin with a digit.
+func (e *Env) valuesOf(ctx context.Context, x expr.Expr, keys arrow.Record) []string {
+	return slices.DeleteFunc(e.evaluate(ctx, x, keys), func(value string) bool {
 		return !beginsWithDigit().MatchString(value)
 	})
 }
@@ -147,11 +162,11 @@ func (e *Env) valuesOf(ctx context.Context, t *catalog.Table, x expr.Expr, parts
 // chosenAlone returns, for each branch of an OR, the partitions that no other branch chooses. It returns nil if the
 // result of a branch is unknown.
 func (e *Env) chosenAlone(
-	ctx context.Context, t *catalog.Table, branches []expr.Expr, parts []catalog.PartitionSpec,
+	ctx context.Context, branches []expr.Expr, parts []catalog.PartitionSpec, keys arrow.Record,
 ) [][]catalog.PartitionSpec {
 	choosers := make([][]int, len(parts))
 	for i, branch := range branches {
-		results := e.evaluate(ctx, t, branch, parts)
+		results := e.evaluate(ctx, branch, keys)
 		if results == nil {
 			return nil
 		}
@@ -172,14 +187,7 @@ func (e *Env) chosenAlone(
 
 // evaluate returns the text of x for each partition. It returns nil if x needs more than the partition columns, or
 // fails outside the condition that guards it: there is then nothing to judge.
-func (e *Env) evaluate(ctx context.Context, t *catalog.Table, x expr.Expr, parts []catalog.PartitionSpec) []string {
-	rec := catalog.PartitionRecord(t, parts)
-	defer rec.Release()
-	keys, err := optimize.TypedKeys(e.ctx(ctx), t, rec, len(t.Partition))
-	if err != nil {
-		return nil
-	}
-	defer keys.Release()
+func (e *Env) evaluate(ctx context.Context, x expr.Expr, keys arrow.Record) []string {
 	x, ok := onKeys(x, keys.Schema())
 	if !ok {
 		return nil
@@ -227,6 +235,9 @@ var (
 	shortNumber     = lazyregexp.New(`^\d\d?$`)
 	// otherDate matches 03-05-2024, 24-05-03 and its cast 0024-05-03, but not the placeholder 0001-01-01.
 	otherDate = lazyregexp.New(`^(\d\d?|00[1-9]\d)[-/._]\d\d?[-/._]\d`)
+	// placeholder matches the words that a script leaves for a missing date, such as None and {{ ds }}. They sort
+	// after each date. A single letter, as in day < 'A', is a way to choose all dates.
+	placeholder = lazyregexp.New(`^[A-Za-z{<\[]\D+$`)
 	// yearFirst matches a month or a day with any usual separator, and otherwise without one.
 	yearFirst = lazyregexp.New(
 		`^(?:([1-9]\d{3})[-/._](\d\d?)(?:[-/._](\d\d?))?|((?:19|20)\d\d)(0[1-9]|1[0-2])([0-3]\d)?)`)
@@ -241,6 +252,8 @@ func dateParts(text string) (parts []int) {
 	}
 	return parts
 }
+
+func isDate(text string) bool { return dateParts(text) != nil }
 
 // compareDates orders two dates by the parts that both have. It returns 0 for other text.
 func compareDates(a, b string) int {

@@ -379,11 +379,16 @@ func (l listed) Partitions(_ context.Context, t *catalog.Table, _ catalog.Pruner
 	return catalog.PartitionRecord(t, l.parts), len(l.parts), nil
 }
 
-// WarnUnreadable warns if a value of a partition does not fit the type of its column. Such a value is read as NULL.
-func (e *Env) WarnUnreadable(ctx context.Context, t *catalog.Table, parts []catalog.PartitionSpec) error {
+// typedKeys returns a row for each partition, with its values in the types of their columns. The caller releases it.
+func (e *Env) typedKeys(ctx context.Context, t *catalog.Table, parts []catalog.PartitionSpec) (arrow.Record, error) {
 	rec := catalog.PartitionRecord(t, parts)
 	defer rec.Release()
-	typed, err := optimize.TypedKeys(e.ctx(ctx), t, rec, len(t.Partition))
+	return optimize.TypedKeys(e.ctx(ctx), t, rec, len(t.Partition))
+}
+
+// WarnUnreadable warns if a value of a partition does not fit the type of its column. Such a value is read as NULL.
+func (e *Env) WarnUnreadable(ctx context.Context, t *catalog.Table, parts []catalog.PartitionSpec) error {
+	typed, err := e.typedKeys(ctx, t, parts)
 	if err != nil {
 		return err
 	}
@@ -420,9 +425,7 @@ func (e *Env) Deleted(ctx context.Context, t *catalog.Table, st *ast.Delete) (al
 	if st.Where == nil {
 		return all, nil, nil
 	}
-	rec := catalog.PartitionRecord(t, all)
-	defer rec.Release()
-	keys, err := optimize.TypedKeys(e.ctx(ctx), t, rec, len(t.Partition))
+	keys, err := e.typedKeys(ctx, t, all)
 	if err != nil {
 		return nil, nil, err
 	}
