@@ -105,6 +105,7 @@ func TestOlderWorkerChangesNoAnswer(t *testing.T) {
 			{"select count(*) from '$DIR/container'", "1\n", 13},
 			{"select max(ms) from '$DIR/a.csv'", "1200\n", 13},
 			{"insert into u select x from t", "", 13},
+			{"select count(from_unixtime(cast(x as bigint))) from t", "1\n", feature.Next},
 		} {
 			if got := enginetest.SortedRows(t, conn, strings.ReplaceAll(c.sql, "$DIR", dir)); got != c.want {
 				t.Errorf("protocol %d: %s: got %q, want %q", protocol, c.sql, got, c.want)
@@ -117,6 +118,13 @@ func TestOlderWorkerChangesNoAnswer(t *testing.T) {
 				t.Errorf("protocol %d: %s: the worker was told protocol %d, want %d", protocol, c.sql, told, want)
 			}
 		}
+	}
+}
+
+func TestTaskThatCrashesOlderWorkerRunsElsewhere(t *testing.T) {
+	conn, _ := (&failingWorker{kind: diag.Internal}).connect(t, feature.Newest-1)
+	if got := enginetest.SortedRows(t, conn, "select x from t"); got != "1.5\n" {
+		t.Errorf("got %q, want 1.5", got)
 	}
 }
 

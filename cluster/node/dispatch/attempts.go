@@ -165,7 +165,7 @@ func (q *Query) failed(a *attempt, r result) {
 	}
 	isRemote := a.link != nil
 	switch {
-	case isRemote && mayBeTooOld(a.link.release, r.err):
+	case mayBeTooOld(a, r.err):
 		q.need(a.link.release.Features + 1)
 		q.q.lose(a, blameVersion, r.err)
 	case diag.KindOf(r.err) == diag.BadFile:

@@ -58,7 +58,7 @@ func (q *Query) mayBeWorkers(a *attempt, r result) bool {
 	switch {
 	case stopped, a.taker == q.q.home, wire.Fault(r.err).Misfit != nil:
 		return false
-	case a.link != nil && mayBeTooOld(a.link.release, r.err):
+	case mayBeTooOld(a, r.err):
 		return kind == diag.Protocol && aboutFile // the protocol is that of the store
 	case r.elsewhere:
 		return kind == diag.Limit

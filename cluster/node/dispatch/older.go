@@ -48,15 +48,17 @@ func (q *Query) ableWorkers(alive []member.Worker) []member.Worker {
 	return able
 }
 
-// mayBeTooOld reports whether a newer worker than one of the release r might not fail with err. That includes errors
-// about data, which a later version may accept. It excludes what the limits and permissions of a worker refuse.
-func mayBeTooOld(r member.Release, err error) bool {
-	if err == nil || r.IsCurrent() {
+// mayBeTooOld reports whether a newer worker than that of a might not fail with err. That includes errors about data,
+// which a later version may accept, and crashes. It excludes what the limits and permissions of a worker refuse.
+func mayBeTooOld(a *attempt, err error) bool {
+	if err == nil || a.link == nil || a.link.release.IsCurrent() {
 		return false
 	}
 	switch diag.KindOf(err) {
 	case diag.Protocol, diag.Unknown, diag.Type, diag.Unsupported, diag.Config, diag.Syntax, diag.BadValue, diag.BadFile:
 		return true
+	case diag.Internal:
+		return writeOf(a.task.stage).GetHandler() == "" // a handler may have appended rows before the crash
 	}
 	return false
 }

@@ -66,7 +66,7 @@ var all = []Feature{
 	{"leading NUL bytes are skipped", 13, skipsHoles},
 	{"times under keys that the sample lacked", 13, readsOwnTime},
 	{"key columns, the data region and the missing results of sheets", Next, usesSheet},
-	{"a reader for each file", 13, detectsFormats},
+	{"a reader for each file, also for a damaged Docker log", Next, detectsFormats},
 	{"payloads that are not parsed", 13, readsProperty(property.PayloadSkip.Key)},
 	{"INSERT converts as CAST does", 13, calls(funcs.Assign)},
 	{"a warning of words in a sum", 13, sumsStrings},
@@ -81,6 +81,10 @@ var all = []Feature{
 	{"CONCATENATE", 13, concatenates},
 	{"times with numbers that are padded with spaces", 13, parsesPadding},
 	{"encoded user agents", Next, calls("parse_user_agent")},
+	{"empty JSON arrays, and arrays after a byte order mark", Next, mayReadArrays},
+	{"a NULL marker that is a date", Next, hasDateMarker},
+	{"a warning of calls that are of no use in any row", Next, isWatchedCall},
+	{"a warning of the last row of a partition", Next, calls("matchpath")},
 	Clouds,
 }
 
@@ -189,6 +193,27 @@ func readsWrittenDoubles(part proto.Message) bool {
 func skipsHoles(part proto.Message) bool {
 	scan, ok := part.(*winnowpb.Scan)
 	return ok && serde.SkipsHoles(scan.Format, scan.Properties)
+}
+
+func mayReadArrays(part proto.Message) bool {
+	scan, ok := part.(*winnowpb.Scan)
+	if !ok || property.JSONRecords.Get(scan.Properties) == property.RecordsAreLines {
+		return false
+	}
+	format, err := serde.Lookup(scan.Format) // it fails for the columnar formats
+	return err == nil && format.JSON
+}
+
+func hasDateMarker(part proto.Message) bool {
+	scan, ok := part.(*winnowpb.Scan)
+	return ok && serde.NullMarkerIsDate(scan.Properties[property.NullFormat.Key])
+}
+
+// isWatchedCall finds the calls that only newer workers judge. With both kinds of workers, a row that refutes the
+// warning could go unnoticed.
+func isWatchedCall(part proto.Message) bool {
+	e, ok := part.(*winnowpb.Expr)
+	return ok && e.GetCall() != nil && e.Name != ""
 }
 
 func readsOwnTime(part proto.Message) bool {

@@ -54,8 +54,12 @@ func TestNeededByScans(t *testing.T) {
 		scan *winnowpb.Scan
 		want int
 	}{
-		{&winnowpb.Scan{Format: "json"}, 0},
-		{&winnowpb.Scan{Format: "json", Strict: true}, 12},
+		{&winnowpb.Scan{Format: "logfmt"}, 0},
+		{&winnowpb.Scan{Format: "logfmt", Strict: true}, 12},
+		{&winnowpb.Scan{Format: "json"}, Next},
+		{&winnowpb.Scan{Format: "json", Properties: map[string]string{property.JSONRecords.Key: "lines"}}, 12},
+		{&winnowpb.Scan{Properties: map[string]string{property.NullFormat.Key: "-"}}, 0},
+		{&winnowpb.Scan{Properties: map[string]string{property.NullFormat.Key: "1900-01-01"}}, Next},
 		{&winnowpb.Scan{Format: "csv", Strict: true}, 13},
 		{&winnowpb.Scan{Properties: map[string]string{property.RecordStart.Key: "a"}}, 12},
 		{&winnowpb.Scan{Time: &winnowpb.TimeColumn{}}, 13},
