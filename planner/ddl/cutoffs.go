@@ -92,9 +92,8 @@ func (e *Env) mistakeOf(
 ) (string, error) {
 	const notYearFirst = " is compared with a date, but is no date that begins with its full year"
 	values := e.valuesOf(ctx, operand, removed)
-	areDates := len(values) > 0 && !slices.ContainsFunc(values, func(value string) bool { return !isDate(value) })
-	isNoCutoff := otherDate().MatchString(cutoff) || placeholder().MatchString(cutoff)
-	if areDates && isNoCutoff && datatype.IsText(operand.Type()) {
+	removesDates := datatype.IsText(operand.Type()) && slices.ContainsFunc(values, isDate)
+	if removesDates && falseCutoff().MatchString(cutoff) {
 		return cutoff + notYearFirst, nil
 	}
 	// Parts of a date, such as months or hours. Hexadecimal shards have the order of their text.
@@ -235,9 +234,10 @@ var (
 	shortNumber     = lazyregexp.New(`^\d\d?$`)
 	// otherDate matches 03-05-2024, 24-05-03 and its cast 0024-05-03, but not the placeholder 0001-01-01.
 	otherDate = lazyregexp.New(`^(\d\d?|00[1-9]\d)[-/._]\d\d?[-/._]\d`)
-	// placeholder matches the words that a script leaves for a missing date, such as None and {{ ds }}. They sort
-	// after each date. A single letter, as in day < 'A', is a way to choose all dates.
-	placeholder = lazyregexp.New(`^[A-Za-z{<\[]\D+$`)
+	// falseCutoff matches what a script leaves in place of a year-first date: a missing value, quoted SQL, a
+	// template that was not filled, or 21-03-2024. Other words can be meant as bounds, as in day < 'latest'.
+	falseCutoff = lazyregexp.New(
+		`^(None|null|nil|undefined|current_date)\b|\{\{|^\d\d?[-/._]\d\d?[-/._](19|20)\d\d`)
 	// yearFirst matches a month or a day with any usual separator, and otherwise without one.
 	yearFirst = lazyregexp.New(
 		`^(?:([1-9]\d{3})[-/._](\d\d?)(?:[-/._](\d\d?))?|((?:19|20)\d\d)(0[1-9]|1[0-2])([0-3]\d)?)`)
