@@ -124,6 +124,7 @@ func TestClosedPlaces(t *testing.T) {
 		cmd := exec.Command(dir+"winnow", strings.Split(c.args, "|")...)
 		cmd.Dir, cmd.Stdout, cmd.Stderr = dir, &out, &told
 		cmd.Env = []string{"WINNOW_TEST_MAIN=1", "HOME=" + dir, "WINNOW_WAREHOUSE=" + dir + "warehouse"}
+		cmd.Env = append(cmd.Env, "GOCOVERDIR="+dir) // without it, a build with -cover prints a warning
 		if os.Geteuid() == 0 {
 			const nobody = 65534
 			cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
