@@ -52,6 +52,7 @@ type Reader struct {
 	nuls     bool
 	rest     []byte // lent by Next, not yet taken by Read
 
+	checksum checksum
 	restarts
 }
 
@@ -168,7 +169,7 @@ func (z *Reader) moveTo(window []byte, w int) {
 
 func (z *Reader) addSum() {
 	b := z.out[z.sum:z.w]
-	z.crc = crc32.Update(z.crc, crc32.IEEETable, b)
+	z.crc = z.checksum.update(z.crc, b)
 	z.size += uint32(len(b))
 	z.sum = z.w
 }
