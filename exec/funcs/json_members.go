@@ -43,7 +43,7 @@ type jsonKey struct {
 const (
 	jsonChunk = 32 << 10 // bytes scanned at a time: with their tokens they stay in the cache
 	longJSON  = 1 << 20  // longer texts are not copied
-	noToken   = -2       // not in any Outline.In
+	noToken   = -2       // no result of Outline.In
 	textEnd   = '\n'     // follows each text in a chunk
 )
 
@@ -133,7 +133,7 @@ func (f *memberFinder) scanChunk() {
 		f.chunk = append(append(f.chunk, scannedPart(f.text(row))...), textEnd)
 	}
 	f.tokens.Scan(f.chunk)
-	f.events, f.odd = f.tokens.Events, f.numbers.Odd(f.tokens, f.chunk)
+	f.events, f.odd = f.tokens.Events, f.numbers.Odd(f.tokens, f.chunk, 0, len(f.chunk))
 }
 
 // byTokens finds the requested members in the next document of the chunk, using the vectorized scanner's tokens. It returns false if the document is not
@@ -184,7 +184,7 @@ func (f *memberFinder) key(member int32, colon, start, first int, outline *texts
 	m := &f.members[member]
 	for {
 		object, quote := &f.members[m.parent], colon-len(m.name)-2
-		if object.token == outline.In[token] && quote >= start && b[quote] == '"' && string(b[quote+1:colon-1]) == m.name {
+		if object.token == outline.In(token) && quote >= start && b[quote] == '"' && string(b[quote+1:colon-1]) == m.name {
 			break
 		}
 		if m.sameEnding == 0 {
@@ -202,7 +202,7 @@ func (f *memberFinder) key(member int32, colon, start, first int, outline *texts
 	to := from + 1
 	if m.last {
 		if b[from] == '{' || b[from] == '[' {
-			to = f.tokens.Start(first+int(outline.Ends[token+1]), from) + 1
+			to = f.tokens.Start(first+outline.End(token+1), from) + 1
 		} else {
 			to = f.tokens.After(from)
 		}

@@ -2,6 +2,7 @@ package serde
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/winnowdb/winnow/exec/text/textscan"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
@@ -16,7 +17,7 @@ func (s *jsonRecords) valueTokens(p int) (from, to int) {
 	if c := s.b[p]; c != '{' && c != '[' {
 		return from, from + 1
 	}
-	return from, s.first + int(s.outline.Ends[from-s.first]) + 1
+	return from, s.first + s.outline.End(from-s.first) + 1
 }
 
 // afterValue returns the position of the comma or bracket that follows the value at byte p.
@@ -83,21 +84,17 @@ func beforeBlanks(b []byte, end int) int {
 	return end
 }
 
-// hasOddNumber reports whether the next value contains a number that the SerDe accepts but JSON does not allow.
-func (s *jsonScanner) hasOddNumber() bool {
-	tokens, start, odd := s.checked.tokens, s.i, false
-	for from, to := s.checked.valueTokens(start); !odd; from++ {
-		n := bytes.IndexByte(tokens.Kinds(from, to), textscan.Scalar)
-		if n < 0 {
-			break
-		}
-		from += n
-		s.i = tokens.Start(from, s.i)
-		if c := s.b[s.i]; c != 't' && c != 'f' && c != 'n' {
-			_, form := s.number()
-			odd = form <= oddNumber
-		}
+// hasOddNumber reports whether the value at byte p contains a number that the SerDe accepts but JSON does not allow.
+func (s *jsonRecords) hasOddNumber(p int) bool {
+	if s.numbers == nil {
+		s.numbers = textscan.NewJSONNumbers()
 	}
-	s.i = start
-	return odd
+	return slices.ContainsFunc(s.numbers.Odd(s.tokens, s.b, p, s.afterValue(p)), func(within uint32) bool {
+		scanner := jsonScanner{b: s.b, i: int(within)}
+		for s.b[scanner.i-1]-'0' <= 9 {
+			scanner.i--
+		}
+		_, form := scanner.number()
+		return form <= oddNumber
+	})
 }

@@ -73,7 +73,7 @@ func (d *json) locatedObject(s *jsonShape, cols []*colbuf.Column, row int) bool 
 	opening := int32(r.tokens.Tokens(open) - r.first)
 	colons, end := r.colonsOf(open)
 	for _, colon := range colons {
-		if colon.name >= len(s.byName) || r.outline.In[r.tokens.Tokens(colon.at)-r.first] != opening {
+		if colon.name >= len(s.byName) || r.outline.In(r.tokens.Tokens(colon.at)-r.first) != opening {
 			continue
 		}
 		f := s.byName[colon.name]

@@ -132,7 +132,7 @@ func (d *jsonChunk) someEntries(f *jsonField, c *colbuf.Column) bool {
 
 // someMembers reads the wanted members of the object f into the string column c.
 func (d *jsonChunk) someMembers(f *jsonField, c *colbuf.Column) bool {
-	if f.shape.quoted || d.hasOddNumber() { // JSON functions must see that the object is invalid
+	if f.shape.quoted || d.records.hasOddNumber(d.i) { // JSON functions must see that the object is invalid
 		return d.value(f.shape, c)
 	}
 	d.compact = d.compact[:0]
@@ -168,7 +168,7 @@ func (d *jsonChunk) copyMembers(o *jsonObject) {
 func (d *json) wantedText(s *jsonShape, c *colbuf.Column) bool {
 	start := d.i
 	d.compact = d.compact[:0]
-	d.sawOdd = d.checked != nil && d.hasOddNumber()
+	d.sawOdd = d.checked != nil && d.checked.hasOddNumber(d.i)
 	if !d.copyWanted(s) {
 		return false
 	}

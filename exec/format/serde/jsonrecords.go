@@ -16,6 +16,7 @@ import (
 type jsonRecords struct {
 	tokens   *textscan.JSON
 	outlines *textscan.Outlines[metKey]
+	numbers  *textscan.JSONNumbers // nil until hasOddNumber needs it
 	root     *jsonObject
 	at       []int32 // per field of all objects: start of its value; -1: not found
 	b        []byte
@@ -202,7 +203,7 @@ func (s *jsonRecords) keys(o *textscan.Outline[metKey], from int) bool {
 	for _, colon := range s.colons {
 		token := s.tokens.Tokens(colon.at) - from
 		var f *jsonField
-		object := s.opened(o.In[token])
+		object := s.opened(o.In(token))
 		if object != nil && colon.name < len(object.byName) {
 			f = object.byName[colon.name]
 		}

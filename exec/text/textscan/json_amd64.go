@@ -18,10 +18,27 @@ type jsonMasks struct {
 	kind0, kind1, kind2 blockMasks // the bits of a mark's Kind; until combineMasks, kind0 also has the bytes of numbers
 
 	events, words, tokens blockMasks
+	starts                blockMasks // for writePositions
 }
 
-// These do not compile unless the masks fit into the planes, and their positions into the frame of writePositions.
-const _, _ uintptr = blocksAtOnce*planesSize - unsafe.Sizeof(jsonMasks{}), 128 - blocksAtOnce
+// groupSize is the number of masks in a vector.
+const groupSize = 4
+
+// These do not compile unless the masks fit into the planes, and consist of whole groups.
+const _, _ uintptr = blocksAtOnce*planesSize - unsafe.Sizeof(jsonMasks{}), -(blocksAtOnce % groupSize)
+
+// toFront has, for each set of the masks of a group, the order of their halves in which these masks come first.
+var toFront = func() (orders [1 << groupSize][2 * groupSize]uint32) {
+	for set := range orders {
+		order := orders[set][:0]
+		for mask := range uint32(groupSize) {
+			if set>>mask&1 == 1 {
+				order = append(order, 2*mask, 2*mask+1)
+			}
+		}
+	}
+	return orders
+}()
 
 // classTables give the class of a byte in three lookups of 16 entries. The entries for its two halves are added. If the
 // sum is below 128, its lower half selects the class, whose bits are between, kind2, kind1 and kind0, from the top.
@@ -56,8 +73,11 @@ func jsonAVX2(s *jsonState, b []byte, blocks []jsonBlock, events, words []uint32
 
 	combineMasks(m, s, count)
 	s.tokens = writeKinds(m, &blocks[0], count, &kinds[0], s.tokens)
-	n = writePositions(&m.events, count, s.pos, &events[0])
-	w = writePositions(&m.words, count, s.pos, &words[0])
+	for i := count; i%groupSize != 0; i++ {
+		m.events[i], m.words[i] = 0, 0
+	}
+	n = writePositions(&m.events, count, &m.starts, s.pos, &events[0])
+	w = writePositions(&m.words, count, &m.starts, s.pos, &words[0])
 
 	s.quotes, s.plain, s.letter = m.quotes[last], plain>>63, letters>>63
 	s.pos += uint64(count * BlockSize)
@@ -79,7 +99,8 @@ func combineMasks(m *jsonMasks, s *jsonState, n int)
 //go:noescape
 func writeKinds(m *jsonMasks, blocks *jsonBlock, n int, kinds *Kind, before uint64) (after uint64)
 
-// writePositions writes the position of each bit of n masks, and returns their number. It overwrites the masks.
+// writePositions writes the position of each bit of n masks, and returns their number. The rest of their last group
+// must be zero. It overwrites masks and starts.
 //
 //go:noescape
-func writePositions(masks *blockMasks, n int, start uint64, dst *uint32) int
+func writePositions(masks *blockMasks, n int, starts *blockMasks, start uint64, dst *uint32) int

@@ -417,38 +417,56 @@ many:
 	KINDS(1)
 	JMP written
 
-// func writePositions(masks *blockMasks, n int, start uint64, dst *uint32) int
+// func writePositions(masks *blockMasks, n int, starts *blockMasks, start uint64, dst *uint32) int
 //
-// The masks that have a bit move to the front, and their positions go to the stack. One loop then serves them all,
-// because the end of a loop for each could not be predicted.
-TEXT ·writePositions(SB), NOSPLIT, $512-40
-	MOVQ    masks+0(FP), SI
-	MOVQ    n+8(FP), CX
-	MOVQ    start+16(FP), DX
-	MOVQ    dst+24(FP), DI
-	LEAQ    (SI)(CX*8), BX
-	NEGQ    CX
-	XORL    R8, R8
-	PCALIGN $32
+// The masks that have a bit move to the front, four at a time, and their positions go to starts. One loop then serves
+// them all, because the end of a loop for each could not be predicted.
+TEXT ·writePositions(SB), NOSPLIT, $0-48
+	MOVQ         masks+0(FP), SI
+	MOVQ         n+8(FP), CX
+	MOVQ         starts+16(FP), R10
+	MOVQ         start+24(FP), AX
+	MOVQ         dst+32(FP), DI
+	VMOVD        AX, X1
+	VPBROADCASTD X1, Y1
+	MOVL         $(4*const_BlockSize), AX
+	VMOVD        AX, X2
+	VPBROADCASTD X2, Y2
+	VPXOR        Y3, Y3, Y3
+	LEAQ         ·toFront(SB), R11
+	LEAQ         (SI)(CX*8), BX
+	NEGQ         CX
+	XORL         R8, R8
+	PCALIGN      $32
 
-mask:
-	MOVQ (BX)(CX*8), AX
-	MOVQ AX, (SI)(R8*8)
-	MOVL DX, (SP)(R8*4)
-	ADDL $64, DX
-	NEGQ AX
-	ADCL $0, R8
-	INCQ CX
-	JNE  mask
+group:
+	VMOVDQU   (BX)(CX*8), Y0
+	VPCMPEQQ  Y0, Y3, Y4
+	VMOVMSKPD Y4, AX
+	XORL      $15, AX
+	POPCNTL   AX, DX
+	SHLL      $5, AX
+	VMOVDQU   (R11)(AX*1), Y4
+	VPERMD    Y0, Y4, Y0
+	VMOVDQU   Y0, (SI)(R8*8)
+	VPSLLD    $5, Y4, Y4 // half a mask stands for 32 bytes
+	VPADDD    Y1, Y4, Y4
+	VMOVDQU   Y4, (R10)(R8*8)
+	VPADDD    Y2, Y1, Y1
+	ADDL      DX, R8
+	ADDQ      $4, CX
+	JLT       group
+	VZEROUPPER
 
 	MOVQ    (SI), AX
+	XORL    CX, CX
 	XORL    R9, R9
 	JMP     next
 	PCALIGN $32
 
 bit:
 	TZCNTQ  AX, DX
-	ADDL    (SP)(CX*4), DX
+	ADDL    (R10)(CX*8), DX
 	MOVL    DX, (DI)(R9*4)
 	INCL    R9
 	LEAL    1(CX), BX
@@ -459,5 +477,5 @@ bit:
 next:
 	CMPL CX, R8
 	JNE  bit
-	MOVQ R9, ret+32(FP)
+	MOVQ R9, ret+40(FP)
 	RET

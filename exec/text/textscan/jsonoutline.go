@@ -10,20 +10,26 @@ import (
 // Outline is the sequence of token kinds of a record, without their text. The records of a log have few different outlines, so each
 // is checked only once.
 type Outline[N any] struct {
-	kinds []Kind  // of its tokens
-	Good  bool    // the record is one well-formed object, not nested too deep
-	In    []int32 // per colon and opening bracket: index of the token that opens the array or object around it
-	keys  []int32 // per opening bracket: the number of its keys
-	Ends  []int32 // per token that opens an array or object: index of the token that closes it
-	Notes []N     // for the caller; empty in a new outline
+	kinds []Kind // of its tokens
+	Good  bool   // the record is one well-formed object, not nested too deep
+	// links has the results of In at colons, of End at opening brackets, and of Keys after the brackets of objects.
+	// One slice serves all three, because fresh memory is the largest cost of an outline.
+	links []int32
+	Notes []N // for the caller; empty in a new outline
 }
+
+// In returns the token that opens the object in which a colon is.
+func (o *Outline[N]) In(colon int) int32 { return o.links[colon] }
+
+// End returns the token that closes the array or object which a token opens.
+func (o *Outline[N]) End(opening int) int { return int(o.links[opening]) }
 
 // Keys returns the number of keys of the object that a token opens, or 0 for another token.
 func (o *Outline[N]) Keys(token int) int32 {
 	if o.kinds[token] != OpenObject {
 		return 0
 	}
-	return o.keys[token]
+	return o.links[token+1]
 }
 
 // Limits of Outlines.
@@ -98,28 +104,28 @@ func (s *Outlines[N]) uncached(kinds []Kind) *Outline[N] {
 // reset makes o the outline of kinds. If they do not fit, it allocates room for the given number of tokens.
 func (o *Outline[N]) reset(kinds []Kind, room int) {
 	if cap(o.kinds) < len(kinds) {
-		o.kinds, o.In, o.keys, o.Ends = make([]Kind, room), make([]int32, room), make([]int32, room), make([]int32, room)
+		o.kinds, o.links = make([]Kind, room), make([]int32, room)
 	}
 	o.kinds = append(o.kinds[:0], kinds...)
 	o.judge()
 }
 
 // plainMembers passes the members from token t on that have a string, number or word and then a comma, and sets the
-// entries of in for their colons. It returns the token after them.
-func plainMembers(kinds []Kind, t int, in []int32, open int32) int {
+// links of their colons. It returns the token after them.
+func plainMembers(kinds []Kind, t int, links []int32, open int32) int {
 	const plain = uint32(Text) | uint32(Colon)<<8 | uint32(Text)<<16 | uint32(Comma)<<24
 	const scalarAsText = uint32(Text) << 16
 	for ; t < len(kinds)-4 && binary.LittleEndian.Uint32(kinds[t:t+4:t+4])|scalarAsText == plain; t += 4 {
-		in[t+1] = open
+		links[t+1] = open
 	}
 	return t
 }
 
-// judge checks the syntax, and sets Good, In, keys and Ends. Each turn of its loop reads a member or an item, up to the
-// comma after it or to its opening bracket.
+// judge checks the syntax, and sets Good and links. Each turn of its loop reads a member or an item, up to the comma
+// after it or to its opening bracket. Until a bracket is closed, its link is the bracket around it.
 func (o *Outline[N]) judge() {
 	kinds := slices.Clip(o.kinds)
-	in, keys := o.In[:len(kinds)], o.keys[:len(kinds)]
+	links := o.links[:len(kinds)]
 	o.Good, o.Notes = false, o.Notes[:0]
 	if len(kinds) == 0 || kinds[0] != OpenObject {
 		return
@@ -127,12 +133,12 @@ func (o *Outline[N]) judge() {
 	open, depth := int32(-1), 0
 	for t := 0; t+1 < len(kinds); {
 		if depth > 0 && kinds[open] == OpenObject {
-			key := plainMembers(kinds, t, in, open)
+			key := plainMembers(kinds, t, links, open)
 			if key+3 >= len(kinds) || kinds[key] != Text || kinds[key+1] != Colon {
 				return
 			}
-			in[key+1] = open
-			keys[open] += int32(key-t)>>2 + 1
+			links[key+1] = open
+			links[open+1] += int32(key-t)>>2 + 1
 			t = key + 2
 		}
 		value := kinds[t]
@@ -141,7 +147,7 @@ func (o *Outline[N]) judge() {
 			if value != OpenObject && value != OpenArray || depth == maxOutlineDepth {
 				return
 			}
-			in[t-1], keys[t-1] = open, 0
+			links[t-1], links[t] = open, 0
 			open, depth = int32(t-1), depth+1
 			if isEmpty := kinds[t]+1 == value; !isEmpty {
 				continue
@@ -151,8 +157,9 @@ func (o *Outline[N]) judge() {
 			if closes := kinds[t]+1 == kinds[open]; !closes {
 				return
 			}
-			o.Ends[open] = int32(t)
-			open, depth = in[open], depth-1
+			outer := links[open]
+			links[open] = int32(t)
+			open, depth = outer, depth-1
 			if t++; depth == 0 || t == len(kinds) {
 				o.Good = depth == 0 && t == len(kinds)
 				return
