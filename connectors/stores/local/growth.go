@@ -39,7 +39,7 @@ func (r *reader) ends() (hash uint64, endsLine bool, err error) {
 	var buf [2 * sampled]byte
 	n := min(r.o.Size, sampled)
 	for i, at := range []int64{0, r.o.Size - n} {
-		if _, err := r.f.ReadAt(buf[i*sampled:][:n], at); err != nil && err != io.EOF {
+		if _, err := r.readAt(buf[i*sampled:][:n], at); err != nil && err != io.EOF {
 			return 0, false, fault(err)
 		}
 	}

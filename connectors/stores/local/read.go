@@ -101,10 +101,15 @@ func (r *reader) Read(p []byte) (int, error) {
 	return r.readCopied(p)
 }
 
+// readAt is io.ReaderAt for the open file, and does not check its version.
+func (r *reader) readAt(p []byte, off int64) (int, error) {
+	cached := readCached(r.f, p, off)
+	rest, err := r.f.ReadAt(p[cached:], off+int64(cached))
+	return cached + rest, err
+}
+
 func (r *reader) readFile(p []byte) (int, error) {
-	n := readCached(r.f, p, r.off)
-	m, err := r.f.ReadAt(p[n:], r.off+int64(n))
-	n += m
+	n, err := r.readAt(p, r.off)
 	if err != nil && err != io.EOF {
 		return 0, fault(err)
 	}

@@ -44,7 +44,7 @@ func (v version) content(b []byte) []byte {
 // sameContent reports whether tag, a result of etag, identifies the version v. It ignores the inode change time.
 func (v version) sameContent(tag string) bool {
 	content, _, _ := strings.Cut(tag, changedMark)
-	return string(v.content(nil)) == content
+	return string(v.content(make([]byte, 0, 64))) == content
 }
 
 // sameInode reports whether tag, which was returned by etag, identifies the same file as v, even if its size and times have changed.

@@ -138,9 +138,9 @@ func bzip2Header(head []byte) bool {
 // byName returns the codec of path's extension.
 func byName(path string) (codec, bool) {
 	extension := strings.ToLower(filepath.Ext(path))
-	for _, c := range codecs {
-		if slices.Contains(c.exts, extension) {
-			return c, true
+	for i := range codecs {
+		if slices.Contains(codecs[i].exts, extension) {
+			return codecs[i], true
 		}
 	}
 	return codec{}, false

@@ -62,11 +62,14 @@ func (s *scan) need(name string, n int64) (err error) {
 
 // chargeValues charges the values of a long record, before it is decoded. Short ones need many times their text.
 func (s *scan) chargeValues(c textfile.Chunk) error {
-	const longRecord, valueBytes, separators = 1 << 20, 24, ",;|\t\x01\x02"
+	const longRecord, valueBytes = 1 << 20, 24
 	if len(c.Data) <= max(longRecord, s.reader.ChunkBytes) || len(s.cols.Cols) == 0 {
 		return nil
 	}
-	values := 0
+	values, separators := 0, ",;|\t\x01\x02"
+	if s.table.Format.JSON {
+		separators = ","
+	}
 	for piece := range slices.Chunk(c.Data, 16<<10) { // a piece stays in the processor's cache for all separators
 		for i := range len(separators) {
 			values += textscan.Count(piece, separators[i])
@@ -77,16 +80,12 @@ func (s *scan) chargeValues(c textfile.Chunk) error {
 
 // chunkRecords returns textfile.Reader.ChunkRecords for the decoded columns.
 func chunkRecords(cols []*colbuf.Column) int {
-	if n := countColumns(cols); n >= wideColumns {
-		return max(1, chunkValues/n)
-	}
-	return 0
-}
-
-func countColumns(cols []*colbuf.Column) int {
-	n := len(cols)
+	vectors := 0
 	for _, c := range cols {
-		n += countColumns(c.Children)
+		vectors += c.Vectors()
 	}
-	return n
+	if vectors < wideColumns {
+		return 0
+	}
+	return max(1, chunkValues/vectors)
 }

@@ -111,6 +111,15 @@ func (c *Column) KeepFields(paths []string) {
 	}
 }
 
+// Vectors returns the number of columns that a decoder fills for c: itself, and those in it that are not absent.
+func (c *Column) Vectors() int {
+	n := 1
+	for _, k := range c.wanted {
+		n += k.Vectors()
+	}
+	return n
+}
+
 // nullArray holds the NULLs that all batches share for the absent fields of one type in a struct. It is sized for the
 // longest batch so far.
 type nullArray struct{ data arrow.ArrayData }

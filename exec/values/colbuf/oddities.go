@@ -113,7 +113,7 @@ func (c *Column) countBad(text string) {
 
 func (c *Column) badValues() int64 {
 	n := int64(c.bad)
-	for _, k := range c.Children {
+	for _, k := range c.wanted {
 		n += k.badValues()
 	}
 	return n
@@ -125,7 +125,7 @@ func (c *Column) Truncated() *Column {
 	if c.fractions > 0 {
 		return c
 	}
-	for _, k := range c.Children {
+	for _, k := range c.wanted {
 		if found := k.Truncated(); found != nil {
 			return found
 		}
@@ -155,7 +155,7 @@ func (c *Column) firstUnread() (arrow.DataType, []string) {
 	if len(c.unread) > 0 {
 		return c.typ, c.unread
 	}
-	for _, k := range c.Children {
+	for _, k := range c.wanted {
 		if t, texts := k.firstUnread(); len(texts) > 0 {
 			return t, texts
 		}
@@ -168,7 +168,7 @@ func (c *Column) resetBad() {
 	if c.log != nil {
 		c.log.values, c.log.notUTF8 = c.log.values[:0], c.log.notUTF8[:0]
 	}
-	for _, k := range c.Children {
+	for _, k := range c.wanted {
 		k.resetBad()
 	}
 }
@@ -176,7 +176,7 @@ func (c *Column) resetBad() {
 // saveBad appends the counts of c and of all its nested columns to dst.
 func (c *Column) saveBad(dst []valueCounts) []valueCounts {
 	dst = append(dst, c.valueCounts)
-	for _, k := range c.Children {
+	for _, k := range c.wanted {
 		dst = k.saveBad(dst)
 	}
 	return dst
@@ -192,7 +192,7 @@ func (c *Column) restoreBad(saved []valueCounts) []valueCounts {
 		}
 	}
 	saved = saved[1:]
-	for _, k := range c.Children {
+	for _, k := range c.wanted {
 		saved = k.restoreBad(saved)
 	}
 	return saved
