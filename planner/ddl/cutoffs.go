@@ -16,10 +16,12 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // This file refuses a removal of partitions whose cutoff misjudges their age, which would remove the newest logs too.
-// It looks at the values that are compared, so the spelling of the condition does not matter.
+// It looks at the values that are compared, so the spelling of the condition does not matter. A cutoff that may be
+// meant, such as a word, gets a warning if it spares no date.
 
 // CheckDeleted checks the cutoffs in a plan of Deleted, which has chosen the partitions in removed.
 func (e *Env) CheckDeleted(
@@ -69,20 +71,49 @@ func (e *Env) checkComparison(ctx context.Context, t *catalog.Table, removed arr
 		return nil
 	}
 	for side, operand := range call.Args {
-		cutoff, isConstant := expr.Fold(call.Args[1-side], e.Bind.Session).(*expr.Literal)
-		if !isConstant || expr.IsNull(cutoff) {
-			continue
+		cutoff := "" // unless it is a constant
+		constant, isConstant := expr.Fold(call.Args[1-side], e.Bind.Session).(*expr.Literal)
+		if isConstant && !expr.IsNull(constant) {
+			cutoff = plainText(constant.Value, 0)
+			mistake, err := e.mistakeOf(ctx, t, removed, operand, cutoff)
+			if err != nil {
+				return err
+			}
+			if mistake != "" {
+				return diag.At(call.Span(), diag.Type, "%s", mistake).WithHint("nothing was changed: in DELETE, " +
+					"compare each part with a number, or make a date with to_date and the pattern of the folders")
+			}
 		}
-		mistake, err := e.mistakeOf(ctx, t, removed, operand, plainText(cutoff.Value, 0))
-		if err != nil {
-			return err
-		}
-		if mistake != "" {
-			return diag.At(call.Span(), diag.Type, "%s", mistake).WithHint("nothing was changed: in DELETE, " +
-				"compare each part with a number, or make a date with to_date and the pattern of the folders")
+		if column, isColumn := operand.(*expr.Column); isColumn && !beginsWithFourDigits().MatchString(cutoff) {
+			if err := e.warnOfAllDates(ctx, t, removed, column); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
+}
+
+// warnOfAllDates warns if removed has both the oldest and the newest date of a string column.
+func (e *Env) warnOfAllDates(ctx context.Context, t *catalog.Table, removed arrow.Record, column *expr.Column) error {
+	oldest, newest := spanOfDates(e.valuesOf(ctx, column, removed))
+	if !datatype.IsText(column.T) || oldest == newest {
+		return nil
+	}
+	all, err := e.valuesInTable(ctx, t, column)
+	if first, last := spanOfDates(all); err == nil && first == oldest && last == newest {
+		e.Warn(warning.SuspiciousSQL.Newf("the cutoff for %s is compared as text and spares no date, from %s to %s: "+
+			"check that it is written like them", column.Name, oldest, newest))
+	}
+	return err
+}
+
+// spanOfDates returns the least and the greatest of the values that begin with a year, or "" if there are none.
+func spanOfDates(values []string) (oldest, newest string) {
+	values = slices.DeleteFunc(values, func(value string) bool { return !beginsWithYear().MatchString(value) })
+	if len(values) == 0 {
+		return "", ""
+	}
+	return slices.Min(values), slices.Max(values)
 }
 
 // mistakeOf says how a comparison of operand with cutoff misjudges the partitions with the keys in removed, or
@@ -123,20 +154,25 @@ func (e *Env) mistakeOf(
 	if len(values) == 0 || slices.ContainsFunc(values, isDate) {
 		return "", nil
 	}
-	// A few stray folders among dates may go. A metastore can take minutes to list all, so this comes last.
+	all, err := e.valuesInTable(ctx, t, operand)
+	if areStrays := slices.ContainsFunc(all, isDate); err != nil || areStrays { // a few folders among dates may go
+		return "", err
+	}
+	return values[0] + notYearFirst, nil
+}
+
+// valuesInTable is valuesOf for all partitions of t. A metastore can take minutes to list them, so checks ask last.
+func (e *Env) valuesInTable(ctx context.Context, t *catalog.Table, x expr.Expr) ([]string, error) {
 	all, err := e.Partitions(ctx, t)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	keys, err := e.typedKeys(ctx, t, all)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	defer keys.Release()
-	if slices.ContainsFunc(e.valuesOf(ctx, operand, keys), isDate) {
-		return "", nil
-	}
-	return values[0] + notYearFirst, nil
+	return e.valuesOf(ctx, x, keys), nil
 }
 
 // timeWithin returns the outermost date or timestamp in x that depends on a column, or nil.
@@ -230,14 +266,17 @@ func onKeys(x expr.Expr, keys *arrow.Schema) (_ expr.Expr, ok bool) {
 }
 
 var (
-	beginsWithDigit = lazyregexp.New(`^\d`)
-	shortNumber     = lazyregexp.New(`^\d\d?$`)
+	beginsWithDigit      = lazyregexp.New(`^\d`)
+	beginsWithFourDigits = lazyregexp.New(`^\d{4}`)
+	beginsWithYear       = lazyregexp.New(`^(19|20)\d\d`)
+	shortNumber          = lazyregexp.New(`^\d\d?$`)
 	// otherDate matches 03-05-2024, 24-05-03 and its cast 0024-05-03, but not the placeholder 0001-01-01.
 	otherDate = lazyregexp.New(`^(\d\d?|00[1-9]\d)[-/._]\d\d?[-/._]\d`)
 	// falseCutoff matches what a script leaves in place of a year-first date: a missing value, quoted SQL, a
-	// template that was not filled, or 21-03-2024. Other words can be meant as bounds, as in day < 'latest'.
-	falseCutoff = lazyregexp.New(
-		`^(None|null|nil|undefined|current_date)\b|\{\{|^\d\d?[-/._]\d\d?[-/._](19|20)\d\d`)
+	// template that was not filled, an age, or a date such as 21-Mar-2024, 24/03/19 or 21032024. Other words can be
+	// meant as bounds, as in day < 'latest'.
+	falseCutoff = lazyregexp.New(`^(None|null|nil|undefined|current_date)\b|\{\{|^\d+ ?(hour|day|week|month|year)` +
+		`|^\d\d?[-/._ ][[:alnum:]]+[-/._ ]\d|^[0-3]\d[0-3]\d20\d\d$`)
 	// yearFirst matches a month or a day with any usual separator, and otherwise without one.
 	yearFirst = lazyregexp.New(
 		`^(?:([1-9]\d{3})[-/._](\d\d?)(?:[-/._](\d\d?))?|((?:19|20)\d\d)(0[1-9]|1[0-2])([0-3]\d)?)`)
