@@ -49,8 +49,14 @@ func (files certificateFiles) expiries() map[string]time.Time {
 	return ends
 }
 
-// warnings describes the certificates that have expired, or soon will.
+// warnings describes the certificates that have expired or soon will, and the node's own if it is not valid yet.
 func (files certificateFiles) warnings() (texts []string) {
+	if own := files[certFlag]; own != nil {
+		if start := own.Current().Start(); time.Now().Before(start) {
+			texts = append(texts, fmt.Sprintf("a certificate of --%s is not valid before %s UTC, so clients refuse it: "+
+				"check the clock", certFlag, start.UTC().Format(time.DateTime)))
+		}
+	}
 	for _, flag := range slices.Sorted(maps.Keys(files)) {
 		if end := files[flag].Current().Expiry(); time.Until(end) < expiryNotice {
 			texts = append(texts, describeExpiry(flag, end))

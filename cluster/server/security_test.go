@@ -1,6 +1,10 @@
 package server
 
 import (
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -189,5 +193,20 @@ func TestCheckKnowsExpiry(t *testing.T) {
 		if got := fmt.Sprint(cfg.Inspect()); !regexp.MustCompile(want).MatchString(got) {
 			t.Errorf("%s: %s", life, got)
 		}
+	}
+}
+
+func TestCheckKnowsCertificatesOfTheFuture(t *testing.T) {
+	cfg := Loopback(enginetest.Config(t.TempDir()))
+	file := certificateFor(t, 2*expiryNotice)
+	pair, err := tls.LoadX509KeyPair(file, strings.TrimSuffix(file, ".crt")+".key")
+	mustSucceed(t, err)
+	pair.Leaf.NotBefore = time.Now().Add(time.Hour)
+	encoded, err := x509.CreateCertificate(rand.Reader, pair.Leaf, pair.Leaf, pair.Leaf.PublicKey, pair.PrivateKey)
+	mustSucceed(t, err)
+	mustSucceed(t, os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: encoded}), 0o600))
+	cfg.Security.TLSCert = file
+	if got := fmt.Sprint(cfg.Inspect()); !regexp.MustCompile(`is not valid before .*\] <nil>`).MatchString(got) {
+		t.Error(got)
 	}
 }

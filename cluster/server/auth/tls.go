@@ -15,10 +15,14 @@ import (
 
 // Certificates are the contents of a PEM file: a server's chain with its key, or certificate authorities.
 type Certificates struct {
-	Pair *tls.Certificate // nil for authorities
-	pool *x509.CertPool
-	ends []time.Time // when each certificate expires, sorted
+	Pair  *tls.Certificate // nil for authorities
+	pool  *x509.CertPool
+	ends  []time.Time // when each certificate expires, sorted
+	start time.Time
 }
+
+// Start returns the time from which all the certificates are valid.
+func (c *Certificates) Start() time.Time { return c.start }
 
 // Expiry returns when the next certificate expires. It passes over expired authorities while a valid one is left,
 // because bundles keep retired ones.
@@ -126,6 +130,9 @@ func parseCertificates(encoded [][]byte) *Certificates {
 		if cert, err := x509.ParseCertificate(der); err == nil {
 			c.pool.AddCert(cert)
 			c.ends = append(c.ends, cert.NotAfter)
+			if cert.NotBefore.After(c.start) {
+				c.start = cert.NotBefore
+			}
 		}
 	}
 	slices.SortFunc(c.ends, time.Time.Compare)
