@@ -198,7 +198,8 @@ func shortText(b []byte, from int) uint64 {
 func (j *JSON) isWord(text uint64) bool {
 	form := &wordForms[text>>(8+3)&3]
 	beside := j.beside[byte(text)]&notBeforeWord | j.beside[byte(text>>(form.end&63))]&notAfterWord
-	return text&form.mask^form.letters|uint64(beside) == 0
+	differs := text&form.mask ^ form.letters
+	return differs|uint64(beside) == 0
 }
 
 // CR reports whether the scanned bytes include a carriage return.
