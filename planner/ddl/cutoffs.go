@@ -16,12 +16,10 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
-	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // This file refuses a removal of partitions whose cutoff misjudges their age, which would remove the newest logs too.
-// It looks at the values that are compared, so the spelling of the condition does not matter. A cutoff that may be
-// meant, such as a word, gets a warning if it spares no date.
+// It looks at the values that are compared, so the spelling of the condition does not matter.
 
 // CheckDeleted checks the cutoffs in a plan of Deleted, which has chosen the partitions in removed.
 func (e *Env) CheckDeleted(
@@ -36,8 +34,23 @@ func (e *Env) CheckDeleted(
 	return e.checkCutoffs(ctx, t, removed, conds...)
 }
 
-// checkCutoffs checks the comparisons without which conds would not have chosen the partitions in removed.
+// checkCutoffs checks conds, which have chosen the partitions in removed.
 func (e *Env) checkCutoffs(
+	ctx context.Context, t *catalog.Table, removed []catalog.PartitionSpec, conds ...expr.Expr,
+) error {
+	if err := e.refuseMistakes(ctx, t, removed, conds...); err != nil {
+		return err
+	}
+	keys, err := e.typedKeys(ctx, t, removed)
+	if err != nil {
+		return err
+	}
+	defer keys.Release()
+	return e.warnOfOddCutoffs(ctx, t, keys, conds)
+}
+
+// refuseMistakes checks the comparisons without which conds would not have chosen the partitions in removed.
+func (e *Env) refuseMistakes(
 	ctx context.Context, t *catalog.Table, removed []catalog.PartitionSpec, conds ...expr.Expr,
 ) error {
 	keys, err := e.typedKeys(ctx, t, removed)
@@ -46,7 +59,10 @@ func (e *Env) checkCutoffs(
 	}
 	defer keys.Release()
 	for _, cond := range expr.Conjuncts(conds...) {
-		branches := expr.Disjuncts(cond)
+		branches, err := branchesOf(cond)
+		if err != nil {
+			return err
+		}
 		if len(branches) == 1 {
 			if err := e.checkComparison(ctx, t, keys, cond); err != nil {
 				return err
@@ -54,7 +70,7 @@ func (e *Env) checkCutoffs(
 			continue
 		}
 		for i, own := range e.chosenAlone(ctx, branches, removed, keys) {
-			if err := e.checkCutoffs(ctx, t, own, branches[i]); err != nil {
+			if err := e.refuseMistakes(ctx, t, own, branches[i]); err != nil {
 				return err
 			}
 		}
@@ -62,58 +78,58 @@ func (e *Env) checkCutoffs(
 	return nil
 }
 
-func (e *Env) checkComparison(ctx context.Context, t *catalog.Table, removed arrow.Record, cond expr.Expr) error {
+// branchesOf returns the conditions of which cond needs one: those of an OR, or of a negated AND such as NOT BETWEEN.
+func branchesOf(cond expr.Expr) (branches []expr.Expr, err error) {
 	call, isCall := cond.(*expr.Call)
-	if isCall && call.Name == "not" {
+	if !isCall || call.Name != "not" {
+		return expr.Disjuncts(cond), nil
+	}
+	for _, part := range expr.Conjuncts(call.Args[0]) {
+		negated, err := expr.NewCall("not", []expr.Expr{part}, call.Span())
+		if err != nil {
+			return nil, err
+		}
+		branches = append(branches, negated)
+	}
+	return branches, nil
+}
+
+func (e *Env) checkComparison(ctx context.Context, t *catalog.Table, removed arrow.Record, cond expr.Expr) error {
+	if call, isCall := cond.(*expr.Call); isCall && call.Name == "not" {
 		return e.checkComparison(ctx, t, removed, call.Args[0])
 	}
+	for _, b := range e.boundsOf(cond) {
+		mistake, err := e.mistakeOf(ctx, t, removed, b.operand, b.cutoff)
+		if err != nil {
+			return err
+		}
+		if mistake != "" {
+			return diag.At(cond.Span(), diag.Type, "%s", mistake).WithHint("nothing was changed: in DELETE, " +
+				"compare each part with a number, or make a date with to_date and the pattern of the folders")
+		}
+	}
+	return nil
+}
+
+// bound is one side of a comparison such as <, with the text of the constant on the other side.
+type bound struct {
+	operand expr.Expr
+	cutoff  string
+}
+
+// boundsOf returns the sides of x that it orders against a constant.
+func (e *Env) boundsOf(x expr.Expr) (bounds []bound) {
+	call, isCall := x.(*expr.Call)
 	if isOrdering := isCall && slices.Contains([]string{"<", "<=", ">", ">="}, call.Operator()); !isOrdering {
 		return nil
 	}
 	for side, operand := range call.Args {
-		cutoff := "" // unless it is a constant
-		constant, isConstant := expr.Fold(call.Args[1-side], e.Bind.Session).(*expr.Literal)
-		if isConstant && !expr.IsNull(constant) {
-			cutoff = plainText(constant.Value, 0)
-			mistake, err := e.mistakeOf(ctx, t, removed, operand, cutoff)
-			if err != nil {
-				return err
-			}
-			if mistake != "" {
-				return diag.At(call.Span(), diag.Type, "%s", mistake).WithHint("nothing was changed: in DELETE, " +
-					"compare each part with a number, or make a date with to_date and the pattern of the folders")
-			}
-		}
-		if column, isColumn := operand.(*expr.Column); isColumn && !beginsWithFourDigits().MatchString(cutoff) {
-			if err := e.warnOfAllDates(ctx, t, removed, column); err != nil {
-				return err
-			}
+		cutoff, isConstant := expr.Fold(call.Args[1-side], e.Bind.Session).(*expr.Literal)
+		if isConstant && !expr.IsNull(cutoff) {
+			bounds = append(bounds, bound{operand, plainText(cutoff.Value, 0)})
 		}
 	}
-	return nil
-}
-
-// warnOfAllDates warns if removed has both the oldest and the newest date of a string column.
-func (e *Env) warnOfAllDates(ctx context.Context, t *catalog.Table, removed arrow.Record, column *expr.Column) error {
-	oldest, newest := spanOfDates(e.valuesOf(ctx, column, removed))
-	if !datatype.IsText(column.T) || oldest == newest {
-		return nil
-	}
-	all, err := e.valuesInTable(ctx, t, column)
-	if first, last := spanOfDates(all); err == nil && first == oldest && last == newest {
-		e.Warn(warning.SuspiciousSQL.Newf("the cutoff for %s is compared as text and spares no date, from %s to %s: "+
-			"check that it is written like them", column.Name, oldest, newest))
-	}
-	return err
-}
-
-// spanOfDates returns the least and the greatest of the values that begin with a year, or "" if there are none.
-func spanOfDates(values []string) (oldest, newest string) {
-	values = slices.DeleteFunc(values, func(value string) bool { return !beginsWithYear().MatchString(value) })
-	if len(values) == 0 {
-		return "", ""
-	}
-	return slices.Min(values), slices.Max(values)
+	return bounds
 }
 
 // mistakeOf says how a comparison of operand with cutoff misjudges the partitions with the keys in removed, or
@@ -266,16 +282,14 @@ func onKeys(x expr.Expr, keys *arrow.Schema) (_ expr.Expr, ok bool) {
 }
 
 var (
-	beginsWithDigit      = lazyregexp.New(`^\d`)
-	beginsWithFourDigits = lazyregexp.New(`^\d{4}`)
-	beginsWithYear       = lazyregexp.New(`^(19|20)\d\d`)
-	shortNumber          = lazyregexp.New(`^\d\d?$`)
+	beginsWithDigit = lazyregexp.New(`^\d`)
+	shortNumber     = lazyregexp.New(`^\d\d?$`)
 	// otherDate matches 03-05-2024, 24-05-03 and its cast 0024-05-03, but not the placeholder 0001-01-01.
 	otherDate = lazyregexp.New(`^(\d\d?|00[1-9]\d)[-/._]\d\d?[-/._]\d`)
 	// falseCutoff matches what a script leaves in place of a year-first date: a missing value, quoted SQL, a
 	// template that was not filled, an age, or a date such as 21-Mar-2024, 24/03/19 or 21032024. Other words can be
 	// meant as bounds, as in day < 'latest'.
-	falseCutoff = lazyregexp.New(`^(None|null|nil|undefined|current_date)\b|\{\{|^\d+ ?(hour|day|week|month|year)` +
+	falseCutoff = lazyregexp.New(`(?i)^(none|null|nil|undefined|current_date)\b|\{\{|^\d+ ?(hour|day|week|month|year)` +
 		`|^\d\d?[-/._ ][[:alnum:]]+[-/._ ]\d|^[0-3]\d[0-3]\d20\d\d$`)
 	// yearFirst matches a month or a day with any usual separator, and otherwise without one.
 	yearFirst = lazyregexp.New(

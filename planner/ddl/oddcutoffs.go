@@ -1,0 +1,65 @@
+package ddl
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
+	"github.com/winnowdb/winnow/proto/warning"
+)
+
+// This file warns of the cutoffs that cutoffs.go cannot refuse, because they may be meant, as in day < 'latest'. It
+// knows no spellings: the newest date goes, and some cutoff in the condition is not written like that date.
+
+// warnOfOddCutoffs gives that warning for conds, which have chosen the partitions with the keys in removed.
+func (e *Env) warnOfOddCutoffs(ctx context.Context, t *catalog.Table, removed arrow.Record, conds []expr.Expr) error {
+	var bounds []bound
+	for _, cond := range conds {
+		expr.Walk(cond, func(x expr.Expr) bool {
+			bounds = append(bounds, e.boundsOf(x)...)
+			return true
+		})
+	}
+	for _, b := range bounds {
+		newest := newestOf(e.valuesOf(ctx, b.operand, removed))
+		if newest == "" || isWrittenLike(b.cutoff, newest) {
+			continue
+		}
+		all, err := e.valuesInTable(ctx, t, b.operand)
+		if err != nil {
+			return err
+		}
+		if newest == newestOf(all) {
+			e.Warn(warning.SuspiciousSQL.Newf("the newest date, %s, is removed too, and the cutoff '%s' is not "+
+				"written like it", newest, b.cutoff))
+			return nil
+		}
+	}
+	return nil
+}
+
+var (
+	beginsWithYear = lazyregexp.New(`^(19|20)\d\d`)
+	digit          = lazyregexp.New(`\d`)
+)
+
+// newestOf returns the greatest of the values that begin with a year, or "".
+func newestOf(values []string) string {
+	values = slices.DeleteFunc(values, func(value string) bool { return !beginsWithYear().MatchString(value) })
+	return slices.Max(append(values, ""))
+}
+
+// isWrittenLike reports whether a cutoff has digits and separators where a date has them, as far as both go.
+func isWrittenLike(cutoff, date string) bool {
+	shared := min(len(cutoff), len(date))
+	shapeOf := func(text string) string { return digit().ReplaceAllString(text[:shared], "0") }
+	isNumber := strings.Trim(cutoff, "0123456789") == ""
+	hasYear := beginsWithYear().MatchString(cutoff) || strings.HasPrefix(cutoff, "9999")
+	lacksYear := isNumber && isDate(date) && !hasYear // such as 240319, or epoch seconds
+	return shapeOf(cutoff) == shapeOf(date) && !lacksYear
+}
