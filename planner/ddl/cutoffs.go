@@ -59,10 +59,7 @@ func (e *Env) refuseMistakes(
 	}
 	defer keys.Release()
 	for _, cond := range expr.Conjuncts(conds...) {
-		branches, err := branchesOf(cond)
-		if err != nil {
-			return err
-		}
+		branches := expr.Disjuncts(cond)
 		if len(branches) == 1 {
 			if err := e.checkComparison(ctx, t, keys, cond); err != nil {
 				return err
@@ -76,22 +73,6 @@ func (e *Env) refuseMistakes(
 		}
 	}
 	return nil
-}
-
-// branchesOf returns the conditions of which cond needs one: those of an OR, or of a negated AND such as NOT BETWEEN.
-func branchesOf(cond expr.Expr) (branches []expr.Expr, err error) {
-	call, isCall := cond.(*expr.Call)
-	if !isCall || call.Name != "not" {
-		return expr.Disjuncts(cond), nil
-	}
-	for _, part := range expr.Conjuncts(call.Args[0]) {
-		negated, err := expr.NewCall("not", []expr.Expr{part}, call.Span())
-		if err != nil {
-			return nil, err
-		}
-		branches = append(branches, negated)
-	}
-	return branches, nil
 }
 
 func (e *Env) checkComparison(ctx context.Context, t *catalog.Table, removed arrow.Record, cond expr.Expr) error {

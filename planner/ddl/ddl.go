@@ -227,7 +227,11 @@ func (e *Env) Value(col catalog.Column, v ast.Expr) (catalog.Value, error) {
 		return catalog.Value{}, err
 	}
 	defer a.Release()
-	if a.IsNull(0) {
+	wraps, err := e.wraps(x, cast)
+	if err != nil {
+		return catalog.Value{}, err
+	}
+	if a.IsNull(0) || wraps {
 		return catalog.Value{}, diag.At(v.Span(), diag.Type, "partition column %q is %s, and %s is not a valid value", col.Name, datatype.Name(col.Type), ast.Print(v))
 	}
 	text := datatype.Text(a, 0)

@@ -48,18 +48,25 @@ var (
 	digit          = lazyregexp.New(`\d`)
 )
 
-// newestOf returns the greatest of the values that begin with a year, or "".
+// newestOf returns the greatest of the values that begin with a year. It returns "" if most do not, like IDs.
 func newestOf(values []string) string {
-	values = slices.DeleteFunc(values, func(value string) bool { return !beginsWithYear().MatchString(value) })
-	return slices.Max(append(values, ""))
+	lacksYear := func(value string) bool { return !beginsWithYear().MatchString(value) }
+	dates := slices.DeleteFunc(slices.Clone(values), lacksYear)
+	if len(dates) == 0 || 2*len(dates) < len(values) {
+		return ""
+	}
+	return slices.Max(dates)
 }
 
-// isWrittenLike reports whether a cutoff has digits and separators where a date has them, as far as both go.
+// isWrittenLike reports whether a cutoff has digits and separators where a date has them, as far as both go. A number
+// of another length, such as 240319 or epoch seconds, must also be the beginning of a date.
 func isWrittenLike(cutoff, date string) bool {
+	if isNumber := strings.Trim(cutoff, "0123456789") == ""; isNumber && len(cutoff) != len(date) {
+		hasYear := beginsWithYear().MatchString(cutoff) || strings.HasPrefix(cutoff, "9999")
+		if !hasYear || len(cutoff) > len(date) {
+			return false
+		}
+	}
 	shared := min(len(cutoff), len(date))
-	shapeOf := func(text string) string { return digit().ReplaceAllString(text[:shared], "0") }
-	isNumber := strings.Trim(cutoff, "0123456789") == ""
-	hasYear := beginsWithYear().MatchString(cutoff) || strings.HasPrefix(cutoff, "9999")
-	lacksYear := isNumber && isDate(date) && !hasYear // such as 240319, or epoch seconds
-	return shapeOf(cutoff) == shapeOf(date) && !lacksYear
+	return digit().ReplaceAllString(cutoff[:shared], "0") == digit().ReplaceAllString(date[:shared], "0")
 }

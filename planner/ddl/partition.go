@@ -297,7 +297,28 @@ func (e *Env) compare(col *expr.Column, item ast.PartItem) (expr.Expr, error) {
 	if item.Op == ast.OpNe {
 		op = "<>"
 	}
+	if wraps, err := e.wraps(v, cast); err != nil {
+		return nil, err
+	} else if wraps {
+		cast = v
+	}
 	return meaning.NewCall(op, []expr.Expr{col, expr.Fold(cast, e.Bind.Session)}, item.Key.Span())
+}
+
+// wraps reports whether a constant number is beyond the integer type of its cast, which makes -56 of 200 for a tinyint.
+func (e *Env) wraps(number, cast expr.Expr) (bool, error) {
+	if !datatype.IsNumeric(number.Type()) || !datatype.IsInteger(cast.Type()) {
+		return false, nil
+	}
+	whole, err := expr.NewCast(number, datatype.BigInt, number.Span())
+	if err != nil {
+		return false, err
+	}
+	differs, err := expr.NewCall("<>", []expr.Expr{whole, cast}, number.Span())
+	if err != nil {
+		return false, err
+	}
+	return expr.IsTrue(expr.Fold(differs, e.Bind.Session)), nil
 }
 
 // DropPartitions returns the partitions that ALTER TABLE … DROP PARTITION removes.
