@@ -27,8 +27,10 @@ const groupSize = 4
 // These do not compile unless the masks fit into the planes, and consist of whole groups.
 const _, _ uintptr = blocksAtOnce*planesSize - unsafe.Sizeof(jsonMasks{}), -(blocksAtOnce % groupSize)
 
-// toFront has, for each set of the masks of a group, the order of their halves in which these masks come first.
-var toFront = func() (orders [1 << groupSize][2 * groupSize]uint32) {
+// groupOrders has, for each set of the masks of a group, the order of their halves in which these masks come first.
+type groupOrders [1 << groupSize][2 * groupSize]uint32
+
+var toFront = func() (orders groupOrders) {
 	for set := range orders {
 		order := orders[set][:0]
 		for mask := range uint32(groupSize) {
@@ -76,8 +78,8 @@ func jsonAVX2(s *jsonState, b []byte, blocks []jsonBlock, events, words []uint32
 	for i := count; i%groupSize != 0; i++ {
 		m.events[i], m.words[i] = 0, 0
 	}
-	n = writePositions(&m.events, count, &m.starts, s.pos, &events[0])
-	w = writePositions(&m.words, count, &m.starts, s.pos, &words[0])
+	n = writePositions(&m.events, count, &m.starts, s.pos, &events[0], &toFront)
+	w = writePositions(&m.words, count, &m.starts, s.pos, &words[0], &toFront)
 
 	s.quotes, s.plain, s.letter = m.quotes[last], plain>>63, letters>>63
 	s.pos += uint64(count * BlockSize)
@@ -103,4 +105,4 @@ func writeKinds(m *jsonMasks, blocks *jsonBlock, n int, kinds *Kind, before uint
 // must be zero. It overwrites masks and starts.
 //
 //go:noescape
-func writePositions(masks *blockMasks, n int, starts *blockMasks, start uint64, dst *uint32) int
+func writePositions(masks *blockMasks, n int, starts *blockMasks, start uint64, dst *uint32, orders *groupOrders) int

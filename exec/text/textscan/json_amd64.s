@@ -417,11 +417,11 @@ many:
 	KINDS(1)
 	JMP written
 
-// func writePositions(masks *blockMasks, n int, starts *blockMasks, start uint64, dst *uint32) int
+// func writePositions(masks *blockMasks, n int, starts *blockMasks, start uint64, dst *uint32, orders *groupOrders) int
 //
 // The masks that have a bit move to the front, four at a time, and their positions go to starts. One loop then serves
 // them all, because the end of a loop for each could not be predicted.
-TEXT ·writePositions(SB), NOSPLIT, $0-48
+TEXT ·writePositions(SB), NOSPLIT, $0-56
 	MOVQ         masks+0(FP), SI
 	MOVQ         n+8(FP), CX
 	MOVQ         starts+16(FP), R10
@@ -433,7 +433,7 @@ TEXT ·writePositions(SB), NOSPLIT, $0-48
 	VMOVD        AX, X2
 	VPBROADCASTD X2, Y2
 	VPXOR        Y3, Y3, Y3
-	LEAQ         ·toFront(SB), R11
+	MOVQ         orders+40(FP), R11
 	LEAQ         (SI)(CX*8), BX
 	NEGQ         CX
 	XORL         R8, R8
@@ -477,5 +477,5 @@ bit:
 next:
 	CMPL CX, R8
 	JNE  bit
-	MOVQ R9, ret+40(FP)
+	MOVQ R9, ret+48(FP)
 	RET
