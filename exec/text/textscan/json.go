@@ -127,19 +127,12 @@ func (j *JSON) scan(b []byte, first, last int) {
 // blocksAtOnce is the number of blocks scanned at a time. The buffers have room for that many blocks even if every byte is an event, which is very rare.
 const blocksAtOnce = 112
 
-// wordForm matches one of the words of JSON, after one byte of a little-endian integer.
-type wordForm struct {
-	letters, mask uint64
-	end           uint8 // the first bit after the word
-}
-
-// wordForms is indexed by bits 3 and 4 of the first letter. Nothing matches its last element.
-var wordForms = [4]wordForm{
-	{('f' | 'a'<<8 | 'l'<<16 | 's'<<24 | 'e'<<32) << 8, (1<<40 - 1) << 8, 48},
-	{('n' | 'u'<<8 | 'l'<<16 | 'l'<<24) << 8, (1<<32 - 1) << 8, 40},
-	{('t' | 'r'<<8 | 'u'<<16 | 'e'<<24) << 8, (1<<32 - 1) << 8, 40},
-	{letters: 1},
-}
+// The words true, false and null as little-endian 32-bit integers. The last letter of false is omitted.
+const (
+	jsonFals = 'f' | 'a'<<8 | 'l'<<16 | 's'<<24
+	jsonNull = 'n' | 'u'<<8 | 'l'<<16 | 'l'<<24
+	jsonTrue = 't' | 'r'<<8 | 'u'<<16 | 'e'<<24
+)
 
 // Results of besideWords for a byte.
 const (
@@ -194,12 +187,20 @@ func shortText(b []byte, from int) uint64 {
 }
 
 // isWord reports whether a token is true, false or null and has valid bytes on both sides. text holds eight bytes, starting one byte before the token.
-// It does not branch on the word, which could not be predicted in records whose keys vary.
+// Log records tend to have the same words at the same positions, so the branches are predicted well.
 func (j *JSON) isWord(text uint64) bool {
-	form := &wordForms[text>>(8+3)&3]
-	beside := j.beside[byte(text)]&notBeforeWord | j.beside[byte(text>>(form.end&63))]&notAfterWord
-	differs := text&form.mask ^ form.letters
-	return differs|uint64(beside) == 0
+	after := byte(text >> 40)
+	switch uint32(text >> 8) {
+	case jsonNull, jsonTrue:
+	case jsonFals:
+		if after != 'e' {
+			return false
+		}
+		after = byte(text >> 48)
+	default:
+		return false
+	}
+	return j.beside[byte(text)]&notBeforeWord|j.beside[after]&notAfterWord == 0
 }
 
 // CR reports whether the scanned bytes include a carriage return.

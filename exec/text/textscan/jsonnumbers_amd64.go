@@ -10,7 +10,7 @@ import "golang.org/x/sys/cpu"
 func plainNumbersAVX2(b *byte, blocks *jsonBlock, n int) bool
 
 // hasPlainNumbers reports whether the blocks around b[from:to] certainly have no position of JSONNumbers.Odd. Most
-// records of logs have none, and this test takes a third of the time of the search.
+// records of logs have none, and this test is cheaper than the search.
 func hasPlainNumbers(j *JSON, b []byte, from, to int) bool {
 	first, end := from/BlockSize, (to+BlockSize-1)/BlockSize
 	areWhole := first < end && end*BlockSize <= len(b)

@@ -16,8 +16,9 @@ func TestOddNumbers(t *testing.T) {
 		"01": {0}, "-1": {0}, "+1": {0}, ".5": {0}, "e": {0}, "0.5": {1}, "12e3": {2}, "1E3": {1}, "1-": {1},
 		"007.5": {0, 3}, strings.Repeat("9", 70) + ".": {70},
 	}
-	random, scanner, numbers := rand.New(rand.NewPCG(1, 2)), NewJSON('\n', nil), NewJSONNumbers()
+	scanner, numbers := NewJSON('\n', nil), NewJSONNumbers()
 	for number, within := range odd {
+		random := rand.New(rand.NewPCG(1, 2))
 		for range 1000 {
 			text, starts, place := []byte("["), []int{1}, random.IntN(20)
 			for i := range 20 {
