@@ -38,26 +38,22 @@ func (e *Env) CheckDeleted(
 func (e *Env) checkCutoffs(
 	ctx context.Context, t *catalog.Table, removed []catalog.PartitionSpec, conds ...expr.Expr,
 ) error {
-	if err := e.refuseMistakes(ctx, t, removed, conds...); err != nil {
-		return err
-	}
 	keys, err := e.typedKeys(ctx, t, removed)
 	if err != nil {
 		return err
 	}
 	defer keys.Release()
+	if err := e.refuseMistakes(ctx, t, removed, keys, conds...); err != nil {
+		return err
+	}
 	return e.warnOfOddCutoffs(ctx, t, keys, conds)
 }
 
-// refuseMistakes checks the comparisons without which conds would not have chosen the partitions in removed.
+// refuseMistakes checks the comparisons without which conds would not have chosen the partitions in removed. keys are
+// those of the partitions.
 func (e *Env) refuseMistakes(
-	ctx context.Context, t *catalog.Table, removed []catalog.PartitionSpec, conds ...expr.Expr,
+	ctx context.Context, t *catalog.Table, removed []catalog.PartitionSpec, keys arrow.Record, conds ...expr.Expr,
 ) error {
-	keys, err := e.typedKeys(ctx, t, removed)
-	if err != nil {
-		return err
-	}
-	defer keys.Release()
 	for _, cond := range expr.Conjuncts(conds...) {
 		branches := expr.Disjuncts(cond)
 		if len(branches) == 1 {
@@ -67,7 +63,13 @@ func (e *Env) refuseMistakes(
 			continue
 		}
 		for i, own := range e.chosenAlone(ctx, branches, removed, keys) {
-			if err := e.refuseMistakes(ctx, t, own, branches[i]); err != nil {
+			ownKeys, err := e.typedKeys(ctx, t, own)
+			if err != nil {
+				return err
+			}
+			err = e.refuseMistakes(ctx, t, own, ownKeys, branches[i])
+			ownKeys.Release()
+			if err != nil {
 				return err
 			}
 		}
@@ -151,25 +153,24 @@ func (e *Env) mistakeOf(
 	if len(values) == 0 || slices.ContainsFunc(values, isDate) {
 		return "", nil
 	}
-	all, err := e.valuesInTable(ctx, t, operand)
-	if areStrays := slices.ContainsFunc(all, isDate); err != nil || areStrays { // a few folders among dates may go
+	all, err := e.allKeys(ctx, t)
+	if err != nil {
 		return "", err
+	}
+	defer all.Release()
+	if slices.ContainsFunc(e.valuesOf(ctx, operand, all), isDate) { // a few stray folders among dates may go
+		return "", nil
 	}
 	return values[0] + notYearFirst, nil
 }
 
-// valuesInTable is valuesOf for all partitions of t. A metastore can take minutes to list them, so checks ask last.
-func (e *Env) valuesInTable(ctx context.Context, t *catalog.Table, x expr.Expr) ([]string, error) {
+// allKeys returns the keys of all partitions of t. A metastore can take minutes to list them, so checks ask last.
+func (e *Env) allKeys(ctx context.Context, t *catalog.Table) (arrow.Record, error) {
 	all, err := e.Partitions(ctx, t)
 	if err != nil {
 		return nil, err
 	}
-	keys, err := e.typedKeys(ctx, t, all)
-	if err != nil {
-		return nil, err
-	}
-	defer keys.Release()
-	return e.valuesOf(ctx, x, keys), nil
+	return e.typedKeys(ctx, t, all)
 }
 
 // timeWithin returns the outermost date or timestamp in x that depends on a column, or nil.

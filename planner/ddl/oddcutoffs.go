@@ -25,16 +25,21 @@ func (e *Env) warnOfOddCutoffs(ctx context.Context, t *catalog.Table, removed ar
 			return true
 		})
 	}
-	for _, b := range bounds {
-		newest := newestOf(e.valuesOf(ctx, b.operand, removed))
-		if newest == "" || isWrittenLike(b.cutoff, newest) {
-			continue
-		}
-		all, err := e.valuesInTable(ctx, t, b.operand)
-		if err != nil {
-			return err
-		}
-		if newest == newestOf(all) {
+	newestRemoved := func(b bound) string { return newestOf(e.valuesOf(ctx, b.operand, removed)) }
+	odd := slices.DeleteFunc(bounds, func(b bound) bool {
+		newest := newestRemoved(b)
+		return newest == "" || isWrittenLike(b.cutoff, newest)
+	})
+	if len(odd) == 0 {
+		return nil
+	}
+	all, err := e.allKeys(ctx, t)
+	if err != nil {
+		return err
+	}
+	defer all.Release()
+	for _, b := range odd {
+		if newest := newestRemoved(b); newest == newestOf(e.valuesOf(ctx, b.operand, all)) {
 			e.Warn(warning.SuspiciousSQL.Newf("the newest date, %s, is removed too, and the cutoff '%s' is not "+
 				"written like it", newest, b.cutoff))
 			return nil
