@@ -89,8 +89,10 @@ func (s *Shared) Own(c io.Closer) {
 	s.owned = append(s.owned, c)
 }
 
-// Close closes the resources that tasks have registered with Own. No task may be running.
+// Close closes the resources that tasks have registered with Own, and gives up the values and buffers, because the
+// history refers to an ended query for a while. No task may be running.
 func (s *Shared) Close() error {
+	s.Shrink()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var errs []error
@@ -98,6 +100,7 @@ func (s *Shared) Close() error {
 		errs = append(errs, c.Close())
 	}
 	s.owned = nil
+	clear(s.m)
 	// What a pool holds survives the next collection and raises the goal of the one after, so with many short queries
 	// the heap would keep growing.
 	for _, p := range s.pools {

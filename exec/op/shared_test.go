@@ -1,8 +1,12 @@
 package op
 
 import (
+	"runtime"
 	"testing"
 	"testing/synctest"
+	"weak"
+
+	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -48,4 +52,29 @@ func TestSharedWaitsWithoutSlot(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestClosedSharedHoldsNoMemory(t *testing.T) {
+	const size = 1 << 20
+	s, mem := NewShared(), memory.NewCheckedAllocator(memory.NewGoAllocator())
+	pool := s.Allocator(mem, nil)
+	pool.Free(pool.Allocate(size))
+	var table weak.Pointer[[size]byte]
+	_, err := s.Do(nil, "table", func() (any, error) {
+		value := new([size]byte)
+		table = weak.Make(value)
+		return value, nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := s.Close(); err != nil {
+		t.Fatal(err)
+	}
+	runtime.GC()
+	if table.Value() != nil {
+		t.Error("the shared value is still reachable")
+	}
+	mem.AssertSize(t, 0)
+	runtime.KeepAlive(s)
 }
