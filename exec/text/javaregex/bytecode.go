@@ -15,8 +15,7 @@ type byteSet [256]bool
 
 // bytesOf converts a character set to a byte set. The result out contains the ASCII members of s. If s has any non-ASCII member, high is true and out
 // also contains all bytes of 0x80 and above. The result all reports whether s contains every non-ASCII character.
-func bytesOf(s set) (out *byteSet, high, all bool) {
-	out = &byteSet{}
+func bytesOf(s set) (out byteSet, high, all bool) {
 	for i := 0; i < len(s); i += 2 {
 		for r := s[i]; r <= min(s[i+1], utf8.RuneSelf-1); r++ {
 			out[r] = true
@@ -106,11 +105,12 @@ type compiler struct {
 type byteSets map[byteSet]*byteSet
 
 func (all byteSets) shared(s *byteSet) *byteSet {
-	if known := all[*s]; known != nil {
-		return known
+	known := all[*s]
+	if known == nil {
+		known = new(*s)
+		all[*s] = known
 	}
-	all[*s] = s
-	return s
+	return known
 }
 
 // compile compiles the pattern to a program for a Matcher. The program matches whole strings if full is set, and
@@ -122,6 +122,7 @@ func (re *Regexp) compile(full bool, want func(group int) bool) *program {
 	}
 	p := &program{full: full, lead: -1, groupSlots: 2*re.groups + 2}
 	c := &compiler{want: want, groups: re.groups, slots: p.groupSlots, sets: byteSets{}}
+	c.code = make([]instruction, 0, min(re.size, maxCode))
 	c.node(re.root)
 	c.add(instruction{op: codeMatch})
 	p.code, p.allSlots = c.code, c.slots
@@ -219,9 +220,9 @@ func (c *compiler) set(n *node, min, max int, g greed) {
 		c.add(instruction{op: codeText, text: text})
 		return
 	}
-	in := instruction{op: codeRun, node: n, min: min, max: max, greed: g, stop: -1}
-	var allHigh bool
-	switch in.set, in.high, allHigh = bytesOf(n.set); {
+	bytes, high, allHigh := bytesOf(n.set)
+	in := instruction{op: codeRun, node: n, set: c.sets.shared(&bytes), high: high, min: min, max: max, greed: g, stop: -1}
+	switch {
 	case in.high && (!allHigh || min > 1 || max >= 0):
 		in.op = codeRunes
 	case once:
@@ -233,7 +234,6 @@ func (c *compiler) set(n *node, min, max int, g greed) {
 			in.stop = int(r)
 		}
 	}
-	in.set = c.sets.shared(in.set)
 	c.add(in)
 }
 

@@ -2,6 +2,7 @@ package javaregex
 
 import (
 	"slices"
+	"unsafe"
 )
 
 // This file finds the bytes that can come next at each choice of a program, so that a Matcher does not try branches that would fail immediately.
@@ -12,16 +13,13 @@ func (p *program) analyse(sets byteSets, readsSlots bool) {
 	for i := range p.code {
 		switch in := &p.code[i]; in.op {
 		case codeSplit:
-			in.next, in.endsHere = p.follow(in.first)
+			in.next, in.endsHere = p.follow(in.first, sets)
 		case codeRun, codeRunes:
-			in.next, in.endsHere = p.follow(i + 1)
+			in.next, in.endsHere = p.follow(i+1, sets)
 			in.sure = in.greed == possessive || in.min == in.max || !in.set.overlaps(in.next)
 		}
-		if in := &p.code[i]; in.next != nil {
-			in.next = sets.shared(in.next)
-		}
 	}
-	if first, empty := p.follow(0); !empty {
+	if first, empty := p.follow(0, sets); !empty {
 		p.first = first
 	}
 	lead := slices.IndexFunc(p.code, func(in instruction) bool { return in.op != codeSave })
@@ -31,24 +29,33 @@ func (p *program) analyse(sets byteSets, readsSlots bool) {
 }
 
 func (s *byteSet) overlaps(t *byteSet) bool {
-	for b := range s {
-		if s[b] && t[b] {
+	for i, word := range s.words() {
+		if word&t.words()[i] != 0 {
 			return true
 		}
 	}
 	return false
 }
 
+func (s *byteSet) add(t *byteSet) {
+	for i, word := range t.words() {
+		s.words()[i] |= word
+	}
+}
+
+// words returns the entries of s, eight at a time.
+func (s *byteSet) words() *[32]uint64 { return (*[32]uint64)(unsafe.Pointer(s)) }
+
 // follow returns the set of bytes with which a match of the code at instruction start can begin. atEnd reports whether that code can match at the end of
 // the text.
-func (p *program) follow(start int) (next *byteSet, atEnd bool) {
+func (p *program) follow(start int, sets byteSets) (_ *byteSet, atEnd bool) {
 	maxVisited := 200 // keeps the time for all instructions linear
 	if len(p.code) > maxCode {
 		maxVisited = 4
 	}
-	next = &byteSet{}
+	var next byteSet
 	anything := false
-	var visited []int
+	visited := make([]int, 0, 32)
 	var visit func(pc int)
 	visit = func(pc int) {
 		if anything = anything || len(visited) == maxVisited; anything || slices.Contains(visited, pc) {
@@ -59,9 +66,7 @@ func (p *program) follow(start int) (next *byteSet, atEnd bool) {
 		case codeText:
 			next[in.text[0]] = true
 		case codeByte, codeRun, codeRunes:
-			for b, member := range in.set {
-				next[b] = next[b] || member
-			}
+			next.add(in.set)
 			if in.min == 0 {
 				visit(pc + 1)
 			}
@@ -96,5 +101,5 @@ func (p *program) follow(start int) (next *byteSet, atEnd bool) {
 	for b := 0; anything && b < len(next); b++ {
 		next[b] = true
 	}
-	return next, atEnd || anything
+	return sets.shared(&next), atEnd || anything
 }

@@ -135,20 +135,16 @@ func (a *nfa) classify() {
 			use(carriageReturn)
 		}
 	}
-	a.bounds = []rune{0}
-	for _, s := range sets {
-		for i := 0; i < len(s); i += 2 {
-			a.bounds = append(a.bounds, s[i], s[i+1]+1)
-		}
-	}
-	slices.Sort(a.bounds)
-	a.bounds = slices.Compact(a.bounds)
+	a.bounds = boundsOf(sets)
 	a.classes = make([]int32, len(a.bounds))
 	successors := []int32{0} // by class: the latest class that was split from it
 	for _, s := range sets { // the members of s leave their classes for new ones
 		firstNew := int32(len(successors))
-		for i := 0; i < len(s); i += 2 {
-			for k, _ := slices.BinarySearch(a.bounds, s[i]); a.bounds[k] <= s[i+1]; k++ {
+		for i, k := 0, 0; i < len(s); i += 2 {
+			for a.bounds[k] < s[i] {
+				k++
+			}
+			for ; a.bounds[k] <= s[i+1]; k++ {
 				if successors[a.classes[k]] < firstNew {
 					successors[a.classes[k]] = int32(len(successors))
 					successors = append(successors, 0)
@@ -165,6 +161,26 @@ func (a *nfa) classify() {
 		}
 		a.classes[k] = numbers[class] - 1
 	}
+}
+
+// boundsOf returns 0 and the characters at which one of sets begins or has ended, ascending.
+func boundsOf(sets []set) []rune {
+	bounds := []rune{0}
+	var merged []rune
+	byLength := func(s, t set) int { return len(s) - len(t) }
+	for _, s := range slices.SortedFunc(slices.Values(sets), byLength) { // those of Unicode are merged only once
+		merged = slices.Grow(merged[:0], len(bounds)+len(s))
+		k := 0
+		for i, bound := range s {
+			bound += rune(i % 2)
+			for ; k < len(bounds) && bounds[k] < bound; k++ {
+				merged = append(merged, bounds[k])
+			}
+			merged = append(merged, bound)
+		}
+		bounds, merged = slices.Compact(append(merged, bounds[k:]...)), bounds
+	}
+	return bounds
 }
 
 // classOf returns the class of r.

@@ -104,8 +104,10 @@ func (p *parser) fail(i int, format string, args ...any) *diag.Error {
 // It goes on where it has stopped, as far as the lists that have been found allow the pattern to be long.
 func (p *parser) unquote() {
 	s, i, quoted := p.pattern, p.unquoted, p.quoted
+	end := min(len(s), maxPattern+p.listed)
+	p.in, p.at = slices.Grow(p.in, max(0, end-i)), slices.Grow(p.at, max(0, end-i))
 	put := func(at int, r rune) { p.in, p.at = append(p.in, r), append(p.at, at) }
-	for i < min(len(s), maxPattern+p.listed) {
+	for i < end {
 		r, n := utf8.DecodeRuneInString(s[i:])
 		switch {
 		case quoted && strings.HasPrefix(s[i:], `\E`):
@@ -240,9 +242,9 @@ func (p *parser) alternation() (*node, error) {
 }
 
 func (p *parser) sequence() (*node, error) {
-	seq := &node{op: opConcat}
+	var items []*node
 	for {
-		if len(seq.subs) == 0 { // only flags have come before
+		if len(items) == 0 { // only flags have come before
 			if list := p.list(); list != nil {
 				return list, nil
 			}
@@ -255,12 +257,12 @@ func (p *parser) sequence() (*node, error) {
 		if c == '*' || c == '+' || c == '?' {
 			return nil, p.fail(start, "%c has nothing to repeat", c)
 		}
-		n := &node{op: opEmpty}
+		var n *node
 		var err error
-		if c != '{' || p.literalBrace() { // a brace without an atom repeats the empty string
-			if n, err = p.atom(); err != nil {
-				return nil, err
-			}
+		if c == '{' && !p.literalBrace() { // a brace without an atom repeats the empty string
+			n = &node{op: opEmpty}
+		} else if n, err = p.atom(); err != nil {
+			return nil, err
 		}
 		if n == nil { // a flag group
 			continue
@@ -268,15 +270,15 @@ func (p *parser) sequence() (*node, error) {
 		if n, err = p.closure(n); err != nil {
 			return nil, err
 		}
-		seq.subs = append(seq.subs, n)
+		items = append(items, n)
 	}
-	switch len(seq.subs) {
+	switch len(items) {
 	case 0:
 		return &node{op: opEmpty}, nil
 	case 1:
-		return seq.subs[0], nil
+		return items[0], nil
 	}
-	return seq, nil
+	return &node{op: opConcat, subs: items}, nil
 }
 
 // atom parses an element that can have a quantifier. It returns nil for a group that only sets flags.
@@ -333,23 +335,21 @@ func setNode(s set) *node { return &node{op: opSet, set: s} }
 
 // closure parses the quantifier after n, if there is one.
 func (p *parser) closure(n *node) (*node, error) {
-	r := &node{op: opRepeat, subs: []*node{n}, max: -1}
 	start := p.i
-	switch p.peek() {
+	mark := p.peek()
+	if !strings.ContainsRune("?*+{", mark) || mark == '{' && p.literalBrace() {
+		return n, nil
+	}
+	r := &node{op: opRepeat, subs: []*node{n}, max: -1}
+	switch mark {
 	case '?':
 		r.max = 1
-	case '*':
 	case '+':
 		r.min = 1
 	case '{':
-		if p.literalBrace() {
-			return n, nil
-		}
 		if err := p.braces(r); err != nil {
 			return nil, err
 		}
-	default:
-		return n, nil
 	}
 	p.i++
 	if r.max >= 0 && r.min > r.max {

@@ -22,11 +22,20 @@ type Pattern struct {
 	matches atomic.Uint32
 }
 
+// latest is the last pattern in Go's syntax that was compiled. A statement compiles that of its table a dozen times.
+var latest atomic.Pointer[Pattern]
+
 // Compile returns the pattern that matches the lines which begin with a match of expr.
 func Compile(expr string) (*Pattern, error) {
-	plain, err := regexp.Compile("^(?:" + expr + ")")
+	anchored := "^(?:" + expr + ")"
+	if known := latest.Load(); known != nil && known.plain.String() == anchored {
+		return &Pattern{plain: known.plain, dfa: known.dfa}, nil
+	}
+	plain, err := regexp.Compile(anchored)
 	if err == nil {
-		return &Pattern{plain: plain, dfa: sync.OnceValue(func() *dfa { return newDFA(plain.String()) })}, nil
+		p := &Pattern{plain: plain, dfa: sync.OnceValue(func() *dfa { return newDFA(anchored) })}
+		latest.Store(p)
+		return p, nil
 	}
 	java, err := compileJava(expr)
 	if err != nil {
