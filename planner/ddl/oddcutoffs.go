@@ -51,6 +51,8 @@ func (e *Env) warnOfOddCutoffs(ctx context.Context, t *catalog.Table, removed ar
 var (
 	beginsWithYear = lazyregexp.New(`^(19|20)\d\d`)
 	digit          = lazyregexp.New(`\d`)
+	// dayBeforeMonth matches 2026-31-03 and 20263103, but not an upper bound such as 2026-99-99.
+	dayBeforeMonth = lazyregexp.New(`^\d{4}[-/._]?(1[3-9]|2\d|3[01])[-/._]?(0[1-9]|1[0-2])`)
 )
 
 // newestOf returns the greatest of the values that begin with a year. It returns "" if most do not, like IDs.
@@ -66,6 +68,9 @@ func newestOf(values []string) string {
 // isWrittenLike reports whether a cutoff has digits and separators where a date has them, as far as both go. A number
 // of another length, such as 240319 or epoch seconds, must also be the beginning of a date.
 func isWrittenLike(cutoff, date string) bool {
+	if dayBeforeMonth().MatchString(cutoff) && isDate(date) && !dayBeforeMonth().MatchString(date) {
+		return false
+	}
 	if isNumber := strings.Trim(cutoff, "0123456789") == ""; isNumber && len(cutoff) != len(date) {
 		hasYear := beginsWithYear().MatchString(cutoff) || strings.HasPrefix(cutoff, "9999")
 		if !hasYear || len(cutoff) > len(date) {
