@@ -146,13 +146,13 @@ def compare_builds(
     rounds: int,
     mismatch: Callable[[str, Run, Run], str],
 ) -> bool:
-    """Prints the CPU time of two builds for each query, and returns whether all results were right.
+    """Prints the CPU time and the peak memory of two builds for each query, and returns whether all results were right.
 
     this and other measure a query by its name. mismatch(name, run of this, run of other) describes a wrong result.
     """
     print(f"median CPU seconds of {rounds} interleaved rounds; a ratio above 1 means that this build is slower\n")
-    print_header("query", "this build", "other build", "ratio")
-    ratios = {}
+    print_header("query", "this build", "other build", "ratio", "peak MB, this/other")
+    ratios, memory_ratios = {}, {}
     for name in names:
         ours: list[Run] = []
         theirs: list[Run] = []
@@ -161,10 +161,17 @@ def compare_builds(
             for measure, runs in reversed(turns) if n % 2 else turns:
                 runs.append(measure(name))
         wrong = next((run.error for run in ours + theirs if run.error), "") or mismatch(name, ours[-1], theirs[-1])
+        our_peak, their_peak = (statistics.median_low(run.peak_mb for run in runs) for runs in (ours, theirs))
         if not wrong:
             ratios[name] = median(ours) / median(theirs)
-        print_row(name, f"{median(ours):.3f}", f"{median(theirs):.3f}", f"WRONG: {wrong}" if wrong else f"{ratios[name]:.3f}")
-    if ratios:
-        worst = max(ratios, key=lambda name: ratios[name])
-        print(f"\ngeometric mean of {len(ratios)} queries: {statistics.geometric_mean(ratios.values()):.3f}; worst: {ratios[worst]:.3f} ({worst})")
+        if not wrong and our_peak and their_peak:
+            memory_ratios[name] = our_peak / their_peak
+        verdict = f"WRONG: {wrong}" if wrong else f"{ratios[name]:.3f}"
+        print_row(name, f"{median(ours):.3f}", f"{median(theirs):.3f}", verdict, f"{our_peak}/{their_peak}")
+    print()
+    for measure_name, by_query in ("CPU time", ratios), ("peak memory", memory_ratios):
+        if by_query:
+            worst, mean = max(by_query, key=by_query.__getitem__), statistics.geometric_mean(by_query.values())
+            print(f"{measure_name}, geometric mean of {len(by_query)} queries: {mean:.3f}; ", end="")
+            print(f"worst: {by_query[worst]:.3f} ({worst})")
     return len(ratios) == len(names)
