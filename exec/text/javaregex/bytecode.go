@@ -104,6 +104,7 @@ type compiler struct {
 // byteSets lets instructions share equal sets.
 type byteSets map[byteSet]*byteSet
 
+// shared returns a copy of s that nobody may change.
 func (all byteSets) shared(s *byteSet) *byteSet {
 	known := all[*s]
 	if known == nil {
@@ -221,7 +222,8 @@ func (c *compiler) set(n *node, min, max int, g greed) {
 		return
 	}
 	bytes, high, allHigh := bytesOf(n.set)
-	in := instruction{op: codeRun, node: n, set: c.sets.shared(&bytes), high: high, min: min, max: max, greed: g, stop: -1}
+	in := instruction{op: codeRun, node: n, min: min, max: max, greed: g, stop: -1}
+	in.set, in.high = c.sets.shared(&bytes), high
 	switch {
 	case in.high && (!allHigh || min > 1 || max >= 0):
 		in.op = codeRunes

@@ -141,8 +141,8 @@ func (a *nfa) classify() {
 	for _, s := range sets { // the members of s leave their classes for new ones
 		firstNew := int32(len(successors))
 		for i, k := 0, 0; i < len(s); i += 2 {
-			for a.bounds[k] < s[i] {
-				k++
+			if k = min(k+1, len(a.bounds)-1); a.bounds[k] != s[i] { // in a long set it mostly is the next bound
+				k, _ = slices.BinarySearch(a.bounds, s[i])
 			}
 			for ; a.bounds[k] <= s[i+1]; k++ {
 				if successors[a.classes[k]] < firstNew {
@@ -163,24 +163,29 @@ func (a *nfa) classify() {
 	}
 }
 
-// boundsOf returns 0 and the characters at which one of sets begins or has ended, ascending.
+// boundsOf returns 0 and the characters at which one of sets begins or has ended, ascending. One set of Unicode often
+// has most of them, so the longest set is merged in without being sorted again.
 func boundsOf(sets []set) []rune {
-	bounds := []rune{0}
-	var merged []rune
-	byLength := func(s, t set) int { return len(s) - len(t) }
-	for _, s := range slices.SortedFunc(slices.Values(sets), byLength) { // those of Unicode are merged only once
-		merged = slices.Grow(merged[:0], len(bounds)+len(s))
-		k := 0
-		for i, bound := range s {
-			bound += rune(i % 2)
-			for ; k < len(bounds) && bounds[k] < bound; k++ {
-				merged = append(merged, bounds[k])
-			}
-			merged = append(merged, bound)
+	var longest set
+	others := []rune{0}
+	for _, s := range sets {
+		if len(s) > len(longest) {
+			s, longest = longest, s
 		}
-		bounds, merged = slices.Compact(append(merged, bounds[k:]...)), bounds
+		for i := 0; i < len(s); i += 2 {
+			others = append(others, s[i], s[i+1]+1)
+		}
 	}
-	return bounds
+	slices.Sort(others)
+	bounds := make([]rune, 0, len(others)+len(longest))
+	for i, bound := range longest {
+		bound += rune(i % 2)
+		for ; len(others) > 0 && others[0] < bound; others = others[1:] {
+			bounds = append(bounds, others[0])
+		}
+		bounds = append(bounds, bound)
+	}
+	return slices.Compact(append(bounds, others...))
 }
 
 // classOf returns the class of r.

@@ -337,7 +337,8 @@ func setNode(s set) *node { return &node{op: opSet, set: s} }
 func (p *parser) closure(n *node) (*node, error) {
 	start := p.i
 	mark := p.peek()
-	if !strings.ContainsRune("?*+{", mark) || mark == '{' && p.literalBrace() {
+	isQuantifier := mark == '?' || mark == '*' || mark == '+' || mark == '{' && !p.literalBrace()
+	if !isQuantifier {
 		return n, nil
 	}
 	r := &node{op: opRepeat, subs: []*node{n}, max: -1}

@@ -2,6 +2,7 @@ package linestart
 
 import (
 	"math/rand/v2"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -18,21 +19,25 @@ func TestAgreesWithRegexp(t *testing.T) {
 		\x{fffd} (?:.*a.{20})`)
 	letters := []string{"a", "a", "1", "9", ":", "-", " ", "K", "\u212a", "É", "\xff", "\r", "\n", "\x00", "\x7f"}
 	resembled := 0
-	for range 300 {
-		expr := some(4, parts)
+	var expr string
+	for range 400 {
+		if isRepeated := r.IntN(4) == 0; !isRepeated { // Compile remembers the last pattern
+			expr = some(4, parts)
+		}
+		plain := regexp.MustCompile("^(?:" + expr + ")")
 		p, err := Compile(expr)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for range 200 {
 			text := []byte(some(50, letters[:2+r.IntN(len(letters)-1)]))
-			want := p.plain.Match(text)
+			want := plain.Match(text)
 			if p.Match(text) != want || want && len(text) > 0 && p.Excludes(text[0]) {
 				t.Fatalf("%s on %q: want %t", expr, text, want)
 			}
 			if p.Resembles(text) {
 				resembled++
-				if line := text[:strings.IndexAny(string(text)+"\n", "\r\n")]; !p.plain.Match(line) {
+				if line := text[:strings.IndexAny(string(text)+"\n", "\r\n")]; !plain.Match(line) {
 					t.Fatalf("%s: %q resembles a match", expr, text)
 				}
 			}
