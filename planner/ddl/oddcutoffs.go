@@ -68,7 +68,8 @@ func newestOf(values []string) string {
 // isWrittenLike reports whether a cutoff has digits and separators where a date has them, as far as both go. A number
 // of another length, such as 240319 or epoch seconds, must also be the beginning of a date.
 func isWrittenLike(cutoff, date string) bool {
-	if dayBeforeMonth().MatchString(cutoff) && isDate(date) && !dayBeforeMonth().MatchString(date) {
+	monthComesFirst := isDate(date) && !dayBeforeMonth().MatchString(date)
+	if monthComesFirst && dayBeforeMonth().MatchString(cutoff) {
 		return false
 	}
 	if isNumber := strings.Trim(cutoff, "0123456789") == ""; isNumber && len(cutoff) != len(date) {
