@@ -268,6 +268,15 @@ func (q *Query) Progress() Progress {
 	return p
 }
 
+// CopyStats copies the Stats of a Progress. proto.Clone would first set up reflection, which shows in the time of a
+// short command.
+func CopyStats(stats *winnowpb.Stats) *winnowpb.Stats {
+	copied := &winnowpb.Stats{}
+	op.MergeStats(copied, stats)
+	copied.SetWarnings(stats.WarningList()) // as they are, since merging joins similar ones
+	return copied
+}
+
 // warnOfTotals adds the warnings whose texts depend on what all tasks have found.
 func warnOfTotals(stats *winnowpb.Stats) {
 	var found warning.List

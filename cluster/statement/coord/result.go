@@ -13,10 +13,8 @@ import (
 	"github.com/winnowdb/winnow/cluster/statement/access"
 	"github.com/winnowdb/winnow/cluster/statement/execution"
 	"github.com/winnowdb/winnow/cluster/statement/tracker"
-	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/proto/warning"
-	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // Result holds the rows of a statement, and metrics of the run. It must be closed.
@@ -180,7 +178,7 @@ func (r *Result) Summary() Summary {
 	out := r.out.Load()
 	s.Stats = out.Progress().Stats
 	if len(s.Stats.GetCodedWarnings())+len(r.losses) > 0 {
-		s.Stats = copyOf(s.Stats) // those of a result in memory are shared
+		s.Stats = dispatch.CopyStats(s.Stats) // those of a result in memory are shared
 		s.Stats.Warn(r.losses...)
 		s.Stats.AddWarningTexts()
 	}
@@ -190,12 +188,4 @@ func (r *Result) Summary() Summary {
 		s.PrunedByTime = out.Plan.PrunesByTime()
 	}
 	return s
-}
-
-// copyOf copies stats. proto.Clone would first set up reflection, which shows in the time of a short command.
-func copyOf(stats *winnowpb.Stats) *winnowpb.Stats {
-	copied := &winnowpb.Stats{}
-	op.MergeStats(copied, stats)
-	copied.SetWarnings(stats.WarningList()) // as they are, since merging joins similar ones
-	return copied
 }
