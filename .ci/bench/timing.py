@@ -161,13 +161,13 @@ def compare_builds(
             for measure, runs in reversed(turns) if n % 2 else turns:
                 runs.append(measure(name))
         wrong = next((run.error for run in ours + theirs if run.error), "") or mismatch(name, ours[-1], theirs[-1])
-        our_peak, their_peak = (statistics.median_low(run.peak_mb for run in runs) for runs in (ours, theirs))
+        our_peak, their_peak = median(ours, "peak_mb"), median(theirs, "peak_mb")
         if not wrong:
             ratios[name] = median(ours) / median(theirs)
         if not wrong and our_peak and their_peak:
             memory_ratios[name] = our_peak / their_peak
         verdict = f"WRONG: {wrong}" if wrong else f"{ratios[name]:.3f}"
-        print_row(name, f"{median(ours):.3f}", f"{median(theirs):.3f}", verdict, f"{our_peak}/{their_peak}")
+        print_row(name, f"{median(ours):.3f}", f"{median(theirs):.3f}", verdict, f"{our_peak:.0f}/{their_peak:.0f}")
     print()
     for measure_name, by_query in ("CPU time", ratios), ("peak memory", memory_ratios):
         if by_query:
