@@ -123,7 +123,7 @@ func (re *Regexp) compile(full bool, want func(group int) bool) *program {
 	}
 	p := &program{full: full, lead: -1, groupSlots: 2*re.groups + 2}
 	c := &compiler{want: want, groups: re.groups, slots: p.groupSlots, sets: byteSets{}}
-	c.code = make([]instruction, 0, min(re.size, maxCode))
+	c.code = make([]instruction, 0, min(re.size, len(re.pattern), maxCode)) // the size counts .{999} as many
 	c.node(re.root)
 	c.add(instruction{op: codeMatch})
 	p.code, p.allSlots = c.code, c.slots
