@@ -1,12 +1,41 @@
-package glue
+package glue_test
 
 import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/glue"
+	"github.com/winnowdb/winnow/catalog/glue/gluetest"
+	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/hmspb"
 )
+
+// sentExpression returns the filter with which Select asks for partitions, or "" if it does not ask.
+func sentExpression(t *testing.T, table *hmspb.Table, conditions []catalog.KeyCondition) string {
+	var request struct{ Expression string }
+	recorder := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if err := json.NewDecoder(r.Body).Decode(&request); err != nil {
+			t.Error(err)
+		}
+		fmt.Fprint(w, `{"Partitions": []}`)
+	}))
+	defer recorder.Close()
+	uri := gluetest.Start(t).URI()
+	t.Setenv("AWS_ENDPOINT_URL_GLUE", recorder.URL)
+	s, err := glue.New(uri, sys.Host(""))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := s.Select(t.Context(), table, conditions); err != nil {
+		t.Fatal(err)
+	}
+	return request.Expression
+}
 
 func TestExpression(t *testing.T) {
 	key := func(name, of string) *hmspb.FieldSchema { return &hmspb.FieldSchema{Name: name, Type: of} }
@@ -26,7 +55,7 @@ func TestExpression(t *testing.T) {
 		{[]*hmspb.FieldSchema{day, key("kind", "varchar(3)")}, []catalog.KeyCondition{on(0, "=", "1")}, ""},
 		{[]*hmspb.FieldSchema{day, hour}, []catalog.KeyCondition{on(1, "=", "7")}, ""},
 	} {
-		if got := expression(&hmspb.Table{PartitionKeys: c.keys}, c.conditions); got != c.want {
+		if got := sentExpression(t, &hmspb.Table{PartitionKeys: c.keys}, c.conditions); got != c.want {
 			t.Errorf("%v: %s, want %s", c.conditions, got, c.want)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/winnowdb/winnow/catalog/iceberg/icebergtest"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/local"
 	"github.com/winnowdb/winnow/connectors/sys"
@@ -20,8 +21,16 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-func onDisk(t testing.TB) *Writer {
-	w := &Writer{T: t, Root: t.TempDir()}
+type (
+	File   = icebergtest.File
+	Record = icebergtest.Record
+)
+
+// tableOnDisk writes a table to a temporary folder, and reads it with this package.
+type tableOnDisk struct{ *icebergtest.Writer }
+
+func onDisk(t testing.TB) tableOnDisk {
+	w := tableOnDisk{&icebergtest.Writer{T: t, Root: t.TempDir()}}
 	w.Check(os.Mkdir(w.Root+"/metadata", 0o755))
 	w.Put = func(path string, data []byte) { w.Check(os.WriteFile(path, data, 0o644)) }
 	return w
@@ -31,14 +40,14 @@ func disk() Storage {
 	return Storage{Set: &connectors.Set{Stores: map[string]connectors.Store{"": local.New(sys.Host(""))}}, Table: "t"}
 }
 
-func (w *Writer) file(name string) []byte {
+func (w tableOnDisk) file(name string) []byte {
 	data, err := os.ReadFile(w.Root + "/metadata/" + name)
 	w.Check(err)
 	return data
 }
 
 // planned returns the data files of the table, each with its delete files.
-func (w *Writer) planned() (string, error) {
+func (w tableOnDisk) planned() (string, error) {
 	m, err := disk().Find(w.T.Context(), w.Root)
 	if err != nil {
 		return "", err
@@ -67,7 +76,7 @@ func (w *Writer) planned() (string, error) {
 	return strings.Join(words, " "), nil
 }
 
-func (w *Writer) expect(want string) {
+func (w tableOnDisk) expect(want string) {
 	w.T.Helper()
 	if got, err := w.planned(); got != want || err != nil {
 		w.T.Errorf("%q, %v; want %q", got, err, want)
@@ -120,7 +129,7 @@ func TestScopeOfEqualityDeletes(t *testing.T) {
 func TestFirstFormatWithoutList(t *testing.T) {
 	w := onDisk(t)
 	w.Change = Record{
-		"format-version": 1, "schemas": nil, "current-schema-id": nil, "schema": Schema("name")["schemas"].([]Record)[0],
+		"format-version": 1, "schemas": nil, "current-schema-id": nil, "schema": icebergtest.Schema("name")["schemas"].([]Record)[0],
 		"partition-specs": nil, "partition-spec": []Record{{"source-id": 1, "transform": "unheard-of"}},
 		"snapshots": []Record{{"snapshot-id": 1, "manifests": []string{"file:" + w.Root + "/metadata/m1.avro"}}},
 	}
@@ -144,7 +153,7 @@ func TestRefusals(t *testing.T) {
 		"in Avro":           {file: File{Format: "AVRO"}},
 		"format version 4":  {change: Record{"format-version": 4}},
 		"encryption":        {change: Record{"properties": Record{"encryption.key-id": "k"}}},
-		"only in case":      {change: Schema("ID")},
+		"only in case":      {change: icebergtest.Schema("ID")},
 		"the type variant":  {change: column(Record{"id": 2, "name": "v", "type": "variant"})},
 		"default value [1]": {change: column(Record{"id": 2, "name": "v", "type": list, "initial-default": []int{1}})},
 	} {
@@ -186,7 +195,7 @@ func TestCutAndMissingFiles(t *testing.T) {
 	w.expect("a-d b-d c")
 }
 
-func gzipped(w *Writer, data []byte) []byte {
+func gzipped(w tableOnDisk, data []byte) []byte {
 	var b bytes.Buffer
 	z := gzip.NewWriter(&b)
 	_, err := z.Write(data)
@@ -211,7 +220,7 @@ func TestCurrentVersion(t *testing.T) {
 		w := onDisk(t)
 		for name := range strings.FieldsSeq(c.names) {
 			w.Change = Record{"table-uuid": fmt.Sprint(strings.Contains(name, "other"))}
-			data := w.metadata("list")
+			data := w.Metadata("list")
 			if strings.HasSuffix(name, ".gz") {
 				data = gzipped(w, data)
 			}
@@ -298,7 +307,7 @@ func FuzzMetadata(f *testing.F) {
 	w := onDisk(f)
 	w.Commit(File{Path: "a", From: "abcd", To: "abcdefgh"}, File{Path: "b", Tens: 10})
 	list, entries := w.file("list1.avro"), w.file("m1.avro")
-	f.Add(gzipped(w, w.metadata("list")), list, entries)
+	f.Add(gzipped(w, w.Metadata("list")), list, entries)
 	for _, transform := range []string{"identity", "bucket[4]", "truncate[3]", "month"} {
 		for _, typ := range []string{"int", "double", "date", "time", "timestamptz", "uuid", "string", "decimal(9,2)"} {
 			pairs := Record{"type": "map", "key-id": 4, "key": "string", "value-id": 5,
@@ -310,7 +319,7 @@ func FuzzMetadata(f *testing.F) {
 					{"id": 1, "name": "id", "type": typ}, {"id": 3, "name": "s", "type": Record{"type": "struct", "fields": members}},
 				}}},
 			}
-			f.Add(w.metadata("list"), list, entries)
+			f.Add(w.Metadata("list"), list, entries)
 		}
 	}
 	f.Fuzz(func(t *testing.T, metadata, list, entries []byte) {

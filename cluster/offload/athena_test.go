@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors/remote/remotetest"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -17,7 +18,7 @@ const athenaShows = "CREATE EXTERNAL TABLE `shop.orders`(\n  `n` int, \n  `s` st
 	"LOCATION\n  's3://b/orders'\nTBLPROPERTIES (\n  'transient_lastDdlTime'='1700000000')"
 
 // workgroup is a fake that is Athena.
-type workgroup struct{ *Fake }
+type workgroup struct{ *remotetest.Engine }
 
 func (workgroup) Name() string { return "athena" }
 
@@ -35,7 +36,7 @@ func TestAthena(t *testing.T) {
 		for line := range strings.SplitSeq(strings.Replace(athenaShows, c.from, c.to, 1), "\n") {
 			lines = append(lines, []string{line})
 		}
-		f := &Fake{Answers: map[string]FakeAnswer{
+		f := &remotetest.Engine{Answers: map[string]remotetest.Answer{
 			"SHOW CREATE TABLE `shop`.`orders`": {Types: []string{"string"}, Rows: lines, End: io.EOF},
 			"SHOW PARTITIONS `shop`.`orders`":   {Types: []string{"string"}, Rows: [][]string{{"year=2023"}}, End: io.EOF},
 		}}
@@ -53,7 +54,7 @@ func TestAthena(t *testing.T) {
 			}
 		}
 	}
-	if name := Athena(&Fake{}).Tables.Name(&catalog.Table{Catalog: "hive", Database: "hive.shop", Name: "orders"}); name != `"shop"."orders"` {
+	if name := Athena(&remotetest.Engine{}).Tables.Name(&catalog.Table{Catalog: "hive", Database: "hive.shop", Name: "orders"}); name != `"shop"."orders"` {
 		t.Errorf("it is called %s", name)
 	}
 }
@@ -61,7 +62,7 @@ func TestAthena(t *testing.T) {
 // TestSameGlue: Athena is not asked for a definition that comes from its own catalog.
 func TestSameGlue(t *testing.T) {
 	for glue, queries := range map[string]bool{"glue://eu-central-1": false, "glue://us-east-1": true, "glue://123456789012@eu-central-1": true, "": true} {
-		x := Athena(workgroup{&Fake{}}) // it fails each statement
+		x := Athena(workgroup{&remotetest.Engine{}}) // it fails each statement
 		x.Glue = "glue://eu-central-1"
 		table := orders(t)
 		table.Location, table.Catalog, table.Database, table.Glue = "s3://b/orders", "hive", "hive.shop", glue

@@ -9,6 +9,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/doctor"
+	"github.com/winnowdb/winnow/connectors/remote/remotetest"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 )
 
@@ -27,7 +28,7 @@ func TestOtherFiles(t *testing.T) {
 		table := orders(t)
 		table.Catalog, table.Props = c.catalog, map[string]string{"recursive": c.recursive}
 		parts := []catalog.PartitionSpec{{Values: []catalog.Value{{Text: "2024"}}, Location: c.partition}}
-		err := Trino(&Fake{}).otherFiles(table, parts, func() ([]string, error) {
+		err := Trino(&remotetest.Engine{}).otherFiles(table, parts, func() ([]string, error) {
 			return []string{c.replaced[:max(0, strings.LastIndexByte(c.replaced, '/'))]}, nil
 		})
 		if c.want == "" && err != nil || !strings.Contains(fmt.Sprint(err), c.want) {
@@ -49,7 +50,7 @@ func TestORC(t *testing.T) {
 			Columns: []catalog.Column{{Name: "a", Type: datatype.Int}}, Format: catalog.Format{SerDe: "orc"},
 		}
 		shown := "CREATE TABLE d.t (a integer) WITH (format = '" + c.format + "', external_location = 'file:/t')"
-		x := Trino(&Fake{Answers: map[string]FakeAnswer{
+		x := Trino(&remotetest.Engine{Answers: map[string]remotetest.Answer{
 			"SHOW CREATE TABLE": {Types: []string{"varchar"}, End: io.EOF, Rows: [][]string{{shown}}},
 		}})
 		q := &Query{Sample: func(*catalog.Table, []string) (doctor.Unportable, error) {

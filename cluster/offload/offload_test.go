@@ -14,7 +14,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/connectors/remote"
+	"github.com/winnowdb/winnow/connectors/remote/remotetest"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/values/datatype"
@@ -22,71 +22,9 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Fake is an engine with fixed results, chosen by how the statement begins.
-type Fake struct {
-	Answers    map[string]FakeAnswer
-	Statements []string
-}
-
-func (*Fake) Name() string { return "trino" }
-func (*Fake) Billed() bool { return false }
-func (f *Fake) Run(_ context.Context, sql string) (remote.Answer, error) {
-	f.Statements = append(f.Statements, sql)
-	for begin, a := range f.Answers {
-		if strings.HasPrefix(sql, begin) {
-			return &a, a.Refused
-		}
-	}
-	return nil, diag.Errorf(diag.NotFound, "no answer to %s", sql)
-}
-
-// FakeAnswer has one column for each type, and values as text; "NULL" is NULL. After the rows comes end.
-type FakeAnswer struct {
-	Types   []string
-	Rows    [][]string
-	End     error
-	Refused error
-	told    bool
-}
-
-func (*FakeAnswer) ID() string                { return "q1" }
-func (*FakeAnswer) Close() error              { return nil }
-func (*FakeAnswer) Progress() remote.Progress { return remote.Progress{SplitsTotal: 3, Rows: 7} }
-func (a *FakeAnswer) Columns() (out []remote.Column) {
-	for _, t := range a.Types {
-		out = append(out, remote.Column{Name: "c", Type: t})
-	}
-	return out
-}
-func (a *FakeAnswer) Next(context.Context) (arrow.Record, error) {
-	if a.told {
-		return nil, a.End
-	}
-	a.told = true
-	fields := make([]arrow.Field, len(a.Types))
-	for i, t := range a.Types {
-		fields[i] = arrow.Field{Name: "c", Type: arrow.BinaryTypes.String}
-		if t == "varbinary" {
-			fields[i].Type = arrow.BinaryTypes.Binary
-		}
-	}
-	b := array.NewRecordBuilder(memory.DefaultAllocator, arrow.NewSchema(fields, nil))
-	defer b.Release()
-	for _, row := range a.Rows {
-		for i, text := range row {
-			if text == "NULL" {
-				b.Field(i).AppendNull()
-			} else if err := b.Field(i).AppendValueFromString(text); err != nil {
-				return nil, err
-			}
-		}
-	}
-	return b.NewRecord(), nil
-}
-
 // read asks for one column of type t and returns its values.
-func read(t arrow.DataType, a FakeAnswer) (string, error) {
-	f := &Fake{Answers: map[string]FakeAnswer{"SELECT": a}}
+func read(t arrow.DataType, a remotetest.Answer) (string, error) {
+	f := &remotetest.Engine{Answers: map[string]remotetest.Answer{"SELECT": a}}
 	zone, err := time.LoadLocation("Europe/Berlin")
 	if err != nil {
 		return "", err
@@ -153,7 +91,7 @@ func TestTypes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := read(typ, FakeAnswer{Types: []string{c.there}, Rows: [][]string{{c.value}}, End: io.EOF})
+		got, err := read(typ, remotetest.Answer{Types: []string{c.there}, Rows: [][]string{{c.value}}, End: io.EOF})
 		if c.err == "" && (err != nil || got != c.text) || c.err != "" && !strings.Contains(fmt.Sprint(err), c.err) {
 			t.Errorf("%s %q as %s: got %q, %v; want %q %s", c.there, c.value, c.want, got, err, c.text, c.err)
 		}
@@ -163,11 +101,11 @@ func TestTypes(t *testing.T) {
 // TestCut: rows before an error are not the whole result, even if the error is that of a connection that has ended.
 func TestCut(t *testing.T) {
 	for _, end := range []error{fmt.Errorf("connection: %w", io.EOF), io.ErrUnexpectedEOF} {
-		if _, err := read(datatype.Int, FakeAnswer{Types: []string{"integer"}, Rows: [][]string{{"1"}}, End: end}); !errors.Is(err, end) {
+		if _, err := read(datatype.Int, remotetest.Answer{Types: []string{"integer"}, Rows: [][]string{{"1"}}, End: end}); !errors.Is(err, end) {
 			t.Errorf("%v gives %v", end, err)
 		}
 	}
-	if _, err := read(datatype.Int, FakeAnswer{Types: []string{"integer", "integer"}, End: io.EOF}); err == nil {
+	if _, err := read(datatype.Int, remotetest.Answer{Types: []string{"integer", "integer"}, End: io.EOF}); err == nil {
 		t.Error("a second column is no error")
 	}
 	e := New(time.Now)
@@ -248,7 +186,7 @@ func TestCompare(t *testing.T) {
 		if c.to == " " {
 			file = "file:/data/copy/a"
 		}
-		f := &Fake{Answers: map[string]FakeAnswer{
+		f := &remotetest.Engine{Answers: map[string]remotetest.Answer{
 			"SHOW CREATE TABLE ":   {Types: []string{"varchar"}, Rows: [][]string{{text}}, End: io.EOF},
 			`SELECT "$path" FROM `: {Types: []string{"varchar"}, Rows: [][]string{{file}}, End: io.EOF},
 			"SELECT * FROM ":       {Types: []string{"integer"}, Rows: [][]string{{"2023"}, {"2024"}}, End: io.EOF},
@@ -264,7 +202,7 @@ func TestCompare(t *testing.T) {
 // TestCompareOnce: what is the same is not asked again for a while, unless the table changes.
 func TestCompareOnce(t *testing.T) {
 	now := time.Unix(0, 0)
-	f := &Fake{Answers: map[string]FakeAnswer{
+	f := &remotetest.Engine{Answers: map[string]remotetest.Answer{
 		"SHOW CREATE TABLE": {Types: []string{"varchar"}, Rows: [][]string{{shown}}, End: io.EOF},
 		"SELECT * FROM ":    {Types: []string{"integer"}, Rows: [][]string{{"2024"}}, End: io.EOF},
 	}}
@@ -294,7 +232,7 @@ func TestCompareOnce(t *testing.T) {
 // TestRoute: where a query runs, and why.
 func TestRoute(t *testing.T) {
 	one := &logical.Values{}
-	f := &Fake{}
+	f := &remotetest.Engine{}
 	with, without := New(time.Now, Trino(f)), (*Engines)(nil)
 	for _, c := range []struct {
 		e    *Engines
@@ -332,7 +270,7 @@ func TestRoute(t *testing.T) {
 
 // TestWayOut: only an error of a query that is too large names another engine.
 func TestWayOut(t *testing.T) {
-	e := New(time.Now, Trino(&Fake{}))
+	e := New(time.Now, Trino(&remotetest.Engine{}))
 	if err := e.WithOffloadHint(op.SpillError(io.ErrShortWrite)); !strings.Contains(fmt.Sprint(err), "--memory") || !strings.Contains(fmt.Sprint(err), "set winnow.engine=trino") || diag.KindOf(err) != diag.Limit {
 		t.Errorf("got %v", err)
 	}

@@ -7,15 +7,16 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors/remote/remotetest"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
 func TestTableFormatIsOffloaded(t *testing.T) {
-	answer := func(rows ...[]string) FakeAnswer {
-		return FakeAnswer{Types: make([]string, len(rows[0])), Rows: rows, End: io.EOF}
+	answer := func(rows ...[]string) remotetest.Answer {
+		return remotetest.Answer{Types: make([]string, len(rows[0])), Rows: rows, End: io.EOF}
 	}
-	e := New(time.Now, Trino(&Fake{Answers: map[string]FakeAnswer{
+	e := New(time.Now, Trino(&remotetest.Engine{Answers: map[string]remotetest.Answer{
 		"DESCRIBE": answer([]string{"id", "integer"}, []string{"r", `row("a" varchar)`}, []string{"s", "array<string>"},
 			[]string{"ts", "timestamp(3) with time zone"}, []string{"# Partitioning", ""}, []string{"Part 0", "id"}),
 		"SHOW CREATE": answer([]string{"CREATE TABLE delta.d.t (id integer NOT NULL) WITH (location = 's3a://b/t/')"}),

@@ -8,7 +8,7 @@ import (
 
 // Traits are what the optimizer and the evaluator may assume about a scalar function. The zero value claims nothing,
 // so a missing trait only costs speed. They belong to the entry and not to Bound, so that a function that wraps the
-// Bind of another inherits no claims. traits_test.go and order_test.go check them on random values.
+// Bind of another inherits no claims. The tests of package calltest check them on random values.
 type Traits struct {
 	// NeverFails claims that no row makes the call fail. Exceeded limits do not count, nor do the errors of lambdas and
 	// those that all rows have, as for an invalid constant pattern.

@@ -52,5 +52,5 @@
 //
 // The entries of package timeindex are the exception. They are found before the listing, and can only add files to it.
 //
-// TestSharedIndexHistories in package skipping compares random histories with a session that has no statistics.
+// TestSharedIndexHistories in package querytest compares random histories with a session that has no statistics.
 package sharedindex

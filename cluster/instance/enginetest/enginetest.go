@@ -1,4 +1,5 @@
-// Package enginetest opens engines for tests, and runs statements on them.
+// Package enginetest opens engines for tests, and runs statements on them. Its own tests are those of whole
+// engines that belong to no narrower subject.
 package enginetest
 
 import (

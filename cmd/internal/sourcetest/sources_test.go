@@ -23,10 +23,10 @@ type source struct {
 	syntax *ast.File
 }
 
-// parsed returns every Go file of the product that is not generated. All tests share them.
-var parsed = sync.OnceValues(func() (all []source, err error) {
+// walkGoFiles calls each for every Go file of the tree that is not generated, with its path relative to root.
+func walkGoFiles(each func(root fs.FS, file string) error) error {
 	root := os.DirFS(filepath.Join("..", "..", ".."))
-	err = fs.WalkDir(root, ".", func(file string, d fs.DirEntry, err error) error {
+	return fs.WalkDir(root, ".", func(file string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
@@ -35,7 +35,17 @@ var parsed = sync.OnceValues(func() (all []source, err error) {
 		if d.IsDir() && (hidden || generated || d.Name() == "testdata") {
 			return fs.SkipDir
 		}
-		if d.IsDir() || !strings.HasSuffix(file, ".go") || strings.HasSuffix(file, "_test.go") {
+		if d.IsDir() || !strings.HasSuffix(file, ".go") {
+			return nil
+		}
+		return each(root, file)
+	})
+}
+
+// parsed returns every Go file of the product that is not generated. All tests share them.
+var parsed = sync.OnceValues(func() (all []source, err error) {
+	err = walkGoFiles(func(root fs.FS, file string) error {
+		if strings.HasSuffix(file, "_test.go") {
 			return nil
 		}
 		text, err := fs.ReadFile(root, file)

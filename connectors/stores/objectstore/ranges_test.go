@@ -1,20 +1,21 @@
-package objectstore_test
+package objectstore
 
 import (
+	"context"
 	"crypto/md5"
+	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net/http"
-	"net/url"
 	"slices"
 	"sort"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/winnowdb/winnow/connectors/stores/objectstore"
-	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/scaletest"
 )
 
@@ -34,35 +35,65 @@ var keyShapes = map[string]func(i int) string{
 	"mixed":    func(i int) string { return fmt.Sprintf("%05d%s", i/4, []string{"a", "b/1", "b/2", "c"}[i%4]) },
 }
 
-// serveKeys lists keys in the given order. seek returns the index for a value of start-after, or -1 to refuse it.
-func serveKeys(f fake, keys []string, seek func(after string) int) {
-	f.Before(func(w http.ResponseWriter, r *http.Request) bool {
-		q := r.URL.Query()
-		i, err := strconv.Atoi(q.Get("continuation-token"))
-		if err != nil && q.Has("start-after") {
-			i = seek(q.Get("start-after"))
+// keyServer is a Protocol that lists keys in the given order, and does nothing else.
+type keyServer struct {
+	Protocol
+	keys     []string
+	pageSize int
+	seek     func(after string) int // returns the index at which a listing begins, or -1 to refuse it
+	requests atomic.Int64
+}
+
+func (s *keyServer) ListPage(_ context.Context, r PageRequest) (page Page, _ error) {
+	s.requests.Add(1)
+	i, err := strconv.Atoi(r.Token)
+	if err != nil && r.After != "" {
+		i = s.seek(r.After)
+	}
+	if i < 0 {
+		return page, errors.New("invalid argument")
+	}
+	for n := 0; n < s.pageSize && i < len(s.keys); n++ {
+		name, _, isDeep := strings.Cut(s.keys[i], "/")
+		if !isDeep || r.Delimiter == "" {
+			page.Objects = append(page.Objects, connectors.Object{Path: s.keys[i], Size: 1})
+			i++
+			continue
 		}
-		if i < 0 {
-			s3test.Fail(w, http.StatusBadRequest, "InvalidArgument")
-			return true
+		page.Folders = append(page.Folders, name+"/")
+		for i < len(s.keys) && strings.HasPrefix(s.keys[i], name+"/") {
+			i++
 		}
-		var files, folders []byte
-		for n := 0; n < f.PageSize && i < len(keys); n++ {
-			name, _, isDeep := strings.Cut(keys[i], "/")
-			if !isDeep || !q.Has("delimiter") {
-				files = fmt.Appendf(files, "<Contents><Key>%s</Key><Size>1</Size></Contents>", url.QueryEscape(keys[i]))
-				i++
-				continue
-			}
-			folders = fmt.Appendf(folders, "<CommonPrefixes><Prefix>%s/</Prefix></CommonPrefixes>", name)
-			for i < len(keys) && strings.HasPrefix(keys[i], name+"/") {
-				i++
-			}
+	}
+	page.More, page.Token = i < len(s.keys), strconv.Itoa(i)
+	return page, nil
+}
+
+func (*keyServer) Explain(err error, _ string) error { return err }
+
+// list returns the keys in the order of their pages, and how many came from ranges that were requested ahead.
+func (s *keyServer) list(t *testing.T, delimiter string, sequential bool) (keys []string, ahead int) {
+	const base = "s3://b/"
+	bucket := NewReader("s3", Config{}, sys.Host(""), nil).NewBucket("b", "the server", Unpromised, s)
+	p := bucket.pages(listing{base: base, delimiter: delimiter})
+	defer p.close()
+	p.failed, p.sequential = sequential, 12*s.pageSize
+	for {
+		isAhead := len(p.ranges) > 0 && p.ranges[0].from <= p.last
+		page, more, err := p.next(t.Context())
+		if err != nil || len(p.ranges) > mostRanges {
+			t.Fatal(len(p.ranges), err)
 		}
-		fmt.Fprintf(w, "<ListBucketResult><EncodingType>url</EncodingType>%s%s<IsTruncated>%v</IsTruncated>"+
-			"<NextContinuationToken>%d</NextContinuationToken></ListBucketResult>", files, folders, i < len(keys), i)
-		return true
-	})
+		for _, o := range page {
+			keys = append(keys, strings.TrimPrefix(o.Path, base))
+		}
+		if isAhead {
+			ahead += len(page)
+		}
+		if !more {
+			return keys, ahead
+		}
+	}
 }
 
 func keysOf(shape func(int) string, from, n int) (keys []string) {
@@ -76,12 +107,11 @@ func keysOf(shape func(int) string, from, n int) (keys []string) {
 func TestLongListingIsParallel(t *testing.T) {
 	const pages = 200
 	for name, shape := range keyShapes {
-		f := newFake(t)
-		f.PageSize = objectstore.Convincing
-		keys := keysOf(shape, 0, pages*f.PageSize)
-		serveKeys(f, keys, func(after string) int { return sort.SearchStrings(keys, after+"\x00") })
-		got, ahead := objectstore.ListBucket(t, f.store().Reader, f.PageSize, "", false)
-		requests := f.Requests("GET")
+		keys := keysOf(shape, 0, pages*convincing)
+		server := &keyServer{keys: keys, pageSize: convincing}
+		server.seek = func(after string) int { return sort.SearchStrings(keys, after+"\x00") }
+		got, ahead := server.list(t, "", false)
+		requests := server.requests.Load()
 		t.Logf("%s: %d requests, %d%% ahead", name, requests, 100*ahead/len(keys))
 		if !slices.Equal(got, keys) || requests > 2*pages || ahead < len(keys)/4 {
 			t.Errorf("%s: got %d of %d keys", name, len(got), len(keys))
@@ -94,22 +124,22 @@ func TestListingOrdersOfRanges(t *testing.T) {
 	for seed := range scaletest.Count(t, uint64(2)) {
 		for name, shape := range keyShapes {
 			rnd := rand.New(rand.NewPCG(seed, uint64(hashOf(name)[0])<<8|uint64(name[0])))
-			f := newFake(t)
-			f.PageSize = objectstore.Convincing + rnd.IntN(9)
+			pageSize := convincing + rnd.IntN(9)
 			keys := keysOf(shape, rnd.IntN(9000), 900+rnd.IntN(2500))
 			if rnd.IntN(5) == 0 {
 				slices.Reverse(keys[len(keys)-rnd.IntN(900):])
 			}
 			offset := []int{0, 0, 0, -1, 1, 200, -len(keys)}[rnd.IntN(7)]
 			refuses, delimiter := rnd.IntN(8) == 0, []string{"", "/"}[rnd.IntN(2)]
-			serveKeys(f, keys, func(after string) int {
+			server := &keyServer{keys: keys, pageSize: pageSize}
+			server.seek = func(after string) int {
 				if refuses {
 					return -1
 				}
 				return max(0, sort.SearchStrings(keys, after+"\x00")+offset)
-			})
-			want, _ := objectstore.ListBucket(t, f.store().Reader, f.PageSize, delimiter, true)
-			got, _ := objectstore.ListBucket(t, f.store().Reader, f.PageSize, delimiter, false)
+			}
+			want, _ := server.list(t, delimiter, true)
+			got, _ := server.list(t, delimiter, false)
 			if !slices.IsSorted(keys) { // the callers sort such pages
 				slices.Sort(got)
 				slices.Sort(want)
