@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/proto/scaletest"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -62,7 +63,7 @@ func searchCondition(rnd *rand.Rand, typ string, depth int) expr.Expr {
 // TestJoinSearch compares joins that search their candidates with joins that test all pairs, in memory and in chunks.
 func TestJoinSearch(t *testing.T) {
 	types := []string{"int", "bigint", "double", "decimal(38,2)", "timestamp", "string", "string"}
-	for seed := range uint64(500) {
+	for seed := range scaletest.Count(t, uint64(500)) {
 		rnd := rand.New(rand.NewPCG(seed, 1))
 		typ, kind := types[rnd.IntN(len(types))], winnowpb.Join_Kind(rnd.IntN(int(winnowpb.Join_RIGHT_ANTI)+1))
 		r := newRig(t, searchTable(rnd, typ, 25), searchTable(rnd, typ, 50))

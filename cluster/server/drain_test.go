@@ -26,7 +26,7 @@ import (
 func startHeld(t *testing.T, drainTimeout time.Duration) (n *Node, sql string, release func()) {
 	dir := t.TempDir()
 	enginetest.Write(t, dir, txtar.File{Name: "t/a", Data: []byte("1\n")})
-	enginetest.Write(t, dir, txtar.File{Name: "wait.sh", Data: fmt.Appendf(nil, "until [ -e %s/go ]; do sleep 0.05; done; cat\n", dir)})
+	enginetest.Write(t, dir, txtar.File{Name: "wait.sh", Data: fmt.Appendf(nil, "until [ -e '%s/go' ]; do sleep 0.05; done; cat\n", dir)})
 	cfg := Loopback(enginetest.Config(dir))
 	cfg.DrainTimeout, cfg.Engine.AllowTransform, cfg.Engine.Cache.DefaultDir = drainTimeout, []string{"sh"}, filepath.Join(dir, "cache")
 	cfg.Athena = Athena{API: true, Output: filepath.Join(dir, "results")}
@@ -38,7 +38,7 @@ func startHeld(t *testing.T, drainTimeout time.Duration) (n *Node, sql string, r
 	if _, err := byHTTP(t, n, fmt.Sprintf("create external table t (a int) location '%s/t'; create table copy (a bigint)", dir)); err != nil {
 		t.Fatal(err)
 	}
-	sql = fmt.Sprintf("select count(*) + 41 from (select transform(a) using 'sh %s/wait.sh' as b from t) x join t on x.b = t.a", dir)
+	sql = fmt.Sprintf(`select count(*) + 41 from (select transform(a) using 'sh "%s/wait.sh"' as b from t) x join t on x.b = t.a`, dir)
 	return n, sql, func() { enginetest.Write(t, dir, txtar.File{Name: "go"}) }
 }
 

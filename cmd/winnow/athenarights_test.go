@@ -19,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/server"
 	"github.com/winnowdb/winnow/cluster/server/auth"
 	"github.com/winnowdb/winnow/connectors/stores/local"
+	"github.com/winnowdb/winnow/proto/scaletest"
 )
 
 // athenaSite is a server with authentication and Athena's API. Users may name the paths below its folder open.
@@ -132,6 +133,7 @@ func TestPrivilegesOverAthena(t *testing.T) {
 	for _, name := range []string{"privileges", "rights"} {
 		s := suites[name]
 		s.overAthena = true
+		s.prepare = func(t *testing.T, _ *stage) { scaletest.Sample(t) } // the suite's own test runs every case
 		t.Run(name, func(t *testing.T) { s.each(t, testdata, check) })
 	}
 	t.Logf("%d of %d statements used the API", sent.Load(), all.Load())

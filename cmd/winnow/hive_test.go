@@ -69,7 +69,7 @@ func TestHiveOnServer(t *testing.T) {
 func TestHivePathsOnServer(t *testing.T) {
 	dir := t.TempDir()
 	node := startAllServers(t, dir)
-	got := runShell(t, dir, hiveSetup(t)+"export WINNOW_SERVER="+node.Addresses().Flight+" DIR="+dir+`
+	got := runShell(t, dir, hiveSetup(t)+"export WINNOW_SERVER="+node.Addresses().Flight+" DIR='"+dir+`'
 		echo 1 >in.csv
 		hive -S -e "create table t (n int); load data local inpath '$DIR/in.csv' into table t; select * from t"
 		for sql in "load data local inpath 'in.csv' into table t" "insert overwrite local directory 'out' select 1" \

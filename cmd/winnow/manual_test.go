@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"compress/gzip"
+	"context"
 	"errors"
 	"os"
 	"os/exec"
@@ -13,6 +14,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/memory"
 	"golang.org/x/tools/txtar"
 
 	"github.com/winnowdb/winnow/catalog/metastore/metastoretest"
@@ -110,7 +114,57 @@ func (w workspace) connect(t *testing.T, page []byte) func(sql string) (printed 
 		f.Metastore = server.URI()
 	}
 	conn := enginetest.ConnectTo(t, enginetest.Open(t, f, instance.Cluster{}))
-	return func(sql string) (string, bool) { return show(t, client.Embedded{Conn: conn}, sql) }
+	cl := relocatingClient{client.Embedded{Conn: conn}, w.dir}
+	return func(sql string) (string, bool) { return show(t, cl, sql) }
+}
+
+// readerFolder stands for the folder of the examples in the manual.
+const readerFolder = "/data"
+
+// relocatingClient replaces dir by readerFolder in text columns, so that the width of a table does not depend on dir.
+type relocatingClient struct {
+	client.Client
+	dir string
+}
+
+func (c relocatingClient) Query(ctx context.Context, sql string, args ...any) (client.Rows, error) {
+	rows, err := c.Client.Query(ctx, sql, args...)
+	if err != nil {
+		return nil, err
+	}
+	return relocatedRows{rows, c.dir}, nil
+}
+
+type relocatedRows struct {
+	client.Rows
+	dir string
+}
+
+func (r relocatedRows) Next(ctx context.Context) (arrow.Record, error) {
+	rec, err := r.Rows.Next(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer rec.Release()
+	columns := slices.Clone(rec.Columns())
+	for i, column := range columns {
+		if texts, ok := column.(*array.String); ok {
+			columns[i] = r.relocate(texts)
+		}
+	}
+	return array.NewRecord(rec.Schema(), columns, rec.NumRows()), nil
+}
+
+func (r relocatedRows) relocate(texts *array.String) arrow.Array {
+	b := array.NewStringBuilder(memory.DefaultAllocator)
+	for i := range texts.Len() {
+		if texts.IsNull(i) {
+			b.AppendNull()
+		} else {
+			b.Append(strings.ReplaceAll(texts.Value(i), r.dir, readerFolder))
+		}
+	}
+	return b.NewArray()
 }
 
 // runPage returns the page with the current results of its statements. It calls each for every result that is shown.
@@ -132,7 +186,7 @@ func (w workspace) runPage(t *testing.T, page []byte, each func(input, got, show
 		failed = false
 		switch {
 		case shown:
-			printed = strings.ReplaceAll(printed, w.dir, "/data") // the folder that the reader stands in
+			printed = strings.ReplaceAll(printed, w.dir, readerFolder)
 			each(string(page[blocks[i-1][4]:blocks[i-1][5]]), printed, string(body))
 			out = slices.Concat(out, page[at:m[4]], []byte(printed))
 			at = m[5]
@@ -164,7 +218,7 @@ func runShellWith(t *testing.T, program, dir, commands string) string {
 	t.Helper()
 	cmd := exec.Command("sh", "-c", `winnow() { WINNOW_TEST_MAIN=1 "$WINNOW_TEST_PROGRAM" "$@"; }`+"\n"+commands)
 	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), "WINNOW_TEST_PROGRAM="+program, "TZ=UTC")
+	cmd.Env = append(os.Environ(), "WINNOW_TEST_PROGRAM="+program, "TZ=UTC", "LC_ALL=C")
 	out, err := cmd.CombinedOutput()
 	if e := (*exec.ExitError)(nil); err != nil && !errors.As(err, &e) { // the output shows a failure
 		t.Fatal(err)

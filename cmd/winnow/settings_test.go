@@ -30,6 +30,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
 	"github.com/winnowdb/winnow/exec/output/render"
 	pb "github.com/winnowdb/winnow/proto/hiveserver2pb"
+	"github.com/winnowdb/winnow/proto/scaletest"
 	sessionsettings "github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -115,6 +116,9 @@ func TestEverySetting(t *testing.T) {
 	}
 	for i, w := range ways {
 		t.Run(w.name, func(t *testing.T) {
+			if i > 0 { // the other ways repeat the probes of the first
+				scaletest.Sample(t)
+			}
 			t.Parallel()
 			expect := func(what, got, want string) {
 				t.Helper()

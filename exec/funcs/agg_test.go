@@ -13,6 +13,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	_ "github.com/winnowdb/winnow/proto/scaletest" // for its setting of the garbage collector
 	"github.com/winnowdb/winnow/proto/warning"
 )
 

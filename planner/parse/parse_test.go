@@ -12,6 +12,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/dialect"
 	tree "github.com/winnowdb/winnow/planner/ast"
+	_ "github.com/winnowdb/winnow/proto/scaletest" // for its setting of the garbage collector
 )
 
 func TestRoundTrip(t *testing.T) {

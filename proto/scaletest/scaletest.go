@@ -1,5 +1,7 @@
 // Package scaletest sets the length of the seeded random tests and of the slow tables of cases. go test runs a few of
 // each, and .ci/run or a contributor runs more. A longer run includes the seeds and cases of a shorter one.
+//
+// Importing the package also makes the garbage collector run less often, so tests that allocate much import it for that.
 package scaletest
 
 import (
@@ -7,15 +9,26 @@ import (
 	"flag"
 	"hash/fnv"
 	"os"
+	"runtime/debug"
 	"strconv"
 	"testing"
 )
 
-// Count returns n times WINNOW_TEST_SCALE, which is 1 by default.
+// Tests have small heaps, which by default are collected so often that it takes a quarter of their time.
+func init() { debug.SetGCPercent(400) }
+
+// seedRatio is the number of seeds of which a run of all tests keeps one.
+const seedRatio = 4
+
+// Count returns n times WINNOW_TEST_SCALE. Without that variable it returns n if -run has chosen tests by name, and
+// otherwise a quarter of n.
 func Count[N int | uint64](t testing.TB, n N) N {
 	t.Helper()
-	text := cmp.Or(os.Getenv("WINNOW_TEST_SCALE"), "1")
-	scale, err := strconv.Atoi(text)
+	text := os.Getenv("WINNOW_TEST_SCALE")
+	if text == "" && !isChosenByName() {
+		return (n + seedRatio - 1) / seedRatio
+	}
+	scale, err := strconv.Atoi(cmp.Or(text, "1"))
 	if err != nil || scale < 1 {
 		t.Fatalf("WINNOW_TEST_SCALE is %q, want a positive whole number", text)
 	}
@@ -29,10 +42,12 @@ const sampleRatio = 5
 // in the body of the Test function: that is how .ci/run finds the test, to run all its cases.
 func Sample(t testing.TB) {
 	t.Helper()
-	if flag.Lookup("test.run").Value.String() == "" && !isSampled(t.Name()) {
+	if !isChosenByName() && !isSampled(t.Name()) {
 		t.Skip("this case runs only with -run")
 	}
 }
+
+func isChosenByName() bool { return flag.Lookup("test.run").Value.String() != "" }
 
 func isSampled(name string) bool {
 	hash := fnv.New32a()

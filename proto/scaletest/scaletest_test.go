@@ -7,10 +7,18 @@ import (
 )
 
 func TestCount(t *testing.T) {
-	for scale, want := range map[string]int{"": 5, "1": 5, "40": 200} {
-		t.Setenv("WINNOW_TEST_SCALE", scale)
-		if got := Count(t, 5); got != want {
-			t.Errorf("the scale %q gives %d, want %d", scale, got, want)
+	pattern := flag.Lookup("test.run").Value
+	defer pattern.Set(pattern.String())
+	for _, c := range []struct {
+		run, scale string
+		want       int
+	}{{"", "", 2}, {"Count", "", 5}, {"", "1", 5}, {"", "40", 200}, {"Count", "40", 200}} {
+		if err := pattern.Set(c.run); err != nil {
+			t.Fatal(err)
+		}
+		t.Setenv("WINNOW_TEST_SCALE", c.scale)
+		if got := Count(t, 5); got != c.want {
+			t.Errorf("%+v: got %d", c, got)
 		}
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/local"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/prune/summary"
+	_ "github.com/winnowdb/winnow/proto/scaletest" // for its setting of the garbage collector
 )
 
 // counted is a store that counts what is read and removed.

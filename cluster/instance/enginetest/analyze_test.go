@@ -56,7 +56,7 @@ func TestExplainFormatted(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "listed"), []byte("12345"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	got, _, err = enginetest.Rows(conn, "dfs -ls "+dir+"/listed")
+	got, _, err = enginetest.Rows(conn, "dfs -ls '"+dir+"/listed'")
 	if !regexp.MustCompile(`^ +5 \d{4}-\d\d-\d\d \d\d:\d\d .*/listed\n$`).MatchString(got) || err != nil {
 		t.Errorf("got %q, %v", got, err)
 	}

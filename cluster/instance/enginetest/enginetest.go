@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -22,10 +21,8 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/local"
 	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	_ "github.com/winnowdb/winnow/proto/scaletest" // for its setting of the garbage collector
 )
-
-// Tests have small heaps, which by default are collected so often that it takes a quarter of their time.
-func init() { debug.SetGCPercent(400) }
 
 // Config returns the configuration of an engine whose warehouse is in dir.
 func Config(dir string) instance.Config {

@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/cluster/node/member"
 	"github.com/winnowdb/winnow/planner/optimize"
+	"github.com/winnowdb/winnow/proto/scaletest"
 )
 
 // TestRulesOff: the rows of testdata/rules.txtar do not change when a rule of the optimizer is left out, nor on two workers.
@@ -59,7 +60,7 @@ func TestRulesOff(t *testing.T) {
 			all = append(all, r.Name)
 		}
 	}
-	planOf := func(sql string) string {
+	planOf := func(t *testing.T, sql string) string {
 		plan, _, err := enginetest.Rows(conn, "explain extended "+sql)
 		if err != nil {
 			t.Fatalf("%s: %v", sql, err)
@@ -68,18 +69,25 @@ func TestRulesOff(t *testing.T) {
 	}
 	plans := make([]string, len(queries))
 	for i, sql := range queries {
-		plans[i] = planOf(sql)
+		plans[i] = planOf(t, sql)
 	}
-	for _, off := range append(all, strings.Join(all, ",")) {
+	checkWithout := func(t *testing.T, off string) {
 		enginetest.SortedRows(t, conn, "set winnow.rules.off="+off)
 		for i, sql := range queries {
-			if planOf(sql) == plans[i] { // the rule does not apply
+			if planOf(t, sql) == plans[i] { // the rule does not apply
 				continue
 			}
 			if got := enginetest.SortedRows(t, conn, sql); got != want[i] {
 				t.Errorf("%s without %s:\n%swant:\n%s", sql, off, got, want[i])
 			}
 		}
+	}
+	checkWithout(t, strings.Join(all, ","))
+	for _, rule := range all {
+		t.Run(rule, func(t *testing.T) {
+			scaletest.Sample(t)
+			checkWithout(t, rule)
+		})
 	}
 }
 

@@ -28,7 +28,7 @@ func TestTransformSharesItsSlot(t *testing.T) {
 	}
 	late := make(chan string)
 	go func() {
-		rows, _, err := enginetest.Rows(slow, fmt.Sprintf("select transform(a) using 'cat %s/pipe' as b from t", dir))
+		rows, _, err := enginetest.Rows(slow, fmt.Sprintf(`select transform(a) using 'cat "%s/pipe"' as b from t`, dir))
 		late <- fmt.Sprint(rows, err)
 	}()
 	pipe, err := os.OpenFile(dir+"/pipe", os.O_WRONLY, 0) // returns when the command runs

@@ -15,6 +15,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog/iceberg/icebergtest"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
+	"github.com/winnowdb/winnow/proto/scaletest"
 )
 
 var histories = flag.String("histories", "testdata/iceberg", "a folder that testdata/iceberg/Histories.java has written")
@@ -27,6 +28,9 @@ func TestHistories(t *testing.T) {
 	}
 	for i, archive := range archives {
 		t.Run(filepath.Base(archive), func(t *testing.T) {
+			if i > 0 {
+				scaletest.Sample(t)
+			}
 			l := &lake{Writer: &icebergtest.Writer{T: t}, t: t, bucket: enginetest.StartBucket(t)}
 			l.conn = enginetest.Connect(t, t.TempDir())
 			l.returns("set winnow.strict="+[]string{"true", "false", "false"}[i%3], "")

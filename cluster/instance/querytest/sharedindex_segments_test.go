@@ -80,7 +80,7 @@ func firstTerms(t *testing.T, segment []byte, headBytes int) (summary string, ok
 	}
 	page := segment[headStart-int(binary.LittleEndian.Uint32(head)) : headStart-segmentChecksumBytes]
 	roster.skip(1 + 6 + 2 + 4) // the number of files, their page, the counts of the first run, and the place of its block
-	return fmt.Sprint(roster.bytes(), page), true
+	return fmt.Sprint(string(roster.bytes()), page), true
 }
 
 // varints is the unread part of a sequence of numbers and of byte strings with their lengths.

@@ -19,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/node/worker"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
+	_ "github.com/winnowdb/winnow/proto/scaletest" // for its setting of the garbage collector
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 

@@ -110,7 +110,7 @@ func TestCommand(t *testing.T) {
 		}
 	}
 	for _, c := range []struct{ args, want string }{
-		{"clear " + dir, `deleted .* kB of .*/t from DIR`},
+		{"clear DIR", `deleted .* kB of .*/t from DIR`},
 		{"", `table +statistics +fragments +columns +copies +total\ndefault\.a .* kB +- .* kB\ndefault\.b .*\n.* kB of at most 1\.0 GB in DIR`},
 		{"clear a", `deleted .* kB of default\.a from DIR`},
 		{"clear a", `the cache in DIR has no entries of a: winnow cache lists the cached tables, .*`},
@@ -118,7 +118,11 @@ func TestCommand(t *testing.T) {
 		{"clear", `deleted .* kB from DIR`},
 		{"", `0 B of at most 1\.0 GB in DIR`},
 	} {
-		if got := command(t, f, strings.Fields(c.args)...); !regexp.MustCompile(`^` + c.want + `\n$`).MatchString(got) {
+		args := strings.Fields(c.args)
+		if at := slices.Index(args, "DIR"); at >= 0 {
+			args[at] = dir
+		}
+		if got := command(t, f, args...); !regexp.MustCompile(`^` + c.want + `\n$`).MatchString(got) {
 			t.Errorf("winnow cache %s: %s", c.args, got)
 		}
 	}

@@ -79,7 +79,7 @@ func grepFolder(t *testing.T, dir, args string) string {
 		Stores: &connectors.Set{Stores: map[string]connectors.Store{"": store}},
 	})
 	if err == nil {
-		err = s.grep(t.Context(), args+" "+dir+"/t")
+		err = s.grep(t.Context(), args+" '"+dir+"/t'")
 	}
 	if err != nil {
 		t.Fatal(err, &out)

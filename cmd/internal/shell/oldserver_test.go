@@ -39,7 +39,7 @@ func TestGrepOnOldServer(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := s.grep(t.Context(), flags+" ts "+dir+"/t"); err != nil || out.String() != want {
+		if err := s.grep(t.Context(), flags+" ts '"+dir+"/t'"); err != nil || out.String() != want {
 			t.Errorf("%s: got %q, %v; want %q", flags, out.String(), err, want)
 		}
 	}

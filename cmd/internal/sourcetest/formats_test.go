@@ -22,6 +22,9 @@ func TestFewFilesNameAFormat(t *testing.T) {
 		if pkg == "docs" { // it names help topics
 			return
 		}
+		if pkg == "catalog/iceberg/icebergtest" { // its metadata must name a format of data files
+			return
+		}
 		text, err := os.ReadFile(filepath.Join("..", "..", "..", file))
 		if err != nil {
 			t.Fatal(err)

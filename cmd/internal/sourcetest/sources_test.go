@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	_ "github.com/winnowdb/winnow/proto/scaletest" // for its setting of the garbage collector
 )
 
 const module = "github.com/winnowdb/winnow/"

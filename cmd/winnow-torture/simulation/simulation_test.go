@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"testing"
 
+	_ "github.com/winnowdb/winnow/proto/scaletest" // for its setting of the garbage collector
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 

@@ -19,8 +19,13 @@ type Engine struct {
 	Statements []string
 }
 
+// Name implements remote.Engine.
 func (*Engine) Name() string { return "trino" }
+
+// Billed implements remote.Engine.
 func (*Engine) Billed() bool { return false }
+
+// Run records the statement, and returns its answer.
 func (f *Engine) Run(_ context.Context, sql string) (remote.Answer, error) {
 	f.Statements = append(f.Statements, sql)
 	for begin, a := range f.Answers {
@@ -40,15 +45,24 @@ type Answer struct {
 	told    bool
 }
 
-func (*Answer) ID() string                { return "q1" }
-func (*Answer) Close() error              { return nil }
+// ID implements remote.Answer.
+func (*Answer) ID() string { return "q1" }
+
+// Close implements remote.Answer.
+func (*Answer) Close() error { return nil }
+
+// Progress implements remote.Answer.
 func (*Answer) Progress() remote.Progress { return remote.Progress{SplitsTotal: 3, Rows: 7} }
+
+// Columns implements remote.Answer.
 func (a *Answer) Columns() (out []remote.Column) {
 	for _, t := range a.Types {
 		out = append(out, remote.Column{Name: "c", Type: t})
 	}
 	return out
 }
+
+// Next returns all rows in one batch, and then End.
 func (a *Answer) Next(context.Context) (arrow.Record, error) {
 	if a.told {
 		return nil, a.End

@@ -25,6 +25,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/local"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
+	_ "github.com/winnowdb/winnow/proto/scaletest" // for its setting of the garbage collector
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 

@@ -19,13 +19,14 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/storetest"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/scaletest"
 )
 
 func TestContract(t *testing.T) {
 	for _, scheme := range []string{"", "file:", "file://", "FILE://localhost"} {
 		t.Run("scheme "+scheme, func(t *testing.T) {
-			if testing.Short() && scheme != "" {
-				t.Skip("one form of path is enough for a short run")
+			if scheme != "" {
+				scaletest.Sample(t)
 			}
 			storetest.Run(t, func(t *testing.T) (connectors.Store, string) {
 				return New(sys.Host("")), scheme + filepath.ToSlash(t.TempDir()) + "/"

@@ -304,7 +304,7 @@ func TestExpired(t *testing.T) {
 		write("/issued", `{"Version":1,"AccessKeyId":"key","SecretAccessKey":"secret","SessionToken":"`+token+`"}`)
 	}
 	issue("old")
-	write("/config", "[default]\ncredential_process = cat "+dir+"/issued\n")
+	write("/config", "[default]\ncredential_process = cat '"+dir+"/issued'\n")
 	t.Setenv("AWS_CONFIG_FILE", dir+"/config")
 	f.Before(func(w http.ResponseWriter, r *http.Request) bool {
 		if r.Header.Get("X-Amz-Security-Token") != "old" {

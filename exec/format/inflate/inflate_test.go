@@ -13,6 +13,7 @@ import (
 	"testing/iotest"
 
 	"github.com/winnowdb/winnow/exec/kerneltest"
+	_ "github.com/winnowdb/winnow/proto/scaletest" // for its setting of the garbage collector
 )
 
 // gzipped returns text as one member.

@@ -12,6 +12,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/winnowdb/winnow/proto/diag"
+	_ "github.com/winnowdb/winnow/proto/scaletest" // for its setting of the garbage collector
 	"github.com/winnowdb/winnow/proto/warning"
 )
 

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	_ "github.com/winnowdb/winnow/proto/scaletest" // for its setting of the garbage collector
 )
 
 // anyPattern writes a random pattern with all kinds of parts.

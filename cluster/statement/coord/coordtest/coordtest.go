@@ -19,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/slots"
+	_ "github.com/winnowdb/winnow/proto/scaletest" // for its setting of the garbage collector
 )
 
 // New returns a coordinator and the sys.Machine that it uses. The coordinator runs tasks in this process, reads local files and has an empty warehouse.
