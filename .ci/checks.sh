@@ -1,8 +1,13 @@
 # The list of checks: check NAME NEEDS COMMAND TEXT. lib/needs.sh prepares the needs, and lib/commands.sh has the commands.
 # Within a stage, checks start in this order, so the longest come first.
-# shellcheck shell=bash disable=SC2016,SC2034 # A command is expanded when it runs. .ci/run reads $quick.
+# shellcheck shell=bash disable=SC2016,SC2034 # A command is expanded when it runs. .ci/run reads the two lists.
 
 quick=(go_style script_style web_ui_style size readme hive_values athena_values old_warehouses shell)
+
+# These checks are expensive, and few changes affect them. README.md says which. A plain .ci/run leaves them out, but --long
+# and --stage run them, and so does the workflow for each pull request.
+on_demand=(rolling_upgrade clouds glue monitoring deploy packages python_wheel embedding arm64_kernels
+  offload_hive offload_trino offload_spark metastore metastore_engines kerberos dbt athena_api athena)
 
 bin=build:winnow
 torture=build:winnow-torture
@@ -87,12 +92,21 @@ check embedding '' .ci/integration/embedding.sh 'the program of docs/go.md, in a
 check arm64_kernels program:qemu-aarch64 arm64_kernels "the NEON kernels against the portable code, on emulated arm64"
 check parquet "$bin venv:peers" 'use_venv peers; integration parquet' 'Parquet files to and from DuckDB and Polars'
 check orc "$bin venv:lake" 'use_venv lake; integration orc_files' 'random ORC files, compared with what pyarrow reads'
+check hive_suite "$bin" 'suite hive_suite' "Hive's own query tests (external data)"
+check released_cases '' 'released_cases fc78a00=0.1 731670b=0.1 be8371b=0.1 28bf8d9=0.2 0c4a832=0.2' 'the SQL cases and the manual of each release still hold, and leave the same files and cells (git history)'
+check torture_caches $torture 'torture caches 2000 10000' 'random queries with and without caches'
+check torture_history $torture 'torture history 60 200' 'random changes to tables, compared with a model'
+check adbc_validation "$bin" 'integration adbc_validation' "Arrow's ADBC validation suite"
+check old_warehouses "$bin" 'bash .ci/suites/old_warehouses.sh "$winnow"' 'warehouses and backups that earlier versions wrote'
+check older_workers 'commit:0c4a832' 'older_workers 0c4a832 28bf8d9 be8371b' 'workers of earlier releases change no answer (git history)'
+check iceberg_histories "$bin venv:lake" 'use_venv lake; integration iceberg_histories' 'Iceberg tables with random histories, compared with pyiceberg'
+check tpc "$bin bench:tpc" 'python3 .ci/bench/tpc_check.py "$winnow" "$scratch"' 'the results of TPC-H and TPC-DS'
+# These two use all cores, so they come last: none stays idle if the stage timed ends first.
+check sampled_tests '' sampled_tests 'all cases of the Go tests of which go test runs a sample'
+check random_tests '' random_tests 'the random Go tests, with more cases'
 
 stage heavy
 check race program:gcc race 'go test with the race detector'
-check torture_caches $torture 'torture caches 2000 10000' 'random queries with and without caches'
-check hive_suite "$bin" 'suite hive_suite' "Hive's own query tests (external data)"
-check torture_history $torture 'torture history 60 200' 'random changes to tables, compared with a model'
 check offload_hive "$offload server:hive_server clients:base" 'offload hive hive_server 10' 'queries offloaded to Hive have the same results'
 check offload_trino "$offload server:presto" 'offload trino presto 4' 'queries offloaded to Trino have the same results, also with faults'
 check offload_spark "$offload clients:spark jars:hive-json" 'offload spark hive_clients 6' 'queries and tables in Spark have the same results'
@@ -100,23 +114,16 @@ check metastore "$java jars:metastore jars:metastore3 clients:spark" 'integratio
 check metastore_engines "$java server:hive_server server:presto clients:spark jars:hive3-client" 'integration metastore_engines 4' 'tables shared with Presto, Spark and Hive'
 check kerberos "$java $hosts program:kadmin.local jars:hdfs jars:metastore" 'integration kerberos' 'HDFS and a metastore with Kerberos'
 check memory_budget "$bin" 'integration memory_limit 21 25 34 41 47 52 55 58 59 64 --at-once 10 --workers 2' 'ten heavy statements at once stay within the memory budget of each node'
-check sampled_tests '' sampled_tests 'all cases of the Go tests of which go test runs a sample'
-check random_tests '' random_tests 'the random Go tests, with more cases'
 check real_servers "$java bench:generator server:s3 jars:hdfs jars:flight-jdbc clients:base program:soffice" \
   'python3 .ci/bench/small.py "$winnow" "$scratch"; .ci/integration/real_servers.sh "$winnow" "$scratch"' "the benchmark's queries, then real S3, HDFS and Flight SQL clients"
 check hive_clients "$java server:hive_clients" 'integration hive_clients' 'beeline, hive-jdbc, PyHive and impyla'
 check torture_schedulers $torture 'torture killed-schedulers 12' 'scheduled reports write their rows once despite kills'
 check torture_lost_disks $torture 'torture lost-disks 4' 'a take-over after a lost disk loses and repeats no row'
 check torture_writes $torture 'torture killed-writes 60' 'killed writers tear and lose nothing'
-check older_workers 'commit:0c4a832' 'older_workers 0c4a832 28bf8d9 be8371b' 'workers of earlier releases change no answer (git history)'
-check released_cases '' 'released_cases fc78a00=0.1 731670b=0.1 be8371b=0.1 28bf8d9=0.2 0c4a832=0.2' 'the SQL cases and the manual of each release still hold, and leave the same files and cells (git history)'
-check tpc "$bin bench:tpc" 'python3 .ci/bench/tpc_check.py "$winnow" "$scratch"' 'the results of TPC-H and TPC-DS'
 check dbt "$bin venv:dbt" 'integration dbt_project "$(venv dbt)/dbt"' 'a dbt project with the Trino adapter'
 check athena_api "$hosts venv:athena" 'use_venv athena; integration athena_api' "boto3, the AWS CLI, PyAthena, awswrangler and dbt-athena on Athena's API"
-check adbc_validation "$bin" 'integration adbc_validation' "Arrow's ADBC validation suite"
 check shared_folders "$bin venv:lake" 'use_venv lake; integration shared_folders' "pyarrow, DuckDB and Polars find winnow's rows after random writes"
 check sqlfuzz "$bin venv:peers" 'use_venv peers; integration sqlfuzz --seconds "$(amount 20 60)"' 'random queries, compared with DuckDB and with their variants'
-check iceberg_histories "$bin venv:lake" 'use_venv lake; integration iceberg_histories' 'Iceberg tables with random histories, compared with pyiceberg'
 check trino_clients "$java jars:trino-clients clients:trino" 'integration trino_clients' 'the clients of Trino and Presto'
 check trino_drivers "$bin" 'integration trino_drivers' "Trino's drivers for Go and Node"
 check workbooks "$bin clients:base program:soffice program:pdftoppm" 'use_clients; integration workbooks' 'workbooks stay intact in openpyxl and LibreOffice'
@@ -130,7 +137,6 @@ check spreadsheet_text "$bin program:soffice" 'integration spreadsheet_text' 'CS
 check grep "$bin" 'integration grep' 'an outage is found at the shell, and winnow grep finds what GNU grep finds'
 check hive_values "$bin" 'suite hive_values' "Hive's values of expressions and SerDes"
 check athena_values "$bin" 'suite athena_values' "Athena's values of expressions"
-check old_warehouses "$bin" 'bash .ci/suites/old_warehouses.sh "$winnow"' 'warehouses and backups that earlier versions wrote'
 
 stage long
 check superset "$hosts venv:superset" 'use_venv superset; integration superset_viewers' 'the viewers of one connection in Superset see only their own rows'

@@ -2,6 +2,7 @@
 # Runs the commands in the first code block of README.md as a newcomer would: in a fresh copy of the tree, with an empty home folder.
 # Each must succeed and leave no file in the tree. Go's caches and settings are those of the caller.
 # root runs them as the account nobody, because no file is closed to root.
+# The tests must not depend on the machine, so the paths have blanks, $TMPDIR is long and a link, and the zone is not UTC.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 folder=$(mktemp -d -p /tmp) # $TMPDIR can be closed to others
@@ -12,12 +13,14 @@ clean_up() {
   rm -rf "$folder"
 }
 trap clean_up EXIT
-mkdir "$folder/home"
-git clone -q --shared --no-checkout . "$folder/winnow"
-git ls-files -z --cached --others --exclude-standard | tar --null --ignore-failed-read -T - -cf - | tar -xf - -C "$folder/winnow"
-settings=(HOME="$folder/home")
+tree="$folder/my projects/winnow" temporary="$folder/a long link to the folder for temporary files"
+mkdir "$folder/home" "$folder/temporary files"
+ln -s "temporary files" "$temporary"
+git clone -q --shared --no-checkout . "$tree"
+git ls-files -z --cached --others --exclude-standard | tar --null --ignore-failed-read -T - -cf - | tar -xf - -C "$tree"
+settings=(HOME="$folder/home" TMPDIR="$temporary" TZ=Asia/Kolkata)
 for name in GOCACHE GOMODCACHE GOPROXY GONOSUMDB GOSUMDB GOFLAGS GOTOOLCHAIN; do settings+=("$name=$(go env $name)"); done
-cd "$folder/winnow"
+cd "$tree"
 git add --all
 
 # The account borrows Go's caches, which saves compiling everything twice. Mounts lead it past root's closed home folder.
@@ -31,7 +34,7 @@ if [ "$(id -u)" = 0 ]; then
     settings+=("$name=$folder/$name")
   done
   as_newcomer=(unshare --mount bash -ec "$mounts"'exec setpriv --reuid 65534 --regid 65534 --clear-groups "$@"' -)
-  settings+=(TMPDIR=/tmp USER=nobody LOGNAME=nobody)
+  settings+=(USER=nobody LOGNAME=nobody)
   chown -R 65534:65534 "$folder" "$cache"
 fi
 account=$("${as_newcomer[@]}" id -u)

@@ -38,26 +38,29 @@ script_style() {
 
 web_ui_style() { bash cluster/server/web/page/build.sh check; }
 
-# The SQL tests of cluster/instance are too slow with the race detector. Those of cluster/engine and the servers stand in for them.
-# The tests in race-long.txt are left to --long.
+# Below cluster/instance, only querytest is quick enough for the race detector. It, cluster/engine and the servers stand in
+# for the other tests of whole engines. The tests in race-long.txt are left to --long.
 race() {
   local packages long
   packages=$(go list ./cluster/... ./catalog/... ./connectors/... ./exec ./exec/values/hashtable ./exec/op/... |
     grep -vE '/cluster/instance(/|$)')
   long=$(grep -v '^#' .ci/lib/race-long.txt | xargs | tr ' ' '|')
-  export CGO_ENABLED=1 GOGC=400 GORACE=atexit_sleep_ms=0
-  xargs go test -race -timeout 40m -skip "$(amount "^Test($long)" '^$')" <<<"$packages"
+  export CGO_ENABLED=1 GOGC=400 GORACE=atexit_sleep_ms=0 WINNOW_TEST_SCALE=1
+  xargs go test -race -timeout 40m -skip "$(amount "^Test($long)" '^$')" ./cluster/instance/querytest <<<"$packages"
 }
 
 # random_tests runs the tests that use scaletest.Count with more seeds than go test has time for.
 random_tests() {
   local cheap=(PruningChangesNoResult ValuesFirst RandomQueries RandomRotations RandomFilesByPath ScanOfCachedColumns
     VerdictsAgreeWithRows JSONCorrectsItself AbsorbEqualsAppending BlocksReturn CompactKeeps KeepOfTexts OpenChecksDamaged
-    TypesRoundTrip DeclaredTraits BlocksKeep SelectionsOfCodes AvoidsNulls WarmColumns ChunksEqualRecords)
+    TypesRoundTrip DeclaredTraits BlocksKeep SelectionsOfCodes AvoidsNulls WarmColumns CSVChunksEqualRecords
+    RegexChunksEqualRecords DamagedPagesGive JSONChunkOfRandomItems JSONKernelsOnRandomText SortMergeAndEncode
+    TextHasTheTerms)
   local costly=(BackupsDuringWrites WriteLaw KindsInRandomTrees PlainOperators ValuesComeBack
     Aggregates CorrelatedSubqueries GuardedExpressions RowPatterns AggregateOverJoin ExactlyOnce ListingOrders
     FilesAreThoseThatThePatternNames PathPrefixesChangeNoResult ArchivesAreExact WordsChangeNoOtherRows DeclaredOrders
-    ChangingArchives SharedIndexHistories WordFiltersKeepRows RequestOrders)
+    ChangingArchives SharedIndexHistories WordFiltersKeepRows RequestOrders BlocksHaveTheRows JoinSearch RandomCounts
+    SupplementsKeepRows TermsKeepRows)
   scaled "$(amount 4 75)" "${cheap[@]}"
   scaled "$(amount 4 15)" "${costly[@]}"
   [ -z "$WINNOW_LONG" ] || scaled 15 DamageIsReported

@@ -13,9 +13,14 @@ check() {
   stage_of[$1]=$current_stage needs_of[$1]=$2 command_of[$1]=$3 text_of[$1]=$4
 }
 
+# list_checks NAME… prints all checks, and marks the named ones as running on demand.
 list_checks() {
-  local name
-  for name in "${names[@]}"; do printf '%-22s %-11s %s\n' "$name" "${stage_of[$name]}" "${text_of[$name]}"; done
+  local name mark
+  for name in "${names[@]}"; do
+    mark=
+    if [[ " $* " == *" $name "* ]]; then mark=' [on demand]'; fi
+    printf '%-22s %-11s %s\n' "$name" "${stage_of[$name]}" "${text_of[$name]}$mark"
+  done
 }
 
 select_checks() {
@@ -29,6 +34,14 @@ select_checks() {
   for name in "${names[@]}"; do
     if [[ " $* " == *" $name "* ]]; then selected+=("$name"); fi
   done
+}
+
+deselect_checks() {
+  local name kept=()
+  for name in "${selected[@]}"; do
+    if [[ " $* " != *" $name "* ]]; then kept+=("$name"); fi
+  done
+  selected=("${kept[@]}")
 }
 
 select_stages() {

@@ -16,7 +16,7 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  # Each stage of .ci/run is a job. heavy has the race detector, and alone has go test.
+  # Each stage of .ci/run is a job, with its checks on demand. heavy has the race detector, and alone has go test.
   checks:
     name: ${{ matrix.stage }}
     strategy:
