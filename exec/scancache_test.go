@@ -145,7 +145,7 @@ func flipBit(t *testing.T, r *rand.Rand, dir string) {
 // columns that scans of other columns and rows have stored.
 func TestScanOfCachedColumns(t *testing.T) {
 	formats := dirtyFormats()
-	for seed := range scaletest.Count(t, len(formats)) {
+	for seed := range scaletest.AtLeast(t, len(formats)) {
 		f, r := formats[seed%len(formats)], rand.New(rand.NewPCG(uint64(seed), 0))
 		t.Run(fmt.Sprint(seed, f.format), func(t *testing.T) {
 			w, dir := newScanWorld(t), t.TempDir()

@@ -2,7 +2,8 @@
 # Runs the commands in the first code block of README.md as a newcomer would: in a fresh copy of the tree, with an empty home folder.
 # Each must succeed and leave no file in the tree. Go's caches and settings are those of the caller.
 # root runs them as the account nobody, because no file is closed to root.
-# The tests must not depend on the machine, so the paths have blanks, $TMPDIR is long and a link, and the zone is not UTC.
+# The tests must not depend on the machine, so the zone is not UTC, the paths have spaces, and $TMPDIR is a long link
+# whose name is not ASCII.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 folder=$(mktemp -d -p /tmp) # $TMPDIR can be closed to others
@@ -13,7 +14,7 @@ clean_up() {
   rm -rf "$folder"
 }
 trap clean_up EXIT
-tree="$folder/my projects/winnow" temporary="$folder/a long link to the folder for temporary files"
+tree="$folder/my projects/winnow" temporary="$folder/a long link to the temporary files of a café"
 mkdir "$folder/home" "$folder/temporary files"
 ln -s "temporary files" "$temporary"
 git clone -q --shared --no-checkout . "$tree"

@@ -49,7 +49,7 @@ race() {
   xargs go test -race -timeout 40m -skip "$(amount "^Test($long)" '^$')" ./cluster/instance/querytest <<<"$packages"
 }
 
-# random_tests runs the tests that use scaletest.Count with more seeds than go test has time for.
+# random_tests runs the tests that use scaletest.Count or AtLeast with more seeds than go test has time for.
 random_tests() {
   local cheap=(PruningChangesNoResult ValuesFirst RandomQueries RandomRotations RandomFilesByPath ScanOfCachedColumns
     VerdictsAgreeWithRows JSONCorrectsItself AbsorbEqualsAppending BlocksReturn CompactKeeps KeepOfTexts OpenChecksDamaged

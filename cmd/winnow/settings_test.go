@@ -116,7 +116,7 @@ func TestEverySetting(t *testing.T) {
 	}
 	for i, w := range ways {
 		t.Run(w.name, func(t *testing.T) {
-			if i > 0 { // the other ways repeat the probes of the first
+			if i > 0 { // each further way sends the probes through another client
 				scaletest.Sample(t)
 			}
 			t.Parallel()

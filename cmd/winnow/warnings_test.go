@@ -157,7 +157,7 @@ func (c *cause) isQuery() bool { return strings.HasPrefix(c.sql, "select") }
 func (c *cause) want(channel, shown string, texts ...string) {
 	c.Helper()
 	for _, text := range texts {
-		if !strings.Contains(shown, text) {
+		if !strings.Contains(shown, text) && !strings.Contains(shown, render.HeaderText(text)) { // headers have only ASCII
 			c.Errorf("%s: %q is not in %q", channel, text, shown)
 		}
 	}

@@ -15,7 +15,11 @@ import (
 )
 
 // Tests have small heaps, which by default are collected so often that it takes a quarter of their time.
-func init() { debug.SetGCPercent(400) }
+func init() {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(400)
+	}
+}
 
 // seedRatio is the number of seeds of which a run of all tests keeps one.
 const seedRatio = 4
@@ -33,6 +37,13 @@ func Count[N int | uint64](t testing.TB, n N) N {
 		t.Fatalf("WINNOW_TEST_SCALE is %q, want a positive whole number", text)
 	}
 	return n * N(scale)
+}
+
+// AtLeast is like Count, but never returns less than n. It is for a test whose seeds also choose among n cases, or that
+// needs n seeds to reach all its outcomes.
+func AtLeast[N int | uint64](t testing.TB, n N) N {
+	t.Helper()
+	return max(n, Count(t, n))
 }
 
 // sampleRatio is the number of cases of which Sample keeps one.

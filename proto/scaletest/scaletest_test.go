@@ -20,6 +20,9 @@ func TestCount(t *testing.T) {
 		if got := Count(t, 5); got != c.want {
 			t.Errorf("%+v: got %d", c, got)
 		}
+		if got := AtLeast(t, 5); got != max(5, c.want) {
+			t.Errorf("%+v: AtLeast gives %d", c, got)
+		}
 	}
 }
 

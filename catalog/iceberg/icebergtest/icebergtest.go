@@ -52,7 +52,7 @@ type Writer struct {
 	Root   string
 	Put    func(path string, data []byte)
 	Change Record   // replaces members of the metadata
-	List   []Record // of the last snapshot
+	List   []Record // the manifest list of the last snapshot
 	Last   int      // the number of its snapshot, metadata file, list and manifest
 }
 
@@ -65,7 +65,7 @@ type File struct {
 	Removed      bool
 	Sequence     any     // nil: inherited
 	From, To     string  // bounds of name, or of the paths in a delete file
-	Key          []int32 // of equality deletes
+	Key          []int32 // the field IDs that an equality delete compares
 	VectorOf     string  // the data file, if all of this file is its deletion vector
 }
 

@@ -23,5 +23,6 @@
 // coordinator stores a mark that names the holder. A worker reuses a fragment only if the coordinator has found that
 // mark, so the coordinator alone decides what is valid.
 //
+// The tests are in cluster/instance/querytest.
 // TestWhatIsTheSameTask and TestWhatIsNotKept guard the key, and TestSlidingWindowsComputeTheirEdges the reuse.
 package fragmentcache

@@ -38,6 +38,7 @@
 // Pruning by time believes the filter about the dates in paths. The planner decides when those can be trusted, and
 // widens the filter for files that are known to contradict them. A survey can miss a rare kind of file.
 //
+// The tests are in cluster/instance/querytest.
 // TestFilesAreThoseThatThePatternNames and TestPruningChangesNoResult compare random trees with a model.
 // TestMarkersApplyToNarrowListings guards the markers, and TestFewRowsCostFewRequests the cost.
 package filesource

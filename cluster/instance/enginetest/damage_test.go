@@ -92,7 +92,7 @@ var harms = []harm{
 func TestDamageIsReported(t *testing.T) {
 	dir := filepath.ToSlash(t.TempDir())
 	conn, outcomes := enginetest.Connect(t, dir), map[string]int{}
-	for seed := range max(30, scaletest.Count(t, 30)) { // fewer seeds miss an outcome
+	for seed := range scaletest.AtLeast(t, 30) {
 		for _, damaged := range []bool{false, true} {
 			s := &saleTable{T: t, conn: conn, r: rand.New(rand.NewPCG(uint64(seed), 54))}
 			name := fmt.Sprintf("t%d_%t", seed, damaged)

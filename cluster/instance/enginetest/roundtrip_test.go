@@ -156,7 +156,7 @@ func TestValuesComeBack(t *testing.T) {
 	}
 	conn := enginetest.Connect(t, t.TempDir())
 	outcomes := map[string]int{}
-	for seed := range scaletest.Count(t, 2*len(formats)) {
+	for seed := range scaletest.AtLeast(t, 2*len(formats)) {
 		m := valueMaker{Rand: rand.New(rand.NewPCG(uint64(seed), 5)), tame: seed%5 < 2}
 		format, columns, depth := formats[seed%len(formats)], 1+m.IntN(4), 2
 		if strings.Contains(format, "'csv'") {

@@ -341,7 +341,7 @@ var recordShapes = []struct{ head, pattern, format, properties string }{
 
 func TestBlocksHaveTheRowsOfTheirFiles(t *testing.T) {
 	const records = 60
-	for seed := range scaletest.Count(t, len(recordShapes)) {
+	for seed := range scaletest.AtLeast(t, len(recordShapes)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			rnd, shape := rand.New(rand.NewPCG(uint64(seed), 5)), recordShapes[seed%len(recordShapes)]
 			r := newRig(t, []func(*coord.Config){withIndex(t.TempDir()), withoutDiskCache}[:1+rnd.IntN(2)]...)

@@ -90,7 +90,7 @@ func TestPruningChangesNoResultInAnyZone(t *testing.T) {
 		{"Asia/Kathmandu", "2024-06-01T00:00:00+05:45"},
 	}
 	var skipped int64
-	for seed := range scaletest.Count(t, len(timeForms)) {
+	for seed := range scaletest.AtLeast(t, len(timeForms)) {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
 			random, change := rand.New(rand.NewPCG(uint64(seed), 1)), changes[seed%len(changes)]
 			pick := func(from ...string) string { return from[random.IntN(len(from))] }

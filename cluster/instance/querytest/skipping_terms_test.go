@@ -161,7 +161,7 @@ func TestTermsKeepRows(t *testing.T) {
 		"%s", "%s", "lower(%s)", "upper(%s)", "trim(%s)", "trim(%s, 'c1')", "substr(%s, 2)", "split_part(%s, '-', 1)",
 		"split_part(%s, '4', 2)", "regexp_extract(%s, '[0-9a-f-]{4,36}', 0)",
 	}
-	for seed := range scaletest.Count(t, len(tables)) {
+	for seed := range scaletest.AtLeast(t, len(tables)) {
 		r, rnd := newRig(t, withoutDiskCache, withIndex(t.TempDir())), rand.New(rand.NewPCG(uint64(seed), 3))
 		pick := func(list []string) string { return list[rnd.IntN(len(list))] }
 		table := tables[seed%len(tables)]

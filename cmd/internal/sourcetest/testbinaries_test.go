@@ -4,7 +4,6 @@ import (
 	"go/parser"
 	"go/token"
 	"io/fs"
-	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -15,8 +14,8 @@ import (
 
 // testPackage describes the test files of one folder.
 type testPackage struct {
-	hasInternal bool     // a test file belongs to the package itself, and not to NAME_test
-	imports     []string // our packages that any test file imports
+	hasInternal bool              // a test file belongs to the package itself, and not to NAME_test
+	imports     map[string]string // each of our packages that the tests import, with a file that imports it
 }
 
 func testPackages(t *testing.T) map[string]testPackage {
@@ -33,11 +32,14 @@ func testPackages(t *testing.T) map[string]testPackage {
 		if err != nil {
 			return err
 		}
-		tests := all[path.Dir(file)]
+		tests, ok := all[path.Dir(file)]
+		if !ok {
+			tests.imports = map[string]string{}
+		}
 		tests.hasInternal = tests.hasInternal || !strings.HasSuffix(syntax.Name.Name, "_test")
 		for _, imp := range syntax.Imports {
 			if folder, ok := strings.CutPrefix(strings.Trim(imp.Path.Value, `"`), module); ok {
-				tests.imports = append(tests.imports, folder)
+				tests.imports[folder] = file
 			}
 		}
 		all[path.Dir(file)] = tests
@@ -49,20 +51,21 @@ func testPackages(t *testing.T) map[string]testPackage {
 	return all
 }
 
-// linked returns the given packages and all that they import, directly or not.
-func linked(graph map[string][]string, packages ...string) []string {
+// linked returns the set of a package and all that it imports, directly or not.
+func linked(graph map[string][]string, pkg string) map[string]bool {
 	found := map[string]bool{}
-	var visit func(packages []string)
-	visit = func(packages []string) {
-		for _, p := range packages {
-			if !found[p] {
-				found[p] = true
-				visit(graph[p])
-			}
+	var visit func(pkg string)
+	visit = func(pkg string) {
+		if found[pkg] {
+			return
+		}
+		found[pkg] = true
+		for _, imported := range graph[pkg] {
+			visit(imported)
 		}
 	}
-	visit(packages)
-	return slices.Sorted(maps.Keys(found))
+	visit(pkg)
+	return found
 }
 
 // TestNoPackageIsCompiledAgain: internal tests change their package, so Go compiles each package again that imports it
@@ -73,10 +76,10 @@ func TestNoPackageIsCompiledAgain(t *testing.T) {
 		if !tests.hasInternal {
 			continue
 		}
-		for _, other := range linked(graph, tests.imports...) {
-			if slices.Contains(graph[other], pkg) {
-				t.Errorf("%s has internal tests, and tests that need %s, which imports it: move the latter to another "+
-					"package, such as cluster/instance/querytest", pkg, other)
+		for imported, file := range tests.imports {
+			if imported != pkg && linked(graph, imported)[pkg] {
+				t.Errorf("%s imports %s, which needs %s, and that has internal tests: move the file to a package that has "+
+					"only tests, such as cluster/instance/querytest or exec/funcs/calltest", file, imported, pkg)
 			}
 		}
 	}
@@ -89,9 +92,13 @@ func TestFewBinariesLinkTheEngine(t *testing.T) {
 	exceptions := []string{"cluster/logsearch", "cmd/internal/shell"} // front ends that run their SQL in internal tests
 	graph, _ := importGraph(t)
 	for pkg, tests := range testPackages(t) {
-		isAllowed := within(pkg, engine) || slices.Contains(linked(graph, pkg), engine) || slices.Contains(exceptions, pkg)
-		if !isAllowed && slices.Contains(linked(graph, tests.imports...), engine) {
-			t.Errorf("the tests of %s link the whole engine: move those that need it to cluster/instance/querytest", pkg)
+		if within(pkg, engine) || linked(graph, pkg)[engine] || slices.Contains(exceptions, pkg) {
+			continue
+		}
+		for imported, file := range tests.imports {
+			if linked(graph, imported)[engine] {
+				t.Errorf("%s imports %s, which links the whole engine: move its tests to cluster/instance/querytest", file, imported)
+			}
 		}
 	}
 }

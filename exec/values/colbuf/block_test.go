@@ -343,7 +343,7 @@ func TestSelectionsOfCodesHaveTheValues(t *testing.T) {
 	outer := arrow.StructOf(field("c", inner), field("d", datatype.String), field("e", arrow.ListOf(datatype.String)))
 	mem, coded, apart := memory.NewCheckedAllocator(memory.DefaultAllocator), 0, 0
 	defer mem.AssertSize(t, 0)
-	for seed := range uint64(max(300, scaletest.Count(t, 300))) { // fewer seeds keep too few codes
+	for seed := range uint64(scaletest.AtLeast(t, 300)) {
 		r := rand.New(rand.NewPCG(seed, 6))
 		typ := oneOf[arrow.DataType](r, datatype.String, inner, outer)
 		cols := NewColumns([]arrow.DataType{typ}, memory.DefaultAllocator)
@@ -467,7 +467,7 @@ func TestKeepOfTextsAgreesWithMatchText(t *testing.T) {
 
 func TestBlocksKeepWhatColumnsKeep(t *testing.T) {
 	coded, numeric, verdicts := 0, 0, map[Verdict]int{}
-	for seed := range uint64(max(2000, scaletest.Count(t, 2000))) { // fewer seeds reach too few verdicts
+	for seed := range uint64(scaletest.AtLeast(t, 2000)) {
 		r := rand.New(rand.NewPCG(seed, 7))
 		typ := oneOf[arrow.DataType](r, datatype.String, datatype.Timestamp, primitiveTypes[1+r.IntN(7)])
 		c := fill(r, NewColumn(typ, memory.DefaultAllocator), oneOf(r, 1, 30, 400))
