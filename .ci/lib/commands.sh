@@ -66,11 +66,14 @@ random_tests() {
   [ -z "$WINNOW_LONG" ] || scaled 15 DamageIsReported
 }
 
-# sampled_tests runs all cases of the tests that call scaletest.Sample, of which go test runs only a part.
+# sampled_tests runs all cases of the tests that call scaletest.Sample, of which go test runs only a part. It fails if any
+# function calls it that is neither a test nor one of the known helpers.
 sampled_tests() {
-  local names
-  mapfile -t names < <(git grep --untracked --show-function 'scaletest\.Sample(' -- '*_test.go' |
-    sed -nE 's/.*=func Test(\w+)\(.*/\1\\b/p')
+  local helpers='onEachStore|everywhere' callers names
+  callers=$(git grep --untracked -hE "^func |\b(scaletest\.Sample|$helpers)\(t\b" -- '*_test.go' |
+    awk -v call="[ \t](scaletest[.]Sample|$helpers)[(]t" '/^func / { split($2, name, "(") } $0 ~ call { print name[1] }' | sort -u)
+  if grep -vxE "Test.*|$helpers" <<<"$callers"; then echo 'These functions sample cases: add them to the helpers.'; return 1; fi
+  mapfile -t names < <(sed -nE 's/^Test(.*)/\1\\b/p' <<<"$callers")
   [ ${#names[@]} -gt 0 ]
   scaled 1 "${names[@]}"
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog/schedule"
+	_ "github.com/winnowdb/winnow/proto/scaletest" // for its setting of the garbage collector
 	"github.com/winnowdb/winnow/proto/timezone"
 )
 

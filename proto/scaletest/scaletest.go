@@ -50,7 +50,8 @@ func AtLeast[N int | uint64](t testing.TB, n N) N {
 const sampleRatio = 5
 
 // Sample skips most subtests that call it, and always the same ones, unless -run has chosen tests by name. Call it
-// in the body of the Test function: that is how .ci/run finds the test, to run all its cases.
+// in the body of the Test function, or in a helper that sampled_tests in .ci/lib/commands.sh names: that is how .ci/run
+// finds the test, to run all its cases.
 func Sample(t testing.TB) {
 	t.Helper()
 	if !isChosenByName() && !isSampled(t.Name()) {

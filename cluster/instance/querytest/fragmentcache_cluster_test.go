@@ -20,6 +20,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/cluster/statement/coord/coordtest"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
+	"github.com/winnowdb/winnow/proto/scaletest"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -64,11 +65,15 @@ func (s countedStream) SendMsg(m any) error {
 	return s.ServerStream.SendMsg(m)
 }
 
-// everywhere runs a test for each place that fragments can have.
+// everywhere runs a test for each place that fragments can have. A run of all tests samples those in a cluster.
 func everywhere(t *testing.T, test func(*archive)) {
 	t.Run("one node", func(t *testing.T) { test(newArchive(t)) })
-	t.Run("coordinator", func(t *testing.T) { test(newArchive(t, (&cluster{T: t}).configure)) })
-	t.Run("workers", func(t *testing.T) { test(newArchive(t, (&cluster{T: t, keepSmall: true}).configure)) })
+	for _, place := range []string{"coordinator", "workers"} {
+		t.Run(place, func(t *testing.T) {
+			scaletest.Sample(t)
+			test(newArchive(t, (&cluster{T: t, keepSmall: place == "workers"}).configure))
+		})
+	}
 }
 
 // numbers creates a table (k, file). Each file has the numbers below rows, and a bad one.

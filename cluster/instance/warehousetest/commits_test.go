@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/scaletest"
 )
 
 // process is an engine with one connection.
@@ -81,10 +82,11 @@ func (p process) copied() process {
 	return processIn(p.t, dir)
 }
 
-// onEachStore runs f with a folder outside the warehouse, on disk and on S3.
+// onEachStore runs f with a folder outside the warehouse, on disk and on S3. A run of all tests samples the latter.
 func onEachStore(t *testing.T, f func(t *testing.T, shared string)) {
 	t.Run("disk", func(t *testing.T) { f(t, filepath.ToSlash(t.TempDir())) })
 	t.Run("s3", func(t *testing.T) {
+		scaletest.Sample(t)
 		enginetest.StartBucket(t)
 		f(t, "s3://b/shared")
 	})

@@ -12,6 +12,7 @@ import (
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
+	"github.com/winnowdb/winnow/proto/scaletest"
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
@@ -72,6 +73,9 @@ func TestOtherServers(t *testing.T) {
 	for name, answer := range otherServers {
 		for _, size := range []int{10, 2*partSize + 10} {
 			t.Run(fmt.Sprint(name, " ", size), func(t *testing.T) {
+				if size > partSize {
+					scaletest.Sample(t)
+				}
 				f := newFake(t)
 				f.Before(func(w http.ResponseWriter, r *http.Request) bool { return answer(f, w, r) })
 				replaceVersions(t, f.store(), "s3://b/t/", size)

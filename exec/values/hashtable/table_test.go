@@ -15,6 +15,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/exec/values/vec"
+	_ "github.com/winnowdb/winnow/proto/scaletest" // for its setting of the garbage collector
 )
 
 // keyBatch makes n rows of an int and two text columns, with NULLs, of about different keys. The last column has runs.
