@@ -69,7 +69,7 @@ random_tests() {
 # sampled_tests runs all cases of the tests that call scaletest.Sample, of which go test runs only a part. It fails if any
 # function calls it that is neither a test nor one of the known helpers.
 sampled_tests() {
-  local helpers='onEachStore|everywhere' callers names
+  local helpers='onEachStore|everywhere|testCommands' callers names
   callers=$(git grep --untracked -hE "^func |\b(scaletest\.Sample|$helpers)\(t\b" -- '*_test.go' |
     awk -v call="[ \t](scaletest[.]Sample|$helpers)[(]t" '/^func / { split($2, name, "(") } $0 ~ call { print name[1] }' | sort -u)
   if grep -vxE "Test.*|$helpers" <<<"$callers"; then echo 'These functions sample cases: add them to the helpers.'; return 1; fi

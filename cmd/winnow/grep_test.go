@@ -9,6 +9,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
+	"github.com/winnowdb/winnow/proto/scaletest"
 )
 
 func TestGrepAndTail(t *testing.T) { testCommands(t, "grep.txtar", "export LC_ALL=C") }
@@ -24,6 +25,7 @@ func testCommands(t *testing.T, name, setup string) {
 	for _, c := range regexp.MustCompile(`(?m)^\$ `).Split(cases, -1)[1:] {
 		command, want, _ := strings.Cut(c, "\n")
 		t.Run("", func(t *testing.T) {
+			scaletest.Sample(t) // each case starts several processes
 			t.Parallel()
 			dir, err := filepath.EvalSymlinks(t.TempDir())
 			if err != nil {

@@ -1,4 +1,4 @@
-package ddl
+package ddl_test
 
 import (
 	"math/rand/v2"
@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/scaletest"
 )
@@ -59,13 +60,13 @@ func TestTypesRoundTrip(t *testing.T) {
 		}
 		got, err := datatype.ParseStored(datatype.Name(want))
 		check("the catalog", got, err)
-		got, err = Type(ast.TypeOf(want))
+		got, err = ddl.Type(ast.TypeOf(want))
 		check("the syntax tree", got, err)
 		for _, d := range []dialect.Dialect{dialect.Hive, dialect.Athena} {
 			for _, text := range []string{ast.TypeSQL(want), ast.TypeOf(want).String()} {
 				st, err := parse.One(d, "create external table t (c "+text+")")
 				if err == nil {
-					got, err = Type(st.(*ast.CreateTable).Columns[0].Type)
+					got, err = ddl.Type(st.(*ast.CreateTable).Columns[0].Type)
 				}
 				check(d.Name+": "+text, got, err)
 			}

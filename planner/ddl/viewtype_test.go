@@ -1,9 +1,10 @@
-package ddl
+package ddl_test
 
 import (
 	"testing"
 
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/ddl"
 )
 
 func TestViewType(t *testing.T) {
@@ -29,12 +30,12 @@ func TestViewType(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := ViewType(c.trino); err != nil || datatype.Name(got) != datatype.Name(want) {
+		if got, err := ddl.ViewType(c.trino); err != nil || datatype.Name(got) != datatype.Name(want) {
 			t.Errorf("%s: %v, %v; want %s", c.trino, got, err, c.hive)
 		}
 	}
 	for _, text := range []string{"", "Geometry", "array(", "map(integer)", "decimal(99)"} {
-		if got, err := ViewType(text); err == nil {
+		if got, err := ddl.ViewType(text); err == nil {
 			t.Errorf("%q is %v", text, got)
 		}
 	}

@@ -1,4 +1,4 @@
-package export
+package export_test
 
 import (
 	"strings"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/export"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -50,7 +51,7 @@ func TestTable(t *testing.T) {
 		{"trino", logs("orc", map[string]string{"orc.column.index.access": "true"}), []string{"format = 'ORC'"}},
 		{"spark", logs("parquet", nil, year), []string{"`year` string", "MapredParquetInputFormat", "'datetimeRebaseMode' = 'CORRECTED'"}},
 	} {
-		got, err := Table(c.table, nil, c.engine)
+		got, err := export.Table(c.table, nil, c.engine)
 		if err != nil {
 			t.Errorf("%s: %v", c.engine, err)
 		}
@@ -66,7 +67,7 @@ func TestTable(t *testing.T) {
 func TestPartitionElsewhere(t *testing.T) {
 	year := catalog.Column{Name: "year", Type: datatype.String}
 	away := []catalog.PartitionSpec{{Values: []catalog.Value{{Text: "it's"}}, Location: "s3://elsewhere/x"}}
-	got, err := Table(logs("delimited", nil, year), away, "spark")
+	got, err := export.Table(logs("delimited", nil, year), away, "spark")
 	if want := "ALTER TABLE `shop`.`logs` ADD IF NOT EXISTS PARTITION (`year` = 'it\\'s') LOCATION 's3a://elsewhere/x';\n"; err != nil || !strings.HasSuffix(got, want) {
 		t.Errorf("%v\n%s", err, got)
 	}
@@ -92,11 +93,11 @@ func TestRefused(t *testing.T) {
 		{"spark", logs("grok", nil), nil, "the format grok"},
 		{"trino", logs("regex", map[string]string{"input.regex": "(.*)"}), nil, "the format regex"},
 	} {
-		if text, err := Table(c.table, c.parts, c.engine); diag.KindOf(err) != diag.Unsupported || !strings.Contains(err.Error(), c.want) {
+		if text, err := export.Table(c.table, c.parts, c.engine); diag.KindOf(err) != diag.Unsupported || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %s\n%s", c.engine, err, c.want, text)
 		}
 	}
-	if _, err := Table(logs("delimited", nil), nil, "oracle"); diag.KindOf(err) != diag.Config {
+	if _, err := export.Table(logs("delimited", nil), nil, "oracle"); diag.KindOf(err) != diag.Config {
 		t.Error(err)
 	}
 }
@@ -122,7 +123,7 @@ func TestAthena(t *testing.T) {
 		{logs("json", nil), "that engine reads only S3, not /data/logs", diag.Unsupported},
 		{on("s3://b/logs", logs("delimited", map[string]string{"serialization.encoding": "latin1"})), `"serialization.encoding"`, diag.Unsupported},
 	} {
-		text, err := Table(c.table, nil, "athena")
+		text, err := export.Table(c.table, nil, "athena")
 		if diag.KindOf(err) != c.kind || err == nil && !strings.HasSuffix(text, c.want) || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%v\n%s\nwant %s", err, text, c.want)
 		}
@@ -135,11 +136,11 @@ func TestAthena(t *testing.T) {
 func TestOtherFormatsAreNotExported(t *testing.T) {
 	table := logs("json", nil)
 	table.Props = map[string]string{"winnow.detect": "encoding,format"}
-	if _, err := Table(table, nil, "hive"); err != nil {
+	if _, err := export.Table(table, nil, "hive"); err != nil {
 		t.Errorf("one format: %v", err)
 	}
 	table.Props["winnow.other.formats"] = "key=value pairs"
-	if _, err := Table(table, nil, "hive"); diag.KindOf(err) != diag.Unsupported {
+	if _, err := export.Table(table, nil, "hive"); diag.KindOf(err) != diag.Unsupported {
 		t.Errorf("two formats: %v", err)
 	}
 }
@@ -158,7 +159,7 @@ func TestCloudLocations(t *testing.T) {
 	} {
 		table := logs("delimited", nil)
 		table.Location = c.location
-		got, err := Table(table, nil, c.engine)
+		got, err := export.Table(table, nil, c.engine)
 		if err != nil {
 			got = err.Error()
 		}

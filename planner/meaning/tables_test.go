@@ -1,4 +1,4 @@
-package meaning
+package meaning_test
 
 import (
 	"testing"
@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -25,8 +26,8 @@ func TestTablesKeepMeanings(t *testing.T) {
 	for _, want := range sampleTypes() {
 		c := catalog.Column{Name: "c", Type: datatype.WithoutMeaning(want)}
 		table := &catalog.Table{Columns: []catalog.Column{c}}
-		Declare(table, c, want)
-		if !SameMeanings(ColumnTypes(table)(c), want) || SameMeanings(c.Type, want) {
+		meaning.Declare(table, c, want)
+		if !meaning.SameMeanings(meaning.ColumnTypes(table)(c), want) || meaning.SameMeanings(c.Type, want) {
 			t.Errorf("%s is stored with %v", datatype.Name(want), table.Props)
 		}
 	}
@@ -35,16 +36,16 @@ func TestTablesKeepMeanings(t *testing.T) {
 func TestEraseLeavesNoMeaning(t *testing.T) {
 	for _, typ := range sampleTypes() {
 		in := logical.Field{ID: 1, T: typ}
-		x, err := NewCast(in.Column(diag.Span{}), CanonicalType(typ), diag.Span{})
+		x, err := meaning.NewCast(in.Column(diag.Span{}), meaning.CanonicalType(typ), diag.Span{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		plan := &logical.Project{Input: &logical.Values{Out: []logical.Field{in}}, Exprs: []expr.Expr{x},
 			Out: []logical.Field{{ID: 2, T: x.Type()}}}
-		plain := Erase([]logical.Node{plan})[0].(*logical.Project)
+		plain := meaning.Erase([]logical.Node{plan})[0].(*logical.Project)
 		remains := datatype.HasMeaning(plain.Out[0].T) || datatype.HasMeaning(plain.Input.Fields()[0].T)
 		expr.Walk(plain.Exprs[0], func(part expr.Expr) bool {
-			remains = remains || Has(part)
+			remains = remains || meaning.Has(part)
 			return true
 		})
 		if remains || !datatype.HasMeaning(plan.Out[0].T) {

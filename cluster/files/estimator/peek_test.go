@@ -1,4 +1,4 @@
-package estimator
+package estimator_test
 
 import (
 	"os"
@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/files/estimator"
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/connectors"
@@ -22,7 +23,7 @@ func TestSizeReusesPeek(t *testing.T) {
 		}
 	}
 	stores := &connectors.Set{Stores: map[string]connectors.Store{"": local.New(sys.Host(t.TempDir()))}}
-	l := New(stores, func() splits.Config { return splits.Config{Visible: &visibility.Filter{}} })
+	l := estimator.New(stores, func() splits.Config { return splits.Config{Visible: &visibility.Filter{}} })
 	scan := &logical.Scan{Table: &catalog.Table{Location: filepath.ToSlash(dir)}, Recursive: true}
 	write("a")
 	l.Peek(t.Context(), scan)

@@ -1,10 +1,11 @@
-package trash
+package trash_test
 
 import (
 	"os"
 	"testing"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/warehouse/trash"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/local"
 	"github.com/winnowdb/winnow/connectors/sys"
@@ -18,7 +19,7 @@ func TestAbandonRemovesEmptyPartitions(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	trash := &Trash{Set: &connectors.Set{Stores: map[string]connectors.Store{"": local.New(sys.Host(t.TempDir()))}}, Warehouse: dir}
+	trash := &trash.Trash{Set: &connectors.Set{Stores: map[string]connectors.Store{"": local.New(sys.Host(t.TempDir()))}}, Warehouse: dir}
 	owned := func(folder string) bool { return folder == dir+"/old" }
 	if err := trash.Abandon(t.Context(), &catalog.Write{Name: "w"}, []string{dir + "/new", dir + "/old"}, owned); err != nil {
 		t.Fatal(err)
