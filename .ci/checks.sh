@@ -150,7 +150,7 @@ stage named
 check vulnerabilities "$bin" 'integration vulnerabilities' 'known vulnerabilities in the binary (downloads the current database)'
 check reproducible "$bin" 'integration reproducible' 'two builds are identical (one without a build cache)'
 check platforms "$bin program:qemu-aarch64 venv:site" 'integration platforms' 'the release files for macOS and arm64, and the archive of the site (cross-compiles)'
-check coverage '' coverage 'the share of statements that go test runs, across packages (compiles everything again)'
+check coverage '' coverage 'the share of statements that the Go tests run, across packages (compiles everything again)'
 check memory_limit "$bin" 'as_root python3 .ci/integration/memory_limit.py "$winnow" --cgroup' 'a server survives in 512 MB (creates a cgroup as root)'
 check web_ui_load_time "$browser" 'integration web_ui_load_time' 'measures how long the web UI takes to load'
 check security_overhead "$bin" 'integration security_overhead "$scratch"' 'measures the CPU cost of TLS, authentication and privileges'

@@ -1,5 +1,6 @@
 # The commands that checks.sh names. They run at the top of the tree, and stop at the first error.
 # $winnow is the binary, $scratch is an empty folder of the check's own, and $work is a folder of the whole run.
+# "go test -run ." runs all tests with all their seeds and cases: see proto/scaletest.
 # shellcheck shell=bash
 : "${scratch:?}" "${work:?}" "${winnow:?}" "${WINNOW_LONG?}"
 . .ci/lib/needs.sh
@@ -45,8 +46,8 @@ race() {
   packages=$(go list ./cluster/... ./catalog/... ./connectors/... ./exec ./exec/values/hashtable ./exec/op/... |
     grep -vE '/cluster/instance(/|$)')
   long=$(grep -v '^#' .ci/lib/race-long.txt | xargs | tr ' ' '|')
-  export CGO_ENABLED=1 GOGC=400 GORACE=atexit_sleep_ms=0 WINNOW_TEST_SCALE=1
-  xargs go test -race -timeout 40m -skip "$(amount "^Test($long)" '^$')" ./cluster/instance/querytest <<<"$packages"
+  export CGO_ENABLED=1 GOGC=400 GORACE=atexit_sleep_ms=0
+  xargs go test -race -timeout 40m -run . -skip "$(amount "^Test($long)" '^$')" ./cluster/instance/querytest <<<"$packages"
 }
 
 # random_tests runs the tests that use scaletest.Count or AtLeast with more seeds than go test has time for.
@@ -91,13 +92,13 @@ coverage() {
   local product
   product=$(go list ./... | grep -vE '(pb|test)$|/winnow-torture' | paste -sd,)
   mkdir "$scratch/counters"
-  go test -timeout 40m -cover -coverpkg "$product" ./... -args -test.gocoverdir "$scratch/counters" | cut -f 1-3
+  go test -timeout 40m -run . -cover -coverpkg "$product" ./... -args -test.gocoverdir "$scratch/counters" | cut -f 1-3
   go tool covdata textfmt -i "$scratch/counters" -o "$scratch/profile"
   python3 .ci/lib/covered.py "$scratch/profile" 80
 }
 
 arm64_kernels() {
-  GOARCH=arm64 go test -exec qemu-aarch64 ./exec/text/textscan ./exec/text/textsearch
+  GOARCH=arm64 go test -exec qemu-aarch64 -run . ./exec/text/textscan ./exec/text/textsearch
   GOARCH=arm64 go test -exec qemu-aarch64 -run Extract ./exec/text/javaregex
 }
 
