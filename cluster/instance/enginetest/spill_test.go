@@ -114,8 +114,8 @@ func TestUnwatchedResultBeyondSpillLimit(t *testing.T) {
 		conn := enginetest.ConnectTo(t, enginetest.Open(t, cfg, instance.Cluster{HeldBytes: 1}))
 		enginetest.SortedRows(t, conn, "set winnow.split.bytes=40000")
 		res, err := conn.Query(coord.Unwatched(t.Context()), strings.Replace(c.sql, "DIR", dir, 1))
-		if c.fails && err == nil { // the plan can be the first to lack room, and its error comes in place of the first row
-			_, err = res.Next(t.Context())
+		if c.fails && err == nil { // the plan can be the first to lack room, and its error then follows the held rows
+			_, err = enginetest.ReadRows(res)
 			defer res.Close()
 		}
 		if c.fails && diag.KindOf(err) == diag.Limit {

@@ -76,7 +76,7 @@ func cellsOf(t *testing.T, conn *coord.Conn, sql string) (rows []string) {
 // TestRandomFilesByPathAfterFullRead: after one full read, no query by path fails because of its sample. It has the
 // values, and so the types, of a query that knows nothing and can restart to the end.
 func TestRandomFilesByPathAfterFullRead(t *testing.T) {
-	for seed := range scaletest.Count(t, 2) {
+	for seed := range scaletest.Count(t, 3) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(uint64(seed), 2))
 			f, odd := oddFormats[seed%len(oddFormats)], map[int]string{}
