@@ -12,12 +12,12 @@ import (
 )
 
 func TestDefaultsOnCommandLine(t *testing.T) {
-	testCommands(t, "defaults.txtar", `export LC_ALL=C
+	testCommands(t, "defaults.txtar", `
 		show() { keys=$1; shift; winnow sql -q --no-header "$@" -e "reset; $(printf 'set %s;' $keys)"; }`)
 }
 
 func TestBucketsOnCommandLine(t *testing.T) {
-	testCommands(t, "buckets.txtar", `export LC_ALL=C AWS_CONFIG_FILE=config AWS_SHARED_CREDENTIALS_FILE=keys
+	testCommands(t, "buckets.txtar", `export AWS_CONFIG_FILE=config AWS_SHARED_CREDENTIALS_FILE=keys
 		export AWS_ENDPOINT_URL=http://127.0.0.1:1 AWS_EC2_METADATA_DISABLED=true`)
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/scaletest"
 )
 
-func TestGrepAndTail(t *testing.T) { testCommands(t, "grep.txtar", "export LC_ALL=C") }
+func TestGrepAndTail(t *testing.T) { testCommands(t, "grep.txtar", "") }
 
 // testCommands runs the commands in the first two sections of an archive, each after setup in a folder with the other
 // sections as files.

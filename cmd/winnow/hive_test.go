@@ -26,7 +26,7 @@ func hiveSetup(t *testing.T) string {
 }
 
 func TestHiveCommandLine(t *testing.T) {
-	testCommands(t, "hive-cli.txtar", hiveSetup(t)+"export LC_ALL=C; exec 2>errors")
+	testCommands(t, "hive-cli.txtar", hiveSetup(t)+"exec 2>errors")
 }
 
 func TestDashWords(t *testing.T) {
