@@ -1,6 +1,7 @@
-// Package inflate decompresses gzip files, including files with several concatenated members and with padding at the end. Its errors say exactly where
-// and how a file is damaged. It accepts and rejects the same streams as the standard library, except that it allows long names in headers, and it is
-// about three times as fast. It does not compress.
+// Package inflate decompresses gzip and zlib files, including files with several concatenated members and with padding
+// at the end. Its errors say exactly where and how a file is damaged. It accepts and rejects the same streams as the
+// standard library, except that it allows long names in headers, and it is about three times as fast. It does not
+// compress.
 //
 // Read Reader first.
 package inflate
@@ -8,6 +9,7 @@ package inflate
 import (
 	"encoding/binary"
 	"errors"
+	"hash"
 	"hash/crc32"
 	"io"
 )
@@ -53,6 +55,7 @@ type Reader struct {
 	rest     []byte // lent by Next, not yet taken by Read
 
 	checksum checksum
+	adler    hash.Hash32 // takes the place of crc and size in a zlib file; nil for gzip
 	restarts
 }
 
@@ -78,19 +81,19 @@ func NewReader(r io.Reader) *Reader {
 	return z
 }
 
-// Reset begins to read another file.
+// Reset begins to read another gzip file.
 func (z *Reader) Reset(r io.Reader) {
 	z.bitReader.reset(r)
 	z.w, z.start, z.given, z.sum = 0, 0, 0, 0
 	z.state, z.err, z.rest = atHeader, nil, nil
 	z.trailing, z.nuls = 0, true
-	z.restarts = restarts{}
+	z.adler, z.restarts = nil, restarts{}
 }
 
 // Offset returns the file offset of the first unused byte or, after an error, the offset at which the error occurred.
 func (z *Reader) Offset() int64 { return z.offset() }
 
-// Trailing returns the number of bytes after the last gzip member, and whether all of them are NUL. The results are valid only after the Reader has
+// Trailing returns the number of bytes after the last member, and whether all of them are NUL. The results are valid only after the Reader has
 // returned io.EOF.
 func (z *Reader) Trailing() (n int64, nuls bool) { return z.trailing, z.nuls }
 
@@ -169,14 +172,21 @@ func (z *Reader) moveTo(window []byte, w int) {
 
 func (z *Reader) addSum() {
 	b := z.out[z.sum:z.w]
+	z.sum = z.w
+	if z.isZlib() {
+		z.adler.Write(b)
+		return
+	}
 	z.crc = z.checksum.update(z.crc, b)
 	z.size += uint32(len(b))
-	z.sum = z.w
 }
 
 func (z *Reader) step() error {
 	switch z.state {
 	case atHeader:
+		if z.isZlib() {
+			return z.zlibHeader()
+		}
 		return z.header()
 	case atNextMember:
 		return z.nextMember()
@@ -188,7 +198,7 @@ func (z *Reader) step() error {
 	case inCodes:
 		return z.decode()
 	case atTrailer:
-		if z.isZlib {
+		if z.isZlib() {
 			return z.zlibTrailer()
 		}
 		return z.trailer()
@@ -264,10 +274,14 @@ func (z *Reader) trailer() error {
 }
 
 func (z *Reader) nextMember() error {
-	if h := z.peek(2); string(h) == "\x1f\x8b" {
+	h := z.peek(2)
+	follows := string(h) == "\x1f\x8b"
+	if z.isZlib() {
+		follows = isZlibHeader(h) && h[1]&flagDictionary == 0
+	}
+	z.state = atTrailing
+	if follows {
 		z.state = atHeader
-	} else {
-		z.state = atTrailing
 	}
 	return nil
 }

@@ -1,10 +1,5 @@
 package inflate
 
-import (
-	"encoding/binary"
-	"io"
-)
-
 // Point is the start of a DEFLATE block, where decompression can begin.
 type Point struct {
 	Bit    int64  // its offset in the file, in bits
@@ -20,8 +15,6 @@ type restarts struct {
 	report        func(Point)
 	outOffset     int64 // of Reader.out in the decompressed file
 	enteredMember bool  // the start of the member was not read, so its trailer cannot be checked
-	isZlib        bool
-	adler         uint32
 }
 
 // ReportPoints makes z call report for each point of the file, before it returns any byte after that point. The window
@@ -35,7 +28,7 @@ func (z *Reader) reportPoint() {
 	}
 }
 
-// Enter makes z begin at a point. It must directly follow Reset, with a source that starts at byte p.Bit/8 of the file.
+// Enter makes z begin at a point. It must precede the first read, from a source that starts at byte p.Bit/8 of the file.
 // The checksum of the member that contains p is not verified.
 func (z *Reader) Enter(p Point) {
 	n := copy(z.out[:history], p.Window)
@@ -43,22 +36,4 @@ func (z *Reader) Enter(p Point) {
 	z.base, z.outOffset = p.Bit/8, p.Text-int64(n)
 	z.state, z.enteredMember = atBlock, true
 	_, z.err = z.bits(uint(p.Bit % 8))
-}
-
-// EnterZlib is like Enter for a zlib file, whose first point follows its header. The caller checks ZlibChecksum.
-func (z *Reader) EnterZlib(p Point) {
-	z.Enter(p)
-	z.isZlib = true
-}
-
-// ZlibChecksum returns the Adler-32 that a zlib file states, once z has returned io.EOF.
-func (z *Reader) ZlibChecksum() uint32 { return z.adler }
-
-func (z *Reader) zlibTrailer() error {
-	h, err := z.take(4)
-	if err != nil {
-		return err
-	}
-	z.adler = binary.BigEndian.Uint32(h)
-	return io.EOF
 }

@@ -13,7 +13,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/klauspost/compress/zlib"
 	"github.com/klauspost/compress/zstd"
 	"github.com/ulikunitz/xz"
 	"github.com/ulikunitz/xz/lzma"
@@ -191,26 +190,34 @@ type decompressor interface {
 	Close()
 }
 
-// gunzip reads gzip. It warns of bytes after the last member and ignores them.
+// gunzip reads gzip or zlib. It warns of bytes after the last member and ignores them.
 type gunzip struct {
 	z     *inflate.Reader
 	outer decompressor // what z reads; nil: the file
 	o     *Opener
+	codec string // gzip or deflate
 	path  string
 	warn  warning.Func
 }
 
 func openGzip(o *Opener, path string, raw io.Reader, warn warning.Func) (decompressor, error) {
-	return newGunzip(o, path, raw, warn), nil
+	return newGunzip(o, path, "gzip", raw, warn), nil
 }
 
-func newGunzip(o *Opener, path string, raw io.Reader, warn warning.Func) *gunzip {
-	g := &gunzip{o: o, path: path, warn: warn}
+func openDeflate(o *Opener, path string, raw io.Reader, warn warning.Func) (decompressor, error) {
+	return newGunzip(o, path, "deflate", raw, warn), nil
+}
+
+func newGunzip(o *Opener, path, codec string, raw io.Reader, warn warning.Func) *gunzip {
+	g := &gunzip{o: o, codec: codec, path: path, warn: warn}
 	if last := len(o.gunzip) - 1; last < 0 {
 		g.z = inflate.NewReader(raw)
 	} else {
 		g.z, o.gunzip = o.gunzip[last], o.gunzip[:last]
 		g.z.Reset(raw)
+	}
+	if codec == "deflate" {
+		g.z.ExpectZlib()
 	}
 	return g
 }
@@ -224,7 +231,7 @@ const (
 
 // openInnerGzip reads the gzip data that another decompressor returns.
 func openInnerGzip(o *Opener, path string, outer decompressor, warn warning.Func) decompressor {
-	g := newGunzip(o, path, outer, warn)
+	g := newGunzip(o, path, "gzip", outer, warn)
 	g.outer = outer
 	return g
 }
@@ -245,18 +252,27 @@ func (g *gunzip) warnTrailing() {
 	if n == 0 || g.warn == nil {
 		return
 	}
+	g.warn(trailingWarning(g.path, g.codec, n, nuls))
+	g.warn = nil
+}
+
+// trailingWarning returns the warning of n bytes after the last stream of a file. nuls says that all are NUL.
+func trailingWarning(path, codec string, n int64, nuls bool) warning.Warning {
 	code, what := warning.TrailingBytes, "other bytes"
 	if nuls {
 		code, what = warning.Padding, "NUL bytes"
 	}
-	g.warn(code.Newf("%d %s after the end of the gzip data in %s", n, what, g.path))
-	g.warn = nil
+	return code.Newf("%d %s after the end of the %s data in %s", n, what, codec, path)
 }
 
 func (g *gunzip) fault(err error) error {
+	if err == inflate.ErrDictionary {
+		return unsupportedFeature(g.path, g.codec, "a dictionary")
+	}
 	for _, known := range []error{inflate.ErrTruncated, inflate.ErrHeader, inflate.ErrCorrupt, inflate.ErrChecksum, inflate.ErrLength} {
 		if err == known {
-			return &DamagedError{What: err.Error(), Offset: g.z.Offset(), Err: err}
+			what := g.codec + strings.TrimPrefix(err.Error(), "gzip")
+			return &DamagedError{What: what, Offset: g.z.Offset(), Err: err}
 		}
 	}
 	return err
@@ -337,7 +353,7 @@ func (l *external) fault(err error) error {
 		return diag.Errorf(diag.Limit, "zstd window is larger than %d MiB", maxZstdWindow>>20)
 	}
 	if feature := lackingFeature(err); feature != "" {
-		return diag.Errorf(diag.Unsupported, "%s: %s with %s is not supported", l.path, l.name, feature).WithHint("compress it with the default options")
+		return unsupportedFeature(l.path, l.name, feature)
 	}
 	if errors.Is(err, io.EOF) { // or the damage would pass for the end of the text
 		err = io.ErrUnexpectedEOF
@@ -346,16 +362,21 @@ func (l *external) fault(err error) error {
 	switch {
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		what = l.name + " ends early"
-	case errors.Is(err, zlib.ErrChecksum), errors.Is(err, zstd.ErrCRCMismatch), errors.Is(err, errChecksum):
+	case errors.Is(err, zstd.ErrCRCMismatch), errors.Is(err, errChecksum):
 		what = l.name + " has a wrong checksum"
 	}
 	return &DamagedError{What: what, Offset: l.raw.n - int64(l.in.Buffered()), Err: err}
 }
 
+func unsupportedFeature(path, codec, feature string) error {
+	return diag.Errorf(diag.Unsupported, "%s: %s with %s is not supported", path, codec, feature).
+		WithHint("compress it with the default options")
+}
+
 // lackingFeature returns the unsupported feature that made a decompressor fail on a valid file, or "" if err indicates damage.
 func lackingFeature(err error) string {
 	switch text := err.Error(); { // the library of xz exports no errors
-	case errors.Is(err, zstd.ErrUnknownDictionary), errors.Is(err, zlib.ErrDictionary):
+	case errors.Is(err, zstd.ErrUnknownDictionary):
 		return "a dictionary"
 	case errors.Is(err, bzip2.StructuralError("deprecated randomized files")):
 		return "randomized blocks"
@@ -460,16 +481,4 @@ func (l *external) readsZstd(o *Opener, frames io.Reader) (err error) {
 	l.done = sync.OnceFunc(func() { o.unzstd = z })
 	l.reads(z)
 	return nil
-}
-
-func openDeflate(_ *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
-	l := newExternal("deflate", path, raw)
-	z, err := zlib.NewReader(l.in)
-	if err == io.EOF {
-		err = io.ErrUnexpectedEOF // the header is cut
-	}
-	if err != nil {
-		return nil, l.fault(err)
-	}
-	return l.reads(z), nil
 }

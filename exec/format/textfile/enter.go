@@ -35,12 +35,8 @@ func (o *Opener) enterDeflate(path, codec string, raw io.Reader, at Point, warn 
 		}
 		start.Window = window
 	}
-	g := newGunzip(o, path, raw, warn)
-	if codec == "deflate" {
-		g.z.EnterZlib(start)
-	} else {
-		g.z.Enter(start)
-	}
+	g := newGunzip(o, path, codec, raw, warn)
+	g.z.Enter(start)
 	return g, nil
 }
 

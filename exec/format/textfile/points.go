@@ -3,7 +3,6 @@ package textfile
 import (
 	"bytes"
 	"errors"
-	"hash/adler32"
 	"hash/crc32"
 	"io"
 
@@ -38,20 +37,17 @@ func (in *Input) HasPoints() bool {
 	if g, ok := in.decompressor.(*gunzip); ok {
 		return g.outer == nil
 	}
-	return in.Compression == "zstd" || in.Compression == "deflate"
+	return in.Compression == "zstd"
 }
 
 // FindPoints reads a whole file for which HasPoints holds, and verifies its checksums. It returns its start, points
 // that are about spacing bytes of text apart, and its end, which has no Bit.
 func (o *Opener) FindPoints(path, codec string, raw io.Reader, spacing int64) (_ []Point, err error) {
 	f := &pointFinder{spacing: spacing, room: mostPointBytes, points: []Point{{}}}
-	switch codec {
-	case "zstd":
+	if codec == "zstd" {
 		err = f.inZstd(o, path, raw)
-	case "deflate":
-		err = f.inZlib(o, path, raw)
-	default:
-		g := newGunzip(o, path, raw, warning.Discard)
+	} else {
+		g := newGunzip(o, path, codec, raw, warning.Discard)
 		defer g.Close()
 		g.z.ReportPoints(f.offer)
 		err = f.consume(g)
@@ -153,22 +149,6 @@ func (f *pointFinder) finish() []Point {
 		f.points = f.points[:last]
 	}
 	return append(f.points, f.end)
-}
-
-func (f *pointFinder) inZlib(o *Opener, path string, raw io.Reader) error {
-	if _, err := io.CopyN(io.Discard, raw, int64(len(zlibHeader))); err != nil {
-		return err
-	}
-	g := newGunzip(o, path, raw, warning.Discard)
-	defer g.Close()
-	g.z.EnterZlib(inflate.Point{Bit: 8 * int64(len(zlibHeader))})
-	g.z.ReportPoints(f.offer)
-	sum := adler32.New()
-	err := f.consume(io.TeeReader(g, sum))
-	if err == nil && sum.Sum32() != g.z.ZlibChecksum() {
-		return &DamagedError{What: "deflate has a wrong checksum", Offset: g.z.Offset(), Err: errChecksum}
-	}
-	return err
 }
 
 // inZstd decompresses each frame as a file of its own, since the decoder does not tell where a frame's text ends.
