@@ -9,6 +9,7 @@ import (
 	"hash/crc32"
 	"io"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/klauspost/compress/flate"
@@ -108,42 +109,84 @@ func isTar(head []byte) bool {
 
 const tarMagic = 257 // offset of "ustar"
 
-type tarFiles struct{ *tar.Reader }
+// beginsWithEmptyTar reports whether head is the end mark of a tar archive. Only the name tells it from a hole.
+func beginsWithEmptyTar(path string, head []byte) bool {
+	const endMark = 1024
+	if len(head) < endMark || !isAllNUL(head[:endMark]) {
+		return false
+	}
+	return isTarName(path) || isTarName(UncompressedName(path))
+}
 
-func (t tarFiles) next() (string, error) {
+func isTarName(name string) bool {
+	return slices.Contains(tarNames, strings.ToLower(strings.TrimPrefix(path.Ext(name), ".")))
+}
+
+// readsJoinedArchives reports whether the archives after the first one are read. Under other names they are trailing
+// bytes, so that the rows agree with the stored statistics and older workers that Revision cannot exclude.
+func readsJoinedArchives(path string) bool { return Revision(path) > 0 || isPipe(path) }
+
+// tarFiles reads the files of one or more tar archives.
+type tarFiles struct {
+	*tar.Reader
+	file *external
+}
+
+func (t *tarFiles) next() (string, error) {
 	for {
 		h, err := t.Next()
+		if err == io.EOF {
+			err = t.nextArchive()
+		} else if err == nil && h.Typeflag == tar.TypeReg {
+			return h.Name, nil
+		}
 		if err != nil {
 			return "", err
-		}
-		if h.Typeflag == tar.TypeReg {
-			return h.Name, nil
 		}
 	}
 }
 
-func openTar(o *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
-	return newExternal("tar", path, raw).readsTar(o), nil
+// nextArchive reads past the padding of an archive. It returns io.EOF if no other follows.
+func (t *tarFiles) nextArchive() error {
+	if err := t.file.skipNULs(); err != nil {
+		return err
+	}
+	head, err := peek(t.file.in, MagicBytes)
+	if err != nil {
+		return err
+	}
+	if !isTar(head) || !readsJoinedArchives(t.file.path) {
+		return t.file.end(nil)
+	}
+	t.Reader = tar.NewReader(t.file.in)
+	return nil
 }
 
-// readsTar sets e to read the files of the tar archive in e.in.
+func openTar(o *Opener, path string, raw io.Reader, warn warning.Func) (decompressor, error) {
+	return newExternal("tar", path, raw, warn).readsTar(o), nil
+}
+
+// readsTar sets e to read the files of the tar archives in e.in.
 func (e *external) readsTar(o *Opener) *external {
-	return e.reads(newMembers(tarFiles{tar.NewReader(e.in)}, o.Header))
+	return e.reads(newMembers(&tarFiles{tar.NewReader(e.in), e}, o.Header))
 }
 
-func openZip(o *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
-	l := newExternal("zip", path, raw)
-	return l.reads(newMembers(&zipFiles{in: l.in}, o.Header)), nil
+func openZip(o *Opener, path string, raw io.Reader, warn warning.Func) (decompressor, error) {
+	l := newExternal("zip", path, raw, warn)
+	return l.reads(newMembers(&zipFiles{file: l, in: l.in}, o.Header)), nil
 }
 
-// zipFiles reads a zip archive sequentially, using the local header before each file. It does not use the central directory at the end, because the
-// source cannot seek backwards.
+// zipFiles reads one or more zip archives sequentially, using the local header before each file. It does not use the
+// central directory at the end, because the source cannot seek backwards.
 type zipFiles struct {
+	file *external
 	in   *bufio.Reader
 	data io.Reader // of the current file
 	sum  uint32    // checksum of the data read so far
 	want uint32    // checksum by the header
 	late bool      // want and the sizes follow the data, in a descriptor
+
+	ended bool // the last archive has been read
 }
 
 var errZip = errors.New("zip is damaged")
@@ -151,6 +194,7 @@ var errZip = errors.New("zip is damaged")
 const (
 	zipFile       = "PK\x03\x04"
 	zipDescriptor = "PK\x07\x08"
+	zipEnd        = "PK\x05\x06"
 )
 
 // Read implements io.Reader.
@@ -196,7 +240,53 @@ func noEOF(err error) error {
 	return err
 }
 
+// zipRecordBytes returns the length of the record of a central directory at the start of b, or 0 if it is none.
+func zipRecordBytes(b [zipEntryBytes]byte) int {
+	short := func(at int) int { return int(binary.LittleEndian.Uint16(b[at:])) }
+	switch string(b[:4]) {
+	case "PK\x01\x02": // an entry, with its name, extra field and comment
+		return zipEntryBytes + short(28) + short(30) + short(32)
+	case "PK\x05\x05": // a signature
+		return 6 + short(4)
+	case "PK\x06\x06": // the end record of zip64
+		return 12 + short(4)
+	case "PK\x06\x07": // its locator
+		return 20
+	case zipEnd: // with the archive's comment
+		return 22 + short(20)
+	}
+	return 0
+}
+
+const zipEntryBytes = 46
+
+// nextArchive reads past a central directory, and past empty archives. It returns io.EOF if no file follows. A cut
+// directory is no error, because all files precede it.
+func (z *zipFiles) nextArchive() error {
+	for {
+		var record [zipEntryBytes]byte
+		b, err := peek(z.in, len(record))
+		if err != nil {
+			return err
+		}
+		if hasPrefix(b, zipFile) && readsJoinedArchives(z.file.path) {
+			return nil
+		}
+		copy(record[:], b)
+		n := zipRecordBytes(record)
+		if n == 0 {
+			return z.file.end(nil)
+		}
+		if _, err := z.in.Discard(n); err != nil {
+			return err
+		}
+	}
+}
+
 func (z *zipFiles) next() (string, error) {
+	if z.ended {
+		return "", io.EOF
+	}
 	if z.data != nil { // skip the rest of the file before
 		if _, err := io.Copy(io.Discard, z); err != nil {
 			return "", err
@@ -210,7 +300,10 @@ func (z *zipFiles) next() (string, error) {
 		if !bytes.HasPrefix(sign, []byte("PK")) {
 			return "", errZip
 		}
-		return "", io.EOF // the directory
+		if err := z.nextArchive(); err != nil {
+			z.ended = err == io.EOF
+			return "", err
+		}
 	}
 	var h [30]byte
 	if _, err := io.ReadFull(z.in, h[:]); err != nil {

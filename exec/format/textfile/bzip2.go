@@ -114,6 +114,7 @@ func (s *bzip2Splitter) with() uint32 {
 
 // behind returns a reader for the data after the end of a stream. If the data is invalid, the reader returns the same error as compress/bzip2.
 func (s *bzip2Splitter) behind() io.Reader {
+	s.has(8) // bunzip looks for trailing bytes in s.buf
 	return bzip2.NewReader(io.MultiReader(strings.NewReader(emptyBzip2), bytes.NewReader(s.buf), s.src))
 }
 

@@ -14,7 +14,6 @@ import (
 	"sync"
 
 	"github.com/klauspost/compress/zstd"
-	"github.com/ulikunitz/xz"
 	"github.com/ulikunitz/xz/lzma"
 
 	"github.com/winnowdb/winnow/exec/format/inflate"
@@ -37,20 +36,20 @@ type openCodec func(o *Opener, path string, raw io.Reader, warn warning.Func) (d
 var codecs = []codec{
 	{"gzip", []string{".gz", ".gzip", ".tgz"}, gzipMagic, openGzip},
 	{"bzip2", []string{".bz2", ".tbz2"}, "BZh", openBzip2},
-	{"zstd", []string{".zst", ".zstd"}, "\x28\xb5\x2f\xfd", openZstd},
+	{"zstd", []string{".zst", ".zstd"}, zstdMagic, openZstd},
 	{"deflate", []string{".deflate"}, "", openDeflate},
-	{"xz", []string{".xz", ".txz"}, "\xfd7zXZ\x00", openXZ},
-	{"lz4", []string{".lz4"}, "\x04\x22\x4d\x18", openLZ4},
+	{"xz", []string{".xz", ".txz"}, xzMagic, openXZ},
+	{"lz4", []string{".lz4"}, lz4Magic, openLZ4},
 	{"snappy", []string{".snappy", ".sz"}, "\xff\x06\x00\x00sNaPpY", openSnappy},
 	{"lzo", []string{".lzo", ".lzo_deflate"}, "\x89LZO", openLzop},
-	{"zip", []string{".zip"}, "PK\x03\x04", openZip},
+	{"zip", []string{".zip"}, zipFile, openZip},
 	{"tar", []string{".tar"}, "", openTar},
 	{"7z", []string{".7z"}, "7z\xbc\xaf\x27\x1c", nil},
 	{"rar", nil, "Rar!\x1a\x07", nil},
 	{"lzip", nil, "LZIP\x01", nil},
 	{"lzma", nil, "\x5d\x00\x00\x80\x00", nil},
 	{"LZW (.Z)", nil, "\x1f\x9d", nil},
-	{"legacy lz4", nil, "\x02\x21\x4c\x18", nil},
+	{"legacy lz4", nil, legacyLZ4Magic, nil},
 }
 
 // unmarked maps file extensions to the unsupported formats that have no magic bytes. A text file can have such an extension too, for example the log of
@@ -96,9 +95,15 @@ func codecOf(path string, head []byte) (codec, bool) {
 		return codec{}, false
 	case head[0] == 0 && hadoopCodecs[named.name].open != nil: // the length of the first block
 		return hadoopCodecs[named.name], true
+	case named.name == "zip" && hasPrefix(head, zipEnd): // an empty archive
+		return named, true
+	case named.name == "tar" && beginsWithEmptyTar(path, head):
+		return named, true
 	}
 	return named, named.name == "deflate"
 }
+
+func hasPrefix(b []byte, prefix string) bool { return bytes.HasPrefix(b, []byte(prefix)) }
 
 // byMagic returns the codec of a file that begins with head.
 func byMagic(head []byte) (codec, bool) {
@@ -111,8 +116,9 @@ func byMagic(head []byte) (codec, bool) {
 		}
 	}
 	switch {
-	case len(head) >= 4 && head[0]>>4 == 5 && string(head[1:4]) == "\x2a\x4d\x18":
-		// This is a skippable frame, which zstd and lz4 share. pzstd files begin with one.
+	case isSkippable(head) && hasPrefix(afterSkippable(head), lz4Magic):
+		return codec{name: "lz4", open: openLZ4}, true
+	case isSkippable(head): // pzstd files begin so
 		return codec{name: "zstd", open: openZstd}, true
 	case isTar(head):
 		return codec{name: "tar", open: openTar}, true
@@ -295,6 +301,7 @@ func (g *gunzip) Close() {
 type external struct {
 	name string
 	path string // of the file
+	warn warning.Func
 	raw  *countingReader
 	in   *bufio.Reader // of raw, for the decompressor
 	out  *bufio.Reader // of the decompressor
@@ -305,10 +312,53 @@ type external struct {
 	blocks *blocks // the decompressor, if it goes by blocks
 }
 
-func newExternal(name, path string, raw io.Reader) *external {
+func newExternal(name, path string, raw io.Reader, warn warning.Func) *external {
 	counted := &countingReader{r: raw}
-	return &external{name: name, path: path, raw: counted, in: bufio.NewReaderSize(counted, 64<<10), done: func() {}}
+	in := bufio.NewReaderSize(counted, 64<<10)
+	return &external{name: name, path: path, warn: warn, raw: counted, in: in, done: func() {}}
 }
+
+// end discards the bytes after the last stream, warns of them, and returns io.EOF. taken holds the first of them if
+// the decompressor has already read those from l.in.
+func (l *external) end(taken []byte) error {
+	n, nuls := int64(len(taken)), isAllNUL(taken)
+	for {
+		b, err := l.nextBytes()
+		if err == io.EOF && n > 0 {
+			l.warn(trailingWarning(l.path, l.name, n, nuls))
+		}
+		if err != nil {
+			return err
+		}
+		n, nuls = n+int64(len(b)), nuls && isAllNUL(b)
+		_, _ = l.in.Discard(len(b)) // they are buffered
+	}
+}
+
+// nextBytes returns at least one byte of l.in, without consuming any.
+func (l *external) nextBytes() ([]byte, error) {
+	if _, err := l.in.Peek(1); err != nil {
+		return nil, err
+	}
+	return l.in.Peek(l.in.Buffered())
+}
+
+// skipNULs discards the NUL bytes that a format allows between its streams. It returns io.EOF if the file ends there.
+func (l *external) skipNULs() error {
+	for {
+		b, err := l.nextBytes()
+		if err != nil {
+			return err
+		}
+		rest := bytes.TrimLeft(b, "\x00")
+		_, _ = l.in.Discard(len(b) - len(rest)) // they are buffered
+		if len(rest) > 0 {
+			return nil
+		}
+	}
+}
+
+func isAllNUL(b []byte) bool { return len(bytes.TrimLeft(b, "\x00")) == 0 }
 
 // reads sets r as the decompressor and returns l. r must read its input from l.in.
 func (l *external) reads(r io.Reader) *external {
@@ -398,21 +448,6 @@ func (l *external) Peek(n int) []byte {
 // Close implements decompressor.
 func (l *external) Close() { l.done() }
 
-func openXZ(o *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
-	l := newExternal("xz", path, raw)
-	if err := chargeXZ(l.in, o.Memory); err != nil {
-		return nil, err
-	}
-	z, err := xz.ReaderConfig{DictCap: maxXZWindow}.NewReader(l.in)
-	if err == io.EOF {
-		err = io.ErrUnexpectedEOF
-	}
-	if err != nil {
-		return nil, l.fault(err)
-	}
-	return l.reads(z), nil
-}
-
 // countingReader counts the bytes read and stores the last error except io.EOF.
 type countingReader struct {
 	r   io.Reader
@@ -431,16 +466,16 @@ func (c *countingReader) Read(p []byte) (int, error) {
 }
 
 func openBzip2(o *Opener, path string, raw io.Reader, warn warning.Func) (decompressor, error) {
-	l := newExternal("bzip2", path, raw)
-	l.readsBlocks(newBzip2Splitter(l.in), o)
-	return l.reads(&bunzip{z: l.blocks, path: path, warn: warn}), nil
+	l := newExternal("bzip2", path, raw, warn)
+	split := newBzip2Splitter(l.in)
+	l.readsBlocks(split, o)
+	return l.reads(&bunzip{file: l, split: split}), nil
 }
 
 // bunzip reads bzip2. It warns of bytes after the end and ignores them.
 type bunzip struct {
-	z    io.Reader
-	path string
-	warn warning.Func
+	file  *external
+	split *bzip2Splitter
 }
 
 // errBehind is the error that compress/bzip2 returns for trailing bytes after the end of the bzip2 data.
@@ -448,12 +483,10 @@ const errBehind = bzip2.StructuralError("bad magic value in continuation file")
 
 // Read implements io.Reader.
 func (b *bunzip) Read(p []byte) (int, error) {
-	n, err := b.z.Read(p)
+	n, err := b.file.blocks.Read(p)
 	if err == errBehind {
-		if err = io.EOF; b.warn != nil {
-			b.warn(warning.TrailingBytes.New("other bytes after the end of the bzip2 data in " + b.path))
-			b.warn = nil
-		}
+		err = b.file.end(b.split.buf)
+		b.split.buf = nil
 	}
 	return n, err
 }
@@ -461,9 +494,9 @@ func (b *bunzip) Read(p []byte) (int, error) {
 // maxZstdWindow is the maximum zstd window size, which limits the memory needed for one file. Files written with zstd --long=27 need half of it.
 const maxZstdWindow = 256 << 20
 
-func openZstd(o *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
-	l := newExternal("zstd", path, raw)
-	return l, l.readsZstd(o, &zstdFrames{in: l.in, memory: o.Memory})
+func openZstd(o *Opener, path string, raw io.Reader, warn warning.Func) (decompressor, error) {
+	l := newExternal("zstd", path, raw, warn)
+	return l, l.readsZstd(o, newZstdFrames(l, o.Memory))
 }
 
 // readsZstd sets a decompressor of frames, which come from l.in.

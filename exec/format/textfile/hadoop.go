@@ -1,7 +1,6 @@
 package textfile
 
 import (
-	"bufio"
 	"encoding/binary"
 	"errors"
 	"io"
@@ -52,8 +51,8 @@ type hadoopBlocks struct {
 
 // openHadoop returns the function that opens the files of one of Hadoop's codecs.
 func openHadoop(name string, decode func(dst, src []byte) ([]byte, error)) openCodec {
-	return func(o *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
-		l := newExternal(name, path, raw)
+	return func(o *Opener, path string, raw io.Reader, warn warning.Func) (decompressor, error) {
+		l := newExternal(name, path, raw, warn)
 		h := &hadoopBlocks{in: l.in, memory: o.Memory, decode: decode}
 		return l.reads(&chunks{next: h.chunk}), nil
 	}
@@ -107,32 +106,12 @@ func unlz4(dst, src []byte) ([]byte, error) {
 	return dst[:max(0, n)], err
 }
 
-func openSnappy(_ *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
-	l := newExternal("snappy", path, raw)
+func openSnappy(_ *Opener, path string, raw io.Reader, warn warning.Func) (decompressor, error) {
+	l := newExternal("snappy", path, raw, warn)
 	return l.reads(snappy.NewReader(l.in)), nil
 }
 
-func openLZ4(_ *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
-	l := newExternal("lz4", path, raw)
-	return l.reads(&lz4Frames{in: l.in, z: lz4.NewReader(l.in)}), nil
-}
-
-// lz4Frames reads several frames in a row, as in concatenated files.
-type lz4Frames struct {
-	in *bufio.Reader
-	z  *lz4.Reader
-}
-
-// Read implements io.Reader.
-func (f *lz4Frames) Read(p []byte) (int, error) {
-	for {
-		n, err := f.z.Read(p)
-		if n > 0 || err != io.EOF {
-			return n, err
-		}
-		if _, err := f.in.Peek(1); err != nil {
-			return 0, err
-		}
-		f.z.Reset(f.in)
-	}
+func openLZ4(_ *Opener, path string, raw io.Reader, warn warning.Func) (decompressor, error) {
+	l := newExternal("lz4", path, raw, warn)
+	return l.reads(lz4.NewReader(&lz4Frames{frames: frames{file: l}})), nil
 }

@@ -123,7 +123,7 @@ func (o *Opener) decompress(in *Input, path string, head []byte, warn warning.Fu
 		if err != nil {
 			return nil, err
 		}
-		needsName := !o.AnyName && !strings.HasPrefix(path, "/dev/") // a pipe has no name to go by
+		needsName := !o.AnyName && !isPipe(path)
 		if hasName && named.name != c.name || !hasName && needsName {
 			warn(warning.FileName.Newf("%s is %s-compressed, whatever its name", path, c.name))
 		}
@@ -135,9 +135,10 @@ func (o *Opener) decompress(in *Input, path string, head []byte, warn warning.Fu
 			d = openInnerGzip(o, path, d, warn)
 			head = d.Peek(HeadBytes)
 		}
-		in.Archive = isTar(head) || c.name == "tar" || c.name == "zip"
-		if isTar(head) {
-			files := newExternal("tar", path, d)
+		in.Archive = c.name == "tar" || c.name == "zip"
+		if isTar(head) || !in.Archive && beginsWithEmptyTar(path, head) {
+			in.Archive = true
+			files := newExternal("tar", path, d, warn)
 			files.done = d.Close
 			d = files.readsTar(o)
 			head = d.Peek(HeadBytes)
@@ -154,6 +155,9 @@ func (o *Opener) decompress(in *Input, path string, head []byte, warn warning.Fu
 	}
 	return head, nil
 }
+
+// isPipe reports whether path is a device, which has no name to go by and is never cached.
+func isPipe(path string) bool { return strings.HasPrefix(path, "/dev/") }
 
 // IsUndivided reports whether a file that begins with head can be read only from its start, whatever its name: it is compressed, it is
 // UTF-16, or its text begins after a hole.

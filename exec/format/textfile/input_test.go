@@ -63,6 +63,8 @@ func zstandard(t testing.TB, s string, opts ...zstd.EOption) []byte {
 // bz is "hello\n" as bzip2 writes it.
 const bz = "BZh91AY&SY\xc1\xc0\x80\xe2\x00\x00\x01\x41\x00\x00\x10\x02\x44\xa0\x00\x30\xcd\x00\xc3\x46\x29\x97\x17\x72\x45\x38\x50\x90\xc1\xc0\x80\xe2"
 
+const emptyZlib = "\x78\x9c\x03\x00\x00\x00\x00\x01"
+
 func TestInput(t *testing.T) {
 	many := make([]string, 300)
 	for i := range many {
@@ -85,7 +87,7 @@ func TestInput(t *testing.T) {
 		{"reserved flags (G11)", "a.gz", "\x1f\x8b\x08\xe0\x00\x00\x00\x00\x00\x03", "", "", diag.BadFile},
 		{"zstd", "a.zst", string(zstandard(t, "x\ny\n")), "x\ny\n", "", ""},
 		{"bzip2", "a.bz2", bz, "hello\n", "", ""},
-		{"NULs behind bzip2", "a.bz2", bz + "\x00\x00\x00\x00", "hello\n", "other bytes after the end", ""},
+		{"NULs behind bzip2", "a.bz2", bz + "\x00\x00\x00\x00", "hello\n", "4 NUL bytes after the end", ""},
 		{"text behind bzip2", "a.bz2", bz + "x", "hello\n", "other bytes after the end", ""},
 		{"text that begins as bzip2 does", "a", "BZhell\n", "BZhell\n", "", ""},
 		{"xz that is cut", "a.xz", "\xfd7zXZ\x00", "", "", diag.BadFile},
@@ -97,6 +99,8 @@ func TestInput(t *testing.T) {
 		{"brotli", "a.br", "\x1b\x13\x00\x00\xa4\xb0\xb2\xea\x81\x47\x02\x8a", "", "", diag.Unsupported},
 		{"text named as brotli is", "www.example.com.br", "ol\xe1\n", "ol\xe1\n", "", ""},
 		{"zlib with a dictionary", "a.deflate", "\x78\xbb\x00\x62\x00\x62\x4b\x04\x00", "", "", diag.Unsupported},
+		{"zlib with a wrong header", "a.deflate", "\x78\x9d\x03\x00\x00\x00\x00\x01", "", "", diag.BadFile},
+		{"text after zlib", "a.deflate", emptyZlib + "80 is a header with a dictionary", "", "other bytes after the end", ""},
 		{"zstd with a dictionary", "a.zst", "\x28\xb5\x2f\xfd\x21\x07\x01\x09\x00\x00a", "", "", diag.Unsupported},
 		{"xz with a filter", "a.xz", "\xfd\x37\x7a\x58\x5a\x00\x00\x00\xff\x12\xd9\x41\x02\x01\x03\x01\x00\x21\x01\x16\x79\x20\xc4\xee\x01\x00\x00\x61\x00", "", "", diag.Unsupported},
 		{"text named snappy", "a.snappy", "x", "x", "plain text", ""},

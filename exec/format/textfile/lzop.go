@@ -1,7 +1,6 @@
 package textfile
 
 import (
-	"bufio"
 	"encoding/binary"
 	"errors"
 	"hash/adler32"
@@ -35,10 +34,8 @@ var errChecksum = errors.New("a checksum is wrong")
 // lzopBlocks decodes the files of the lzop program and of Hadoop's LzopCodec. A file has one or more members, each with
 // a header, blocks and a length of 0. A block has its two lengths, its checksums and its bytes.
 type lzopBlocks struct {
-	in     *bufio.Reader
-	path   string
+	file   *external
 	memory *budget.Buffers
-	warn   warning.Func
 
 	inMember bool
 	flags    uint32
@@ -47,8 +44,8 @@ type lzopBlocks struct {
 }
 
 func openLzop(o *Opener, path string, raw io.Reader, warn warning.Func) (decompressor, error) {
-	l := newExternal("lzo", path, raw)
-	z := &lzopBlocks{in: l.in, path: path, memory: o.Memory, warn: warn}
+	l := newExternal("lzo", path, raw, warn)
+	z := &lzopBlocks{file: l, memory: o.Memory}
 	if err := z.header(); err != nil {
 		return nil, l.fault(err)
 	}
@@ -60,7 +57,7 @@ func (z *lzopBlocks) take(n int) []byte {
 	from := len(z.src)
 	z.src = slices.Grow(z.src, n)[:from+n]
 	if z.err == nil {
-		_, err := io.ReadFull(z.in, z.src[from:])
+		_, err := io.ReadFull(z.file.in, z.src[from:])
 		z.err = noEOF(err)
 	}
 	return z.src[from:]
@@ -101,7 +98,7 @@ func (z *lzopBlocks) header() error {
 		return errChecksum
 	case !isLZO1X || z.has(lzopFilter|lzopMultipart|lzopExtraField):
 		return diag.Errorf(diag.Unsupported, "%s: lzo with filters, extensions or a method other than LZO1X is not supported",
-			z.path).WithHint("compress it with the default options")
+			z.file.path).WithHint("compress it with the default options")
 	}
 	z.inMember = true
 	return nil
@@ -109,15 +106,14 @@ func (z *lzopBlocks) header() error {
 
 // nextMember reads the header of the next member. As with gzip, other bytes at the end are ignored with a warning.
 func (z *lzopBlocks) nextMember() error {
-	head, err := z.in.Peek(len(lzopMagic))
+	head, err := z.file.in.Peek(len(lzopMagic))
 	if len(head) == 0 {
 		return err
 	}
 	if string(head) == lzopMagic[:len(head)] {
 		return z.header()
 	}
-	z.warn(warning.TrailingBytes.New("other bytes after the end of the lzo data in " + z.path))
-	return io.EOF
+	return z.file.end(nil)
 }
 
 // next returns the text of the next block, or none between members.

@@ -153,13 +153,13 @@ func (f *pointFinder) finish() []Point {
 
 // inZstd decompresses each frame as a file of its own, since the decoder does not tell where a frame's text ends.
 func (f *pointFinder) inZstd(o *Opener, path string, raw io.Reader) error {
-	file := newExternal("zstd", path, raw)
+	file := newExternal("zstd", path, raw, warning.Discard)
 	for {
 		if next, err := peek(file.in, 1); len(next) == 0 {
 			return err
 		}
 		f.offer(inflate.Point{Bit: 8 * (file.raw.n - int64(file.in.Buffered())), Text: f.end.Text})
-		if err := file.readsZstd(o, &oneFrame{frames: zstdFrames{in: file.in, memory: o.Memory}}); err != nil {
+		if err := file.readsZstd(o, &oneFrame{frames: newZstdFrames(file, o.Memory)}); err != nil {
 			return err
 		}
 		err := f.consume(file)
@@ -172,7 +172,7 @@ func (f *pointFinder) inZstd(o *Opener, path string, raw io.Reader) error {
 
 // oneFrame reads the next frame of a zstd file.
 type oneFrame struct {
-	frames zstdFrames
+	frames *zstdFrames
 	begun  bool
 }
 

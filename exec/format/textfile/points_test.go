@@ -8,6 +8,7 @@ import (
 	"hash/crc32"
 	"io"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/winnowdb/winnow/exec/format/inflate"
@@ -36,6 +37,14 @@ func inMembers(t *testing.T, text []byte, level, memberBytes int) []byte {
 		t.Fatal(err)
 	}
 	return file.Bytes()
+}
+
+// inZlibStreams is like inMembers for zlib.
+func inZlibStreams(t *testing.T, text []byte, streamBytes int) (file []byte) {
+	for part := range slices.Chunk(text, streamBytes) {
+		file = slices.Concat(file, asWritten(t, part, "deflate"), []byte(emptyZlib))
+	}
+	return file
 }
 
 // asWritten compresses text as INSERT and CONCATENATE do.
@@ -75,6 +84,7 @@ func TestFilesAreEnteredAtTheirPoints(t *testing.T) {
 		"stored":        {"gzip", short, inMembers(t, short, gzip.NoCompression, len(short))},
 		"own gzip":      {"gzip", short, asWritten(t, short, "gzip")},
 		"own deflate":   {"deflate", short, asWritten(t, short, "deflate")},
+		"zlib streams":  {"deflate", short, inZlibStreams(t, short, 250_001)},
 		"own zstd":      {"zstd", long, append([]byte(skippableFrame), asWritten(t, long, "zstd")...)},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -67,6 +67,8 @@ type text struct {
 	size  int64
 	body  int64  // the offset after the header and the byte order mark
 	end   []byte // the terminator that the last record lacks
+
+	padded bool // NUL bytes follow the compressed data
 }
 
 func (t *texts) piece(path string, raw []byte) (*text, error) {
@@ -105,6 +107,9 @@ func (t *texts) piece(path string, raw []byte) (*text, error) {
 	if p.body > 0 || p.end != nil {
 		return nil, refusal("it has a header or lacks its last line end, and winnow cannot write " + p.codec)
 	}
+	if p.padded { // readers would stop there
+		return nil, refusal("NUL bytes follow its compressed data, and winnow cannot write " + p.codec)
+	}
 	return &text{of: t, kind: p.kind, head: raw, size: int64(len(raw))}, nil
 }
 
@@ -113,6 +118,7 @@ func (p *text) measure() error {
 	hasRest := false
 	in, err := p.of.opener.Decompress(p.path, bytes.NewReader(p.raw), func(w warning.Warning) {
 		hasRest = hasRest || w.Code == warning.TrailingBytes
+		p.padded = p.padded || w.Code == warning.Padding
 	})
 	if err != nil {
 		return err
