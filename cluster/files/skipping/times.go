@@ -140,7 +140,7 @@ func (s *Scan) record(f *winnowpb.FileRange, data []byte) {
 		r.Rows = timecolumn.Seconds(times.First, times.Last)
 	}
 	if f.Pack != 0 {
-		r.Version = timeindex.Version(f.Size, f.ModTimeUnixNanos, f.Etag)
+		r.Version = timeindex.Version(f.Path, f.Size, f.ModTimeUnixNanos, f.Etag)
 	}
 	s.recorder.Note(r)
 }

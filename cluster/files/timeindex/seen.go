@@ -4,11 +4,13 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/format/textfile"
 )
 
-// Version identifies the contents of a file.
-func Version(size, modifiedNanos int64, etag string) uint64 {
-	return xxh3.HashStringSeed(etag, xxh3.HashSeed(nil, uint64(size))^uint64(modifiedNanos)) | 1
+// Version identifies the contents of a file, as this release reads them.
+func Version(path string, size, modifiedNanos int64, etag string) uint64 {
+	seed := xxh3.HashSeed(nil, uint64(size)) ^ uint64(modifiedNanos)
+	return xxh3.HashStringSeed(etag, seed+uint64(textfile.Revision(path))) | 1
 }
 
 // place is where a range of a file begins.
@@ -51,7 +53,7 @@ func (x Index) Sights(files []connectors.Object) []Sight {
 
 func (x Index) sight(ranges map[place]Record, o connectors.Object) Sight {
 	sight := Summarized
-	for at := (place{path: o.Path, version: Version(o.Size, o.ModTime.UnixNano(), o.ETag)}); at.offset < o.Size; {
+	for at := (place{path: o.Path, version: Version(o.Path, o.Size, o.ModTime.UnixNano(), o.ETag)}); at.offset < o.Size; {
 		r := ranges[at]
 		if r.Length == 0 {
 			return Unseen

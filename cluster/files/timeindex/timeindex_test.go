@@ -75,7 +75,7 @@ func TestSights(t *testing.T) {
 	file := connectors.Object{Path: "a", Size: 10, ModTime: time.Unix(5, 0)}
 	replaced := file
 	replaced.ETag = "other"
-	half := Record{File: timecolumn.File{Path: "a"}, Length: 5, Version: Version(10, 5e9, "")}
+	half := Record{File: timecolumn.File{Path: "a"}, Length: 5, Version: Version("a", 10, 5e9, "")}
 	check := func(want Sight) {
 		t.Helper()
 		if got := Of(cache, table).Sights([]connectors.Object{file, replaced}); !slices.Equal(got, []Sight{want, Unseen}) {

@@ -27,7 +27,7 @@ type taskMaker struct {
 	overlap int       // see overlapOf
 	least   int64     // see leastTaskBytes
 	index   uint32    // of the next task
-	inCloud bool      // a split has needed feature.Clouds
+	needed  int       // the highest protocol that a split has needed
 
 	open      load
 	held      []load // they wait for room in the backlog, or their sizes depend on how much more is listed
@@ -102,11 +102,18 @@ func (m *taskMaker) endListing() {
 	m.q.note(m.forecast.end)
 }
 
+// needFeaturesFor keeps the remaining tasks away from the workers that are too old for the files of split.
+func (m *taskMaker) needFeaturesFor(split *winnowpb.Split) {
+	if protocol := feature.NeededFor(split); protocol > m.needed {
+		m.needed = protocol
+		m.q.need(protocol)
+	}
+}
+
 // take adds the files of split that cannot be skipped to the open load.
 func (m *taskMaker) take(split *winnowpb.Split) error {
-	if hasWorkers := m.q.cfg.Remote != nil; hasWorkers && !m.inCloud && feature.ReadsCloud(split) {
-		m.inCloud = true
-		m.q.need(feature.Clouds.Protocol)
+	if hasWorkers := m.q.cfg.Remote != nil; hasWorkers {
+		m.needFeaturesFor(split)
 	}
 	m.open.bytes += splits.StoredBytes(split)
 	if m.open.splits == nil {

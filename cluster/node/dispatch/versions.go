@@ -77,7 +77,7 @@ func (s *scanVersions) pin(split *winnowpb.Split) error {
 		if f.Offset > 0 {
 			continue
 		}
-		path, version := xxh3.HashString(f.Path), timeindex.Version(f.Size, f.ModTimeUnixNanos, f.Etag)
+		path, version := xxh3.HashString(f.Path), timeindex.Version(f.Path, f.Size, f.ModTimeUnixNanos, f.Etag)
 		same, kept := s.all.record(path, version)
 		if !same {
 			return changedBetweenListings(f.Path)

@@ -26,8 +26,8 @@ func namesCloud(part proto.Message) bool {
 	return false
 }
 
-// ReadsCloud reports whether a split needs Clouds. Symlink tables and table formats can name files in any store.
-func ReadsCloud(split *winnowpb.Split) bool {
+// readsCloud reports whether a split needs Clouds. Symlink tables and table formats can name files in any store.
+func readsCloud(split *winnowpb.Split) bool {
 	isThere := func(f *winnowpb.DeleteFile) bool { return inCloud(f.Path) }
 	anyIsThere := func(d *winnowpb.EqualityDeletes) bool { return slices.ContainsFunc(d.Files, isThere) }
 	return slices.ContainsFunc(split.Files, func(f *winnowpb.FileRange) bool {

@@ -18,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/format/serde"
+	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/prune/scantimes"
 	"github.com/winnowdb/winnow/exec/text/javatime"
@@ -31,8 +32,9 @@ import (
 // raised, which ends the support for the oldest workers.
 const Newest = 13
 
-// Revision counts the changes of the messages, so that two builds with the same Newest can tell which is older.
-const Revision = 7
+// Revision counts the changes of the messages and features, so that two builds with the same Newest can tell which is
+// older.
+const Revision = 8
 
 // Next is the protocol of the features that were added while Newest could not be raised. Only workers with this
 // Revision have them; see member.Release.Has.
@@ -52,8 +54,11 @@ var (
 	Warnings = Feature{"complete warnings", 12, isStrict}
 	// RecordedTimes are the ranges of event times in files, which overrule the dates in their paths.
 	RecordedTimes = Feature{"recorded event times", 13, recordsTimes}
-	// Clouds are the stores that winnow only reads. A plan does not name all files, so see also ReadsCloud.
+	// Clouds are the stores that winnow only reads. A plan does not name all files, so see also NeededFor.
 	Clouds = Feature{"Google Cloud Storage and Azure", Next, namesCloud}
+	// WholeFiles are read past their first stream or archive, and bytes after the last one are no damage. An older
+	// worker fails on those bytes, unless the table tolerates bad files. See also NeededFor.
+	WholeFiles = Feature{"joined streams and trailing bytes", Next, readsProperty(property.OnBadFile.Key)}
 )
 
 var all = []Feature{
@@ -86,6 +91,7 @@ var all = []Feature{
 	{"a warning of calls that are of no use in any row", Next, isWatchedCall},
 	{"a warning of the last row of a partition", Next, calls("matchpath")},
 	Clouds,
+	WholeFiles,
 }
 
 // Needed returns the first protocol that has all features of the tasks of a plan, or 0 if they use none.
@@ -106,6 +112,22 @@ func Needed(plan *winnowpb.Plan) (protocol int) {
 		}
 	}
 	return protocol
+}
+
+// NeededFor is like Needed for the files of a split.
+func NeededFor(split *winnowpb.Split) (protocol int) {
+	if readsCloud(split) {
+		protocol = Clouds.Protocol
+	}
+	if slices.ContainsFunc(split.Files, mayBeReadInPart) {
+		protocol = max(protocol, WholeFiles.Protocol)
+	}
+	return protocol
+}
+
+// mayBeReadInPart reports whether an older worker could stop early in f, or overlook that its xz data is cut.
+func mayBeReadInPart(f *winnowpb.FileRange) bool {
+	return textfile.Revision(f.Path) > 0 || strings.HasSuffix(f.Path, ".xz")
 }
 
 func calls(functions ...string) func(proto.Message) bool {

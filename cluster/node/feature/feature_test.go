@@ -60,6 +60,7 @@ func TestNeededByScans(t *testing.T) {
 		{&winnowpb.Scan{Format: "json", Properties: map[string]string{property.JSONRecords.Key: "lines"}}, 12},
 		{&winnowpb.Scan{Properties: map[string]string{property.NullFormat.Key: "-"}}, 0},
 		{&winnowpb.Scan{Properties: map[string]string{property.NullFormat.Key: "1900-01-01"}}, Next},
+		{&winnowpb.Scan{Properties: map[string]string{property.OnBadFile.Key: "skip"}}, Next},
 		{&winnowpb.Scan{Format: "csv", Strict: true}, 13},
 		{&winnowpb.Scan{Properties: map[string]string{property.RecordStart.Key: "a"}}, 12},
 		{&winnowpb.Scan{Time: &winnowpb.TimeColumn{}}, 13},
@@ -68,6 +69,17 @@ func TestNeededByScans(t *testing.T) {
 		stage := &winnowpb.Stage{Root: &winnowpb.Node{Op: &winnowpb.Node_Scan{Scan: c.scan}}}
 		if got := Needed(&winnowpb.Plan{Stages: []*winnowpb.Stage{stage, {}}}); got != c.want {
 			t.Errorf("%v needs protocol %d, want %d", c.scan, got, c.want)
+		}
+	}
+}
+
+func TestNeededForFiles(t *testing.T) {
+	for path, want := range map[string]int{
+		"/a.log": 0, "/a.gz": 0, "/a.zst": 0, "/a.deflate": Next, "/a.zip": Next, "/a.tar.gz": Next, "/a.xz": Next,
+		"gs://b/a.log": Next,
+	} {
+		if got := NeededFor(&winnowpb.Split{Files: []*winnowpb.FileRange{{Path: "/first"}, {Path: path}}}); got != want {
+			t.Errorf("%s needs protocol %d, want %d", path, got, want)
 		}
 	}
 }

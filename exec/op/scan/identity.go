@@ -15,6 +15,7 @@ import (
 
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/format/serde"
+	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -174,6 +175,9 @@ func Member(f *winnowpb.FileRange) diskcache.Member {
 		b = binary.LittleEndian.AppendUint64(b, uint64(n))
 	}
 	b = AppendListed(b, f.Listed)
+	if revision := textfile.Revision(f.Path); revision > 0 {
+		b = append(b, revision)
+	}
 	name := xxh3.HashStringSeed(f.Path, uint64(f.Offset)+f.Block.GetCut())
 	return diskcache.Member{Name: name, Version: xxh3.Hash(append(b, f.Etag...))}
 }
