@@ -24,7 +24,7 @@ type hold struct {
 func (t *Table) open(ctx context.Context, f *file) (*text, error) {
 	holder, ok := f.store.(connectors.Holder)
 	if !ok || f.inode == 0 {
-		return &text{file: f, ctx: ctx, format: t.format}, nil
+		return &text{file: f, ctx: ctx, format: t.format, warn: t.warn}, nil
 	}
 	h := t.holds[f.inode]
 	if h == nil {
@@ -39,7 +39,7 @@ func (t *Table) open(ctx context.Context, f *file) (*text, error) {
 	present := *f
 	present.Size, present.ETag, present.ModTime = o.Size, o.ETag, o.ModTime
 	h.file, h.changed = &present, t.now()
-	return &text{file: &present, ctx: ctx, format: t.format, held: h}, err
+	return &text{file: &present, ctx: ctx, format: t.format, warn: t.warn, held: h}, err
 }
 
 // heldFiles returns the files that are still held open but are missing from the current listing.

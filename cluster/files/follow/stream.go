@@ -222,7 +222,7 @@ func (s *stream) warmByReading(t *text, size int64) error {
 	old := *t.file
 	old.Size = size
 	read := stream{live: s.live, grew: true, round: s.round, seen: s.seen, read: s.read}
-	_, err := read.advance(&text{form: t.form, file: &old, ctx: t.ctx, format: t.format, held: t.held},
+	_, err := read.advance(&text{form: t.form, file: &old, ctx: t.ctx, format: t.format, warn: t.warn, held: t.held},
 		func(rest []byte) bool { return bytes.HasSuffix(rest, []byte("\n")) }, func(*winnowpb.FileRange) error { return nil })
 	if err != nil && !isDamaged(err) { // it may have been written just then
 		return err

@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/exec/format/logfields"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/format/textfile"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // form describes how records are found in the text of a file.
@@ -30,6 +31,7 @@ type text struct {
 	form
 	*file
 	ctx    context.Context
+	warn   warning.Func
 	format *serde.Table    // nil for a columnar format
 	held   connectors.Held // nil: the store reads the listed version
 	head   []byte          // the first headBytes of the text, once inspect has run
@@ -83,7 +85,7 @@ func (t *text) decoded(likely int64) (io.Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	in, cut, err := t.format.OpenText(t.Path, raw)
+	in, cut, err := t.format.OpenText(t.Path, raw, t.warnIfUnread)
 	if err != nil {
 		return nil, err
 	}
@@ -91,6 +93,13 @@ func (t *text) decoded(likely int64) (io.Reader, error) {
 	t.cut, t.framing, t.directives, t.plain = cut, t.format.Framing, t.format.HasDirectives(), in.Verbatim
 	t.envelope = t.format.Envelope
 	return in, nil
+}
+
+// warnIfUnread passes on the warning of trailing bytes, which the scan of an excerpt cannot give.
+func (t *text) warnIfUnread(w warning.Warning) {
+	if w.Code == warning.TrailingBytes {
+		t.warn(w)
+	}
 }
 
 // inspect reads the start of the file to set t.form and t.head.

@@ -88,9 +88,9 @@ const (
 
 // OpenText is like OpenInput, but does not apply the text transformations of the table's format. It sets t.Framing for the file and also reports whether
 // the text can be split.
-func (t *Table) OpenText(path string, raw io.Reader) (*textfile.Input, Cut, error) {
+func (t *Table) OpenText(path string, raw io.Reader, warn warning.Func) (*textfile.Input, Cut, error) {
 	t.files.SkipsHole = true // a follower must recognize a log in its copies, whatever the table
-	text, err := t.files.Open(path, raw, warning.Discard)
+	text, err := t.files.Open(path, raw, warn)
 	if err != nil {
 		return nil, Uncut, err
 	}
