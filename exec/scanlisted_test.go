@@ -223,3 +223,16 @@ func TestListedVersions(t *testing.T) {
 		seen[version] = true
 	}
 }
+
+// The version of a file is part of stored keys. Release 0.4.0 gives all these files the pinned one.
+func TestOnlyFilesThatAreReadFurtherHaveNewVersions(t *testing.T) {
+	const pinned = 0x66acabc0680bcab6
+	for path, isNew := range map[string]bool{
+		"a": false, "a.log": false, "a.gz": false, "a.zst": false, "a.xz": false, "a.deflate/b.gz": false,
+		"a.deflate": true, "a.DEFLATE": true, "a.zip": true, "a.tar": true, "a.tgz": true, "a.tar.zst.1": true,
+	} {
+		if version := scan.Member(&winnowpb.FileRange{Path: path, Size: 9}).Version; (version != pinned) != isNew {
+			t.Errorf("%s has the version %#x", path, version)
+		}
+	}
+}
