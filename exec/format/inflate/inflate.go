@@ -93,8 +93,8 @@ func (z *Reader) Reset(r io.Reader) {
 // Offset returns the file offset of the first unused byte or, after an error, the offset at which the error occurred.
 func (z *Reader) Offset() int64 { return z.offset() }
 
-// Trailing returns the number of bytes after the last member, and whether all of them are NUL. The results are valid only after the Reader has
-// returned io.EOF.
+// Trailing returns the number of bytes after the last member, and whether all of them are NUL. The results are valid
+// only after the Reader has returned io.EOF.
 func (z *Reader) Trailing() (n int64, nuls bool) { return z.trailing, z.nuls }
 
 // Read implements io.Reader.

@@ -252,7 +252,7 @@ func zipRecordBytes(b [zipEntryBytes]byte) int {
 		return 12 + short(4)
 	case "PK\x06\x07": // its locator
 		return 20
-	case zipEnd: // with the archive's comment
+	case zipEnd: // the end record, with the archive's comment
 		return 22 + short(20)
 	}
 	return 0

@@ -41,15 +41,15 @@ func littleEndian(b []byte) uint32 {
 	return binary.LittleEndian.Uint32(padded[:])
 }
 
-// frames passes on the bytes of a file up to the end of its last frame. It leaves it to the decoder to report damage.
-type frames struct {
+// frameReader passes on the bytes of a file up to the end of its last frame. The decoder reports damage.
+type frameReader struct {
 	file    *external
 	left    int64 // bytes before the next header
 	inFrame bool  // that header is a block's
 }
 
 // read is like Read. Both functions look at the next header, and set left and inFrame.
-func (f *frames) read(p []byte, beginFrame, beginBlock func() error) (n int, err error) {
+func (f *frameReader) read(p []byte, beginFrame, beginBlock func() error) (n int, err error) {
 	switch {
 	case f.left > 0:
 	case f.inFrame:
@@ -65,15 +65,15 @@ func (f *frames) read(p []byte, beginFrame, beginBlock func() error) (n int, err
 	return n, err
 }
 
-// zstdFrames also charges the window of each frame before the decoder sees its header.
+// zstdFrames is the frameReader of zstd. It charges the window of each frame before the decoder sees its header.
 type zstdFrames struct {
-	frames
+	frameReader
 	memory   *budget.Buffers
 	checksum bool // follows the last block
 }
 
 func newZstdFrames(file *external, memory *budget.Buffers) *zstdFrames {
-	return &zstdFrames{frames: frames{file: file}, memory: memory}
+	return &zstdFrames{frameReader: frameReader{file: file}, memory: memory}
 }
 
 // Read implements io.Reader.
@@ -115,9 +115,10 @@ func (f *zstdFrames) beginBlock() error {
 	return err
 }
 
+// lz4Frames is the frameReader of lz4.
 type lz4Frames struct {
-	frames
-	flags byte // of the current frame
+	frameReader
+	flags byte // the flags of the current frame
 }
 
 // The flags of an lz4 frame that announce optional fields.

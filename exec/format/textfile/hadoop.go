@@ -113,5 +113,5 @@ func openSnappy(_ *Opener, path string, raw io.Reader, warn warning.Func) (decom
 
 func openLZ4(_ *Opener, path string, raw io.Reader, warn warning.Func) (decompressor, error) {
 	l := newExternal("lz4", path, raw, warn)
-	return l.reads(lz4.NewReader(&lz4Frames{frames: frames{file: l}})), nil
+	return l.reads(lz4.NewReader(&lz4Frames{frameReader: frameReader{file: l}})), nil
 }

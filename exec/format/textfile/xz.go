@@ -66,7 +66,7 @@ func (x *xzStreams) Read(p []byte) (n int, err error) {
 // withoutEOF is a reader that returns io.ErrUnexpectedEOF in place of io.EOF.
 type withoutEOF struct {
 	in  *bufio.Reader
-	err error // of the last read
+	err error // the error of the last read
 }
 
 // Read implements io.Reader.
