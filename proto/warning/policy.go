@@ -25,12 +25,22 @@ func KeptByDrop(table, format string, args ...any) Warning {
 	return OldFiles.Newf(format, args...).OnTable(table)
 }
 
+// EarlierRows returns the warning that a new table begins with the rows of earlier runs. No other SharedFolder names a
+// table without a file.
+func EarlierRows(table, folder string) Warning {
+	const text = "%s begins with the rows that earlier runs wrote in %s: write CREATE OR REPLACE TABLE for an empty table, " +
+		"or CREATE TABLE IF NOT EXISTS to continue with them"
+	return SharedFolder.Newf(text, table, folder).OnTable(table)
+}
+
 // ShownWhenQuiet reports whether a shell prints w although it hides warnings. A script that relies on an empty folder
-// has no other way to notice KeptByDrop, and a statement may skip files only because it says so.
+// has no other way to notice KeptByDrop or EarlierRows, and a statement may skip files only because it says so.
 func (w Warning) ShownWhenQuiet() bool {
 	keptByDrop := w.Code == OldFiles && w.Table != ""
 	skippedByGuess := w.Code == PrunedByPath || (w.Code == OtherKinds && !w.Note)
-	return keptByDrop || skippedByGuess || w.Code == ClosedFiles
+	earlierRows := w.Code == SharedFolder && w.Table != "" && w.File == ""
+	keepsOldRows := keptByDrop || earlierRows
+	return keepsOldRows || skippedByGuess || w.Code == ClosedFiles
 }
 
 // errorKinds has the error code for a warning of each class.

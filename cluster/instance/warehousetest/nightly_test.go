@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/hmspb"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // jobOn returns a process with an empty warehouse and with Glue.
@@ -360,4 +361,30 @@ func TestRebuiltTableBehindTheViewOfAnotherUser(t *testing.T) {
 	if warned := bob.has("v", "2"); strings.Contains(warned, "d.t") {
 		t.Errorf("the warnings name the table: %q", warned)
 	}
+}
+
+func TestPlainCreateWarnsOfEarlierRuns(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		for i, layout := range []string{
+			"(a int, k int) location '$'",
+			"(a int) partitioned by (k int) location '$'",
+			"(a int) partitioned by (k int) location '$' tblproperties ('winnow.partitions'='path')",
+		} {
+			layout = strings.ReplaceAll(layout, "$", fmt.Sprint(shared, "/", i))
+			processIn(t, t.TempDir()).do("create table t " + layout + "; insert into t values (1, 1)")
+			for _, c := range []struct {
+				create, rows string
+				warnings     int
+			}{{"table", "1", 1}, {"table if not exists", "1", 0}, {"or replace table", "", 0}, {"table", "", 0}} {
+				p := processIn(t, t.TempDir())
+				p.do("set winnow.strict = true")
+				_, sum, err := enginetest.Rows(p.conn, "create "+c.create+" t "+layout)
+				all := sum.Stats.WarningList()
+				if shown := all.Where(warning.Warning.ShownWhenQuiet); err != nil || len(shown) != c.warnings || len(all) > len(shown) {
+					t.Errorf("create %s t %s: %v, %v", c.create, layout, err, all)
+				}
+				p.has("t", c.rows)
+			}
+		}
+	})
 }

@@ -91,7 +91,13 @@ func (s *Statement) createTable(ctx context.Context, st *ast.CreateTable) error 
 	if err := s.checkTimeColumn(ctx, nil, t, nil); err != nil {
 		return err
 	}
-	return s.create(ctx, st, t, func(tx *transaction) error { return tx.adoptPartitions(ctx, t) })
+	return s.create(ctx, st, t, func(tx *transaction) error {
+		if err := tx.adoptPartitions(ctx, t); err != nil {
+			return err
+		}
+		tx.warnOfFound(st, t)
+		return nil
+	})
 }
 
 func sameColumns(a, b *catalog.Table) bool {

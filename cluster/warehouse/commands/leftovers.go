@@ -12,6 +12,8 @@ import (
 	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -23,8 +25,14 @@ const (
 	probedFound = 100  // of the partitions that MSCK adds
 )
 
-// checkNewTable warns if a new managed table gets rows that winnow wrote before. With IF NOT EXISTS, those of its own
-// earlier runs are expected.
+// foundRows says whose rows a new managed table gets.
+type foundRows struct {
+	unexpected bool // winnow wrote files in its folder that the statement does not expect
+	ofRuns     bool // the table reads the files of its own earlier runs
+}
+
+// checkNewTable notes whether a new managed table gets rows that winnow wrote before. With IF NOT EXISTS, those of its
+// own earlier runs are expected.
 func (t *transaction) checkNewTable(ctx context.Context, table *catalog.Table, ifNotExists bool) error {
 	folder := tableFolder(table)
 	if !table.OwnsFolder() {
@@ -43,12 +51,43 @@ func (t *transaction) checkNewTable(ctx context.Context, table *catalog.Table, i
 		return err
 	}
 	continues := ifNotExists && label != ownership.OtherName && !t.s.notedAbsent(table)
-	if !continues || label == ownership.Unlabeled {
-		t.s.warnLeftovers(folder)
+	t.found.unexpected = !continues || label == ownership.Unlabeled
+	if !ifNotExists && label != ownership.OtherName {
+		if t.found.ofRuns, err = t.s.readsEarlierRuns(table, left); err != nil {
+			return err
+		}
 	}
 	shares, err := t.s.sharesFolder(ctx, table)
 	t.adopts = !continues || shares
 	return err
+}
+
+// readsEarlierRuns reports whether the new table t reads one of the files in its folder that an earlier run wrote. If
+// its partitions must be registered, adoptPartitions decides that.
+func (s *Statement) readsEarlierRuns(t *catalog.Table, files []connectors.Object) (bool, error) {
+	if !s.managedOutside(t) || s.registersOutside(t) {
+		return false, nil
+	}
+	deep := t.IsPartitioned() || bind.Recursive(s.env.Bind, t)
+	for _, f := range files {
+		if !deep && connectors.Parent(f.Path) != tableFolder(t) {
+			continue
+		}
+		if ofRun, err := s.ofEarlierRun(anyManaged(), f.Path); ofRun || err != nil {
+			return ofRun, err
+		}
+	}
+	return false, nil
+}
+
+// warnOfFound warns of the rows with which the table that st creates begins.
+func (t *transaction) warnOfFound(st *ast.CreateTable, table *catalog.Table) {
+	switch isPlain := !st.IfNotExists && !st.OrReplace; {
+	case t.found.ofRuns && isPlain:
+		t.s.Warn(warning.EarlierRows(table.FullName(), tableFolder(table)))
+	case t.found.unexpected:
+		t.s.warnLeftovers(tableFolder(table))
+	}
 }
 
 func (s *Statement) warnLeftovers(folder string) {

@@ -37,6 +37,7 @@ type transaction struct {
 	unpublished *catalog.Table  // a table of an attached catalog that does not read the new files yet
 	begun       map[string]bool // folders of partitions that get their first rows
 	adopts      bool            // a new table may get the files of another one, so it leaves the folder's label
+	found       foundRows       // the rows in the folder of a new table
 	outdated    []catalog.DropStatistics
 	nearby      []catalog.Owner // see warnBorrowers
 	searched    bool            // for nearby

@@ -45,6 +45,7 @@ func (t *transaction) adoptPartitions(ctx context.Context, table *catalog.Table)
 	if err := t.s.adoptFormats(ctx, table, earlier); err != nil {
 		return err
 	}
+	t.found.ofRuns = true
 	t.change(catalog.AddPartitions{Database: table.Database, Name: table.Name, Partitions: earlier, Found: true})
 	return nil
 }
