@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -250,6 +251,11 @@ func (r *Runner) end(s schedule.State, shown *report, err error) error {
 		e.Status, e.Reason, e.Ended, e.Owner = schedule.Done, "", now, 0
 		if err := schedule.Cover(s, q, e); err != nil {
 			return err
+		}
+	}
+	for _, w := range scheduleddl.PatternWarnings(q) {
+		if !slices.Contains(e.Warnings, w.Text) { // from an earlier attempt
+			e.Warnings = append(e.Warnings, w.Text)
 		}
 	}
 	if e.Status.Ended() {

@@ -138,6 +138,9 @@ func reportRunCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
+				for _, w := range parse.PatternWarnings(string(b)) {
+					fmt.Fprintln(cmd.ErrOrStderr(), w)
+				}
 				return told(sh.Run(filesource.Complete(cmd.Context()), text))
 			})
 		},

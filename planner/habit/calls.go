@@ -20,6 +20,8 @@ type Call struct {
 	OfTime       bool          // the first argument is a date or timestamp
 	OfNumber     bool          // the first argument is a number
 	HasFractions bool          // an argument is a decimal or floating-point number
+
+	variable bool // the call stands for a run variable, whose pattern has no quotes
 }
 
 // Caret is the Function of a ^ b, as opposed to bitwise_xor(a, b), which is registered as ^.
@@ -45,10 +47,18 @@ func mistake(format string, args ...any) warning.Warning {
 	return warning.SuspiciousSQL.Newf(format, args...).AsMistake()
 }
 
-func (c Call) name() string { return dialect.PlainName(c.Function) }
+func (c Call) name() string {
+	if c.variable {
+		return "a run variable"
+	}
+	return dialect.PlainName(c.Function)
+}
 
 // quote returns s as the user has to type it.
 func (c Call) quote(s string) string {
+	if c.variable {
+		return s
+	}
 	if c.Dialect.PlainTexts {
 		return ast.StandardText(s)
 	}

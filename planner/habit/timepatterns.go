@@ -94,6 +94,11 @@ var (
 	javaToken    = lazyregexp.New(`'[^']*'|y+|u+|M+|d+|D+|E+|H+|h+|m+|s+|S+|[A-Za-z]`)
 )
 
+// CheckVariable is Call.Check for the pattern of a run variable, which is formatted as by date_format.
+func CheckVariable(pattern string) (w warning.Warning, found bool) {
+	return Call{Function: "date_format", Texts: []string{"", pattern}, variable: true}.Check()
+}
+
 func (c Call) timePattern() (none warning.Warning) {
 	if c.Function == "athena:from_unixtime" && notAZone().MatchString(c.Texts[1]) {
 		return mistake("from_unixtime takes no pattern in this dialect: write date_format(from_unixtime(n), '%%Y-%%m-%%d')")

@@ -7,7 +7,9 @@ import (
 
 	"github.com/winnowdb/winnow/catalog/schedule"
 	"github.com/winnowdb/winnow/exec/text/javatime"
+	"github.com/winnowdb/winnow/planner/habit"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // runVariables lists the names that can follow "run." in a variable of a scheduled query, such as ${run.date}.
@@ -41,6 +43,21 @@ func Place(sql string, run schedule.Run, span diag.Span) diag.Span {
 		return offset + moved
 	}
 	return diag.Span{Start: at(span.Start, false), End: at(span.End, true)}
+}
+
+// PatternWarnings returns what date_format would say about the formats of the run variables in text. It leaves invalid
+// variables to Expand.
+func PatternWarnings(text string) (all warning.List) {
+	_, put, _ := expand(text, schedule.Run{})
+	for _, p := range put {
+		variable := text[p.from.Start:p.from.End]
+		_, pattern, _ := strings.Cut(strings.TrimSuffix(variable, "}"), "|")
+		if w, found := habit.CheckVariable(strings.TrimSpace(pattern)); found {
+			w.Text = variable + ": " + w.Text
+			all.AddNew(w)
+		}
+	}
+	return all
 }
 
 // expanded is a value that was substituted for a variable.

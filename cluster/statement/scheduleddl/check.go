@@ -89,6 +89,7 @@ func (r Runner) Effective(ctx context.Context, q *schedule.Query) map[string]str
 // if st sets it or makes it ineffective. It only warns about properties that were already ineffective, so that a query accepted by an earlier release
 // can still be altered.
 func (r Runner) checkAltered(ctx context.Context, old, q *schedule.Query, st *ast.AlterSchedule, now time.Time) error {
+	r.warnOfPatterns(q, PatternWarnings(old))
 	found, err := r.check(ctx, q, st.Definition, st.Span(), now)
 	if err != nil || len(found) == 0 {
 		return err
@@ -108,6 +109,25 @@ func (r Runner) checkAltered(ctx context.Context, old, q *schedule.Query, st *as
 		r.Host.Warn(warning.Schedule.New(p.Err.Msg))
 	}
 	return nil
+}
+
+// PatternWarnings returns the warnings about the formats of all run variables of q.
+func PatternWarnings(q *schedule.Query) (all warning.List) {
+	for _, text := range []string{q.Statement, property.Subject.Get(q.Props), property.Message.Get(q.Props)} {
+		all.AddNew(parse.PatternWarnings(text)...)
+	}
+	return all
+}
+
+// warnOfPatterns reports the PatternWarnings of q. Strict mode accepts those that the stored definition has too, so that
+// it can still be altered.
+func (r Runner) warnOfPatterns(q *schedule.Query, stored warning.List) {
+	for _, w := range PatternWarnings(q) {
+		if slices.Contains(stored, w) {
+			w = w.Code.New(w.Text)
+		}
+		r.Host.Warn(w)
+	}
 }
 
 // StatementsOf returns the statement of a run of q, or the queries of its results, with the values of its variables.

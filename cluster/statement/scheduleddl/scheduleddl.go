@@ -193,6 +193,7 @@ func (r Runner) newQuery(ctx context.Context, st *ast.CreateSchedule) (*schedule
 		return nil, err
 	}
 	q.When = when
+	r.warnOfPatterns(q, nil)
 	found, err := r.check(ctx, q, st.Definition, st.Schedule.Span(), now)
 	for _, p := range found {
 		if err := r.tolerate(p); err != nil {
