@@ -114,8 +114,10 @@ type Guesses interface {
 // Query binds a query. The output fields have the names of the result's columns. An expression without an alias is named by its position: _c0, _c1, and
 // so on. If two columns have the same name, they are disambiguated with a table name prefix or a numeric suffix.
 func Query(env *Env, q *ast.Query) (logical.Node, error) {
-	n, _, err := StoredQuery(env, q)
-	return n, err
+	return bindFitting(env, func(b *binder) (logical.Node, error) {
+		n, _, err := b.topQuery(q)
+		return n, err
+	})
 }
 
 // ShownQuery is like Query, but also describes the result in Trino's terms.
@@ -128,9 +130,10 @@ func ShownQuery(env *Env, q *ast.Query) (plan logical.Node, h Header, err error)
 	return plan, h, err
 }
 
-// StoredQuery is like Query, but also returns the output fields with their meanings, for a table that stores the result.
+// StoredQuery is like Query for rows that a table or file stores. It also returns the output fields with their meanings.
 func StoredQuery(env *Env, q *ast.Query) (plan logical.Node, fields []logical.Field, err error) {
 	plan, err = bindFitting(env, func(b *binder) (n logical.Node, err error) {
+		b.beginWrite()
 		n, fields, err = b.topQuery(q)
 		return n, err
 	})
@@ -143,6 +146,7 @@ func (b *binder) topQuery(q *ast.Query) (logical.Node, []logical.Field, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	b.markCopies(n)
 	computed := n.Fields()
 	n = b.withPortableTypes(n)
 	if keepsNames := b.env.Shown && b.d.NamesAsTyped || b.hiveNames(); !keepsNames {
@@ -222,6 +226,7 @@ type binder struct {
 	growth
 	lessons
 	levels
+	starOrigins
 	tracing
 }
 

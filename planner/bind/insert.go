@@ -41,6 +41,7 @@ func Insert(env *Env, ins *ast.Insert) (*Target, error) {
 }
 
 func (b *binder) topInsert(ins *ast.Insert) (*Target, error) {
+	b.beginWrite()
 	b.noteTime(ins)
 	with, err := b.declare(ins.With, nil)
 	if err != nil {
@@ -60,6 +61,7 @@ func MultiInsert(env *Env, ins *ast.MultiInsert) ([]*Target, error) {
 }
 
 func (b *binder) topMultiInsert(ins *ast.MultiInsert) ([]*Target, error) {
+	b.beginWrite()
 	b.noteTime(ins)
 	with, err := b.declare(ins.With, nil)
 	if err != nil {
@@ -193,6 +195,7 @@ func (b *binder) insert(t *ast.InsertTarget, q *ast.Query, c queryCtx) (*Target,
 	if out.Plan, err = b.query(q, c); err != nil {
 		return nil, err
 	}
+	b.markCopies(out.Plan)
 	if t.Table == nil {
 		out.Plan = b.uniqueNames(out.Plan)
 		return out, nil

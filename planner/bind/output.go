@@ -21,6 +21,7 @@ import (
 
 // project computes the select items, and applies DISTINCT, ORDER BY and LIMIT.
 func (s *block) project(order []orderKey) (logical.Node, error) {
+	s.noteSelected()
 	n := &logical.Project{Input: s.node}
 	used := map[uint32]bool{}
 	for _, it := range s.items {

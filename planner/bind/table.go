@@ -460,6 +460,7 @@ func (b *binder) viewQuery(t *catalog.Table) (*boundView, error) {
 	b.views = append(slices.Clip(views), t.FullName())
 	b.db = written.Database
 	b.checkOldSyntax(q, t.View.Text)
+	b.noteExpanded(t, q)
 	if b.env.Rights != nil {
 		leave, err := b.asOwner(t)
 		if err != nil {

@@ -2,6 +2,7 @@ package fragment
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -10,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag/redact"
+	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -32,6 +34,9 @@ func (c *cutter) scan(n *logical.Scan) (*stageBuilder, error) {
 		Filters: filters, Limit: n.Limit, Strict: n.Strict, Guessed: n.Table.Guessed, Named: n.Table.Named,
 	}
 	s.Format = serde.TaskFormat(s.Format, s.Properties)
+	if copied := copiedColumns(n); copied != "" {
+		s.Properties[property.Copied] = copied
+	}
 	if n.Table.Version != nil {
 		n.Table.Version.Prepare(s)
 	}
@@ -56,6 +61,22 @@ func (c *cutter) scan(n *logical.Scan) (*stageBuilder, error) {
 		return c.sample(p, n.Sample)
 	}
 	return p, nil
+}
+
+// copiedColumns returns the value of property.Copied, or "" if n need not look for keys without a column.
+func copiedColumns(n *logical.Scan) string {
+	t := n.Table
+	isDeclared := !t.Guessed && !t.ByPath
+	if len(n.Copied) == 0 || !isDeclared || !serde.ReadsJSON(t.Format.Reader()) {
+		return ""
+	}
+	var indexes []string
+	for i, c := range t.Columns {
+		if slices.Contains(n.Copied, c.Name) {
+			indexes = append(indexes, strconv.Itoa(i))
+		}
+	}
+	return strings.Join(indexes, ",")
 }
 
 // Source returns the partitions of n as a message.

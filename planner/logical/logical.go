@@ -144,6 +144,8 @@ type Scan struct {
 	Strict bool
 	// InView is set if the scan belongs to the definition of a view.
 	InView bool
+	// Copied names the data columns that a write takes from a star. The scan warns of the keys that they leave behind.
+	Copied []string
 	// IfDeclared is set if the query wants only some event times, and no time column prunes by them. It returns what
 	// FileFilter.Times would if the table declared the given one.
 	IfDeclared func(ctx context.Context, time *timecolumn.Column, rows []timecolumn.Range) ([]bool, error)

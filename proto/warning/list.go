@@ -126,7 +126,7 @@ func (l List) group() List {
 	}
 	var groups []List
 	last, shown := map[key]int{}, map[key]int{}
-	for _, w := range l {
+	for _, w := range l.withKeysJoined() {
 		k := key{w.Code, w.Table, w.Column, w.File != ""}
 		full := shown[k] == maxTexts || (k.ofFile && shown[k] == 1)
 		if full {

@@ -104,9 +104,18 @@ func TestOneRefutationSettlesDoubts(t *testing.T) {
 func TestQuietShowsGuesses(t *testing.T) {
 	for w, want := range map[Warning]bool{
 		PrunedByPath.New("x"): true, OtherKinds.New("x"): true, OtherKinds.New("x").AsNote(): false, Unsure.New("x"): false,
+		EarlierRows("t", "x"): true, SharedFolder.New("x").OnTable("t").InFile("x"): false,
 	} {
 		if w.ShownWhenQuiet() != want {
 			t.Errorf("%s, %v: want %t", w.Code, w, want)
 		}
+	}
+}
+
+func TestUnwrittenKeysAreJoined(t *testing.T) {
+	l := List{UnwrittenKey("t", "b"), UnwrittenKey("u", "c"), UnwrittenKey("t", "a"), UnwrittenKey("t", "b")}
+	want := List{unwritten("t", `the keys "a", "b"`), UnwrittenKey("u", "c")}
+	if got := l.Grouped().Grouped(); !slices.Equal(got, want) {
+		t.Errorf("got %v", got)
 	}
 }

@@ -126,7 +126,7 @@ func digest(s *winnowpb.Stage, session *winnowpb.Session, lookups [][]byte) (sum
 func definitionOf(spec *winnowpb.Scan) [sha256.Size]byte {
 	id := scan.IdentityOf(spec)
 	warnsOfOtherColumns := !id.ByName() || property.Exact.Get(spec.Properties) || property.DetectsFormat(spec.Properties)
-	if warnsOfOtherColumns {
+	if warnsOfOtherColumns || spec.Properties[property.Copied] != "" {
 		return id.Whole()
 	}
 	return id.UpTo(scan.LastRead(spec, spec.Columns...))

@@ -14,6 +14,7 @@ import (
 
 	"github.com/xuri/excelize/v2"
 
+	"github.com/winnowdb/winnow/catalog/schedule"
 	"github.com/winnowdb/winnow/connectors/sheet"
 )
 
@@ -301,4 +302,39 @@ func TestDatedPathsWaitForTheirFiles(t *testing.T) {
 	o.sql("alter scheduled query q execute")
 	o.wantSubject("no files yet", o.runDue(), "")
 	o.wantRows(o.root, "select state in ('FAILED', 'SKIPPED') from information_schema.scheduled_executions", "false\n")
+}
+
+// The third run would find the columns of both files in the cache, if the second had stored them.
+func TestEachRunRecordsUnwrittenKeys(t *testing.T) {
+	o := newOffice(t)
+	o.file("raw/a", strings.Repeat("{\"n\":1}\n", 50_000)+"{\"n\":2,\"region\":\"eu\"}\n")
+	o.file("raw/b", "{\"n\":3}\n")
+	o.sql(`create external table raw (n int) stored as jsonfile location '$DIR/raw'; create table copy (n int);
+		set winnow.strict = true;
+		create scheduled query q cron '0 6 * * *' as insert overwrite table copy select * from raw where n > 1`)
+	for day := 1; day <= 3; day++ {
+		o.run(day)
+		o.sql("select * from raw where n > 1")
+	}
+	o.wantRows(o.root, `select count(*) from information_schema.scheduled_executions
+		where state = 'FINISHED' and warnings like '%"region"%' and not incomplete`, "3\n")
+}
+
+func TestWrongPatternFailsNoRun(t *testing.T) {
+	o := newOffice(t)
+	o.sql("set winnow.strict = true; create scheduled query q cron '0 6 * * *' properties ('notify'='ann@example.org') as select 1")
+	err := o.engine.Reports.Schedules.ChangeSchedules(o.Context(), func(s schedule.State) error {
+		q, err := schedule.Find(s, "q")
+		if err != nil {
+			return err
+		}
+		q.Statement, q.Props["subject"] = "select '${run.date | yyyy-mm-dd}'", "${run.date | YYYY-MM}" // as 0.4.0 accepted them
+		return s.PutQuery(q)
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	o.want(o.run(2), "text/plain", "2026-00-02", "!incomplete")
+	o.wantRows(o.root, `select count(*) from information_schema.scheduled_executions
+		where warnings like '%write yyyy-MM-dd%year of the week%' and not incomplete`, "1\n")
 }

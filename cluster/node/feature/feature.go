@@ -90,6 +90,7 @@ var all = []Feature{
 	{"a NULL marker that is a date", Next, hasDateMarker},
 	{"a warning of calls that are of no use in any row", Next, isWatchedCall},
 	{"a warning of the last row of a partition", Next, calls("matchpath")},
+	{"a warning of keys that a write leaves behind", Next, readsProperty(property.Copied)},
 	Clouds,
 	WholeFiles,
 }

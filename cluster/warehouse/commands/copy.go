@@ -15,7 +15,7 @@ import (
 
 // copyTo runs COPY … TO 'path'. It writes one file, which appears atomically; with PARTITION_BY it fills an empty folder, as UNLOAD does.
 func (s *Statement) copyTo(ctx context.Context, st *ast.Unload) error {
-	n, err := bind.Query(s.env.Bind, st.Query)
+	n, _, err := bind.StoredQuery(s.env.Bind, st.Query)
 	if err != nil {
 		return err
 	}

@@ -149,7 +149,7 @@ func (s *Statement) checkWriter(folder string, files []catalog.File, byPath bool
 
 // unload runs UNLOAD (query) TO 'path' WITH (…).
 func (s *Statement) unload(ctx context.Context, st *ast.Unload) error {
-	n, err := bind.Query(s.env.Bind, st.Query)
+	n, _, err := bind.StoredQuery(s.env.Bind, st.Query)
 	if err != nil {
 		return err
 	}

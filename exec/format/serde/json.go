@@ -38,6 +38,7 @@ type json struct {
 	rest    jsonRest
 	earlier jsonScanner // see respelled
 	strays  *strays
+	out     *colbuf.Columns // the destination of the current record
 }
 
 // ReadsJSON reports whether the given format may read columns from JSON.
@@ -114,7 +115,7 @@ func (d *json) Decode(rec []byte, out *colbuf.Columns) error {
 func (d *json) decode(rec []byte, out *colbuf.Columns) {
 	d.reset(rec)
 	d.texts.Counts = &out.Counts
-	d.counts = &out.Counts
+	d.counts, d.out = &out.Counts, out
 	d.blanks()
 	if d.i == len(rec) {
 		out.AddNullRow()
@@ -124,6 +125,7 @@ func (d *json) decode(rec []byte, out *colbuf.Columns) {
 	d.saved.Save(out)
 	if !d.record(out, row) && !(d.openx && d.lenientRecord(rec, out, row)) {
 		d.saved.Restore(out, nil)
+		out.Truncate(row)
 		if rec[0] != '{' && d.strays.add(rec, out) {
 			return
 		}
@@ -225,7 +227,7 @@ func (d *json) object(s *jsonShape, cols []*colbuf.Column, row int) bool {
 		var ok bool
 		switch i := key.field; {
 		case !key.known:
-			ok = d.unknownMember(s, member)
+			ok = d.unknownMember(s, key.name, member)
 		case i < 0:
 			ok = d.skip()
 		case cols[i].N == row && s.shared == nil:
@@ -247,8 +249,10 @@ func (d *json) object(s *jsonShape, cols []*colbuf.Column, row int) bool {
 }
 
 // unknownMember skips the value of a key that s lacks. The member begins at offset start.
-func (d *json) unknownMember(s *jsonShape, start int) bool {
-	if s.closed {
+func (d *json) unknownMember(s *jsonShape, key []byte, start int) bool {
+	if s.listed {
+		d.out.Skip(s.prefix, key)
+	} else if s.closed {
 		d.counts.UnknownKeys++
 	}
 	s.walked.skippedMembers++

@@ -19,7 +19,7 @@ type jsonObject struct {
 // jsonField describes an object member that the scan reads.
 type jsonField struct {
 	name   string // in lower case if keys match whatever their case
-	place  int    // index among the columns of a struct
+	place  int    // index among the columns of a struct; -1: the key is known, but not read
 	index  int    // index among the fields of all objects
 	shape  *jsonShape
 	object *jsonObject // nil: the value is read from its start to its end
@@ -33,7 +33,11 @@ func newObject(shape *jsonShape) *jsonObject {
 	}
 	o := &jsonObject{closed: shape.closed}
 	for name, place := range shape.fields {
-		o.fields = append(o.fields, jsonField{name: name, place: place, shape: shape.kids[place]})
+		f := jsonField{name: name, place: place, shape: &jsonShape{}}
+		if place >= 0 {
+			f.shape = shape.kids[place]
+		}
+		o.fields = append(o.fields, f)
 	}
 	for name, member := range shape.members {
 		o.fields = append(o.fields, jsonField{name: name, shape: member})
@@ -73,6 +77,7 @@ type jsonChunk struct {
 
 	mayWalk   bool // see walks
 	tokenized int  // the number of pieces since one was walked
+	skipsKeys bool // most rows of the last piece had listed keys, for which tokens are of no use
 }
 
 // walks reports whether the next piece is decoded record by record. Tokens do not help to read arrays and whole maps,
@@ -117,14 +122,16 @@ func newJSONChunk(s *spec, d *json) (Decoder, error) {
 // DecodeChunk implements ChunkDecoder.
 func (d *jsonChunk) DecodeChunk(b []byte, out *colbuf.Columns) error {
 	row := out.Rows()
-	d.texts.Counts, d.counts = &out.Counts, &out.Counts
+	d.texts.Counts, d.counts, d.out = &out.Counts, &out.Counts, out
 	for len(b) > 0 {
 		n := d.cutter.piece(b)
-		if d.walks() {
+		rows, keys := out.Rows(), out.Skipped.Len()
+		if d.walks() || d.skipsKeys {
 			d.walkPiece(b[:n], out)
 		} else {
 			d.piece(b[:n], out)
 		}
+		d.skipsKeys = out.Skipped.Len()-keys > (out.Rows()-rows)/2
 		d.records.reviewItems(n)
 		b = b[n:]
 	}
@@ -218,6 +225,9 @@ func (d *jsonChunk) field(f *jsonField, c *colbuf.Column, row int) bool {
 func (d *jsonChunk) fields(o *jsonObject, cols []*colbuf.Column, row int) bool {
 	for i := range o.fields {
 		f := &o.fields[i]
+		if f.place < 0 {
+			continue
+		}
 		switch c := cols[f.place]; {
 		case c.N > row: // a condition has read it
 		case d.records.at[f.index] < 0:

@@ -23,6 +23,8 @@ type jsonShape struct {
 	fold    bool         // keys match whatever their case
 	dots    bool         // a dot in a key matches an underscore in a name
 	closed  bool         // all fields are wanted, and other keys are counted as unknown
+	listed  bool         // a closed shape lists these keys, and does not count them: see Need.Copied
+	prefix  string       // the path of a listed shape, with a dot after each name
 	partial bool         // only some fields are wanted
 	quoted  bool         // a value that is not a string is invalid: see property.JSONStrings
 
@@ -59,14 +61,21 @@ func newRoot(s *spec, need Need) *jsonShape {
 		}
 		root.kids = append(root.kids, newShape(s.props, s.types[c], paths, rules))
 		root.kids[out].markQuoted(s.types[c], property.PathName(name), quoted)
+		if slices.Contains(need.Copied, c) {
+			root.kids[out].markListed(s.types[c], name+".")
+		}
+	}
+	if len(need.Copied) > 0 && rest < 0 && !root.closed {
+		root.closed, root.listed = true, true
+		for _, name := range need.Partition {
+			root.ignore(root.keyOf(s.props, name))
+		}
 	}
 	names := make([]string, len(s.Columns))
 	for c := range names {
 		names[c] = s.Columns[c].Name
-		if slices.Contains(need.Columns, rest) && root.order[c] < 0 {
-			if key := root.keyOf(s.props, names[c]); !root.has(key) {
-				root.fields[key] = -1
-			}
+		if (root.listed || slices.Contains(need.Columns, rest)) && root.order[c] < 0 {
+			root.ignore(root.keyOf(s.props, names[c]))
 		}
 	}
 	if exact {
@@ -95,7 +104,30 @@ func (s *jsonShape) markQuoted(t arrow.DataType, path string, listed map[string]
 	}
 }
 
-func (s *jsonShape) has(key string) bool { _, ok := s.fields[key]; return ok }
+// markListed makes the structs in s, which has the type t, list their unknown keys, unless they already count them.
+func (s *jsonShape) markListed(t arrow.DataType, prefix string) {
+	if s == nil || s.closed || s.partial {
+		return
+	}
+	switch t := t.(type) {
+	case *arrow.MapType:
+		s.kids[1].markListed(t.ItemType(), prefix)
+	case *arrow.ListType:
+		s.kids[0].markListed(t.Elem(), prefix)
+	case *arrow.StructType:
+		s.closed, s.listed, s.prefix = true, true, prefix
+		for i, f := range t.Fields() {
+			s.kids[i].markListed(f.Type, prefix+f.Name+".")
+		}
+	}
+}
+
+// ignore makes key known, although no field reads it.
+func (s *jsonShape) ignore(key string) {
+	if _, isRead := s.fields[key]; !isRead {
+		s.fields[key] = -1
+	}
+}
 
 // spell makes matching case-sensitive for fields whose keys differ only in case. names lists the names of all fields. A spelling that matches no field
 // exactly goes to the field whose key is all lower case.

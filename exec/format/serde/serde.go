@@ -60,6 +60,11 @@ type Need struct {
 	Entries []bool
 	// Named says that keys without a column do not matter, even if Columns has all columns.
 	Named bool
+	// Copied has those of Columns that stand for whole records. If there are any, JSON decoders list the keys without a
+	// column, and those without a field in these columns, in colbuf.Columns.Skipped.
+	Copied []int
+	// Partition names further columns of the table, whose keys are not listed.
+	Partition []string
 }
 
 // wantedFields returns the struct fields or map keys that the scan reads from n.Columns[i], or nil if it reads all of them.

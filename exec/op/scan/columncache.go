@@ -66,7 +66,11 @@ func newColumnCache(
 		values := upTo(column)
 		c.sums = append(c.sums, sha256.Sum256(fmt.Appendf(values[:], " %d %q %t", column, need.Fields[i], need.Entries[i])))
 	}
-	c.sums = append(c.sums, upTo(1)) // with one column, no delimiter is missed
+	records := upTo(1)        // with one column, no delimiter is missed
+	if len(need.Copied) > 0 { // the values are the same, but only this entry says that no key was skipped
+		records = sha256.Sum256(fmt.Appendf(nil, "%s copied %d %q", c.identity.Whole(), need.Copied, need.Partition))
+	}
+	c.sums = append(c.sums, records)
 	c.definition = c.identity.Whole()
 	c.entries, c.writers = make([]*diskcache.Entry, len(c.sums)), make([]*diskcache.Writer, len(c.sums))
 	return c

@@ -1,12 +1,16 @@
 package scan
 
 import (
+	"strconv"
+	"strings"
+
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -55,7 +59,20 @@ func newColumnMap(spec *winnowpb.Scan, schema *arrow.Schema) (columnMap, error) 
 		}
 		m.from = append(m.from, source)
 	}
+	m.addCopied(spec)
 	return m, nil
+}
+
+// addCopied applies property.Copied.
+func (m *columnMap) addCopied(spec *winnowpb.Scan) {
+	for text := range strings.SplitSeq(spec.Properties[property.Copied], ",") {
+		if column, err := strconv.Atoi(text); err == nil {
+			m.need.Copied = append(m.need.Copied, column)
+		}
+	}
+	for _, f := range spec.PartitionColumns {
+		m.need.Partition = append(m.need.Partition, f.Name)
+	}
 }
 
 // add adds a column to decode, and returns its place.

@@ -45,7 +45,8 @@ type scan struct {
 	done    bool
 	memory  *budget.Buffers // from the first call of Next to the last
 
-	textChecks []*textCheck // by needed column
+	textChecks []*textCheck    // the check of each needed column
+	unwritten  map[string]bool // the keys that warnOfUnwritten has named
 
 	format    *serde.Format
 	table     *serde.Table
@@ -270,7 +271,9 @@ func (s *scan) Next(ctx context.Context) (arrow.Record, error) {
 		if err != nil {
 			return nil, err
 		}
-		if rec, err = s.filterAndLimit(rec); err != nil || rec != nil {
+		rec, err = s.filterAndLimit(rec)
+		s.cols.Skipped.Reset()
+		if err != nil || rec != nil {
 			return rec, err
 		}
 	}
@@ -390,6 +393,7 @@ func (s *scan) addChunk(chunk textfile.Chunk) error {
 	}
 	s.findCandidates(chunk)
 	f, before, counts := s.file, s.cols.Rows(), s.cols.Counts
+	skippedKeys := s.cols.Skipped.Len()
 	s.beforeChunk()
 	s.cols.Reserve(s.chunkRows)
 	if err := s.decode(chunk); err != nil {
@@ -407,7 +411,8 @@ func (s *scan) addChunk(chunk textfile.Chunk) error {
 		s.warnOfLateValues(before)
 	}
 	f.misread = f.misread || s.exact && s.hasBadValues()
-	if c.InValues > counts.InValues && s.takeBack(before, counts) {
+	isUncachable := c.InValues > counts.InValues || s.cols.Skipped.Len() > skippedKeys
+	if isUncachable && s.takeBack(before, counts) {
 		return s.addChunk(chunk)
 	}
 	if c.UnknownKeys > counts.UnknownKeys {
@@ -548,9 +553,10 @@ func (s *scan) batch() (arrow.Record, error) {
 
 // filterAndLimit applies the filters and the limit to rec. It takes ownership of rec, and returns nil if no row is left.
 func (s *scan) filterAndLimit(rec arrow.Record) (arrow.Record, error) {
+	var rows []int32
 	if filters := s.remainingFilters(int(rec.NumRows())); len(filters) > 0 {
-		rows, err := expr.EvalBool(s.env.Funcs, expr.All(filters), rec)
-		if err != nil {
+		var err error
+		if rows, err = expr.EvalBool(s.env.Funcs, expr.All(filters), rec); err != nil {
 			rec.Release()
 			return nil, err
 		}
@@ -568,6 +574,7 @@ func (s *scan) filterAndLimit(rec arrow.Record) (arrow.Record, error) {
 	if rec, s.done = s.limits.cut(rec); s.done {
 		s.closeFile()
 	}
+	s.warnOfUnwritten(rows, int(rec.NumRows()))
 	return rec, nil
 }
 

@@ -10,9 +10,11 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
+	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// This file reports what the sample of an inferred table did not show, if the statement does not correct the table.
+// This file reports what the definition of a table lacks: what the sample of an inferred table did not show, if the
+// statement does not correct the table, and the keys that a write from a star leaves behind.
 
 // warnOfLateValues warns if a column for which awaitsValues holds has a number, a time or a boolean from the
 // row first on. With that value in the sample, its empty fields would be NULL.
@@ -72,4 +74,37 @@ func (s *scan) unknownKeysWarning(f *openFile) warning.Warning {
 		text += ": a query on the path reads them, and winnow doctor shows how to add them to a stored table"
 	}
 	return warning.UnknownColumns.New(text)
+}
+
+// mostUnwritten bounds the keys that a task names, since records may use their values as keys.
+const mostUnwritten = 50
+
+// warnOfUnwritten names the skipped keys of the rows that leave the scan: the first n of those that have passed the
+// filters. passed is nil if there are no filters.
+func (s *scan) warnOfUnwritten(passed []int32, n int) {
+	if s.cols == nil { // the files are columnar
+		return
+	}
+	at := 0
+	for row, key := range s.cols.Skipped.All() {
+		if passed == nil {
+			at = row
+		}
+		for passed != nil && at < n && int(passed[at]) < row {
+			at++
+		}
+		if at >= n || len(s.unwritten) == mostUnwritten {
+			return
+		}
+		if isRejected := passed != nil && int(passed[at]) > row; isRejected || s.unwritten[string(key)] {
+			continue
+		}
+		if s.unwritten == nil {
+			s.unwritten = map[string]bool{}
+		}
+		s.unwritten[string(key)] = true
+		stats := &winnowpb.Stats{}
+		stats.Warn(warning.UnwrittenKey(s.spec.Table, string(key)))
+		s.env.Counters.Add(stats)
+	}
 }

@@ -13,6 +13,9 @@ func (c *Columns) Absorb(other *Columns) {
 	for i, col := range c.Cols {
 		col.absorb(other.Cols[i], c.rows)
 	}
+	for row, key := range other.Skipped.All() {
+		c.Skipped.add(c.rows+row, "", key)
+	}
 	c.rows += other.rows
 	other.Truncate(0)
 	other.ResetCounts()

@@ -21,6 +21,7 @@ type Columns struct {
 	schema      *arrow.Schema // of FinishSelection
 	RejectNulls bool          // the filters reject a row of NULLs
 	Counts      Counts
+	Skipped     SkippedKeys
 }
 
 // Counts counts anomalies in the decoded records, such as malformed or overlong records. For the counts of a single column, see Columns.BadValues.
@@ -62,7 +63,7 @@ func (c *Columns) Rows() int { return c.rows }
 
 // Bytes returns roughly how much memory the rows take.
 func (c *Columns) Bytes() int {
-	n := 0
+	n := len(c.Skipped.names)
 	for _, col := range c.Cols {
 		n += col.bytes()
 	}
@@ -137,6 +138,7 @@ func (c *Columns) Truncate(n int) {
 	for _, col := range c.Cols {
 		col.Truncate(n)
 	}
+	c.Skipped.truncate(n)
 	c.rows = n
 }
 

@@ -109,6 +109,9 @@ func IsAnyType(key, value string) bool {
 // ClosedShape returns a key that only plans have. It says that the Shape of a column must describe its values whole.
 func ClosedShape(column string) string { return "json.closed." + column }
 
+// Copied is a key that only plans have. It lists the indexes of the data columns that a write takes from a star.
+const Copied = "winnow.copied.columns"
+
 // The values of JSONRecords.
 const (
 	RecordsAreLines  = "lines"
