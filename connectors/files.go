@@ -35,6 +35,11 @@ func (s *Set) Put(ctx context.Context, to string, r io.Reader) error {
 	if err != nil {
 		return err
 	}
+	return Fill(w, r, to)
+}
+
+// Fill copies r to the writer of the new file at to, and closes or aborts it.
+func Fill(w io.WriteCloser, r io.Reader, to string) error {
 	if _, err := io.Copy(w, r); err != nil {
 		if a, ok := w.(Aborter); ok {
 			a.Abort() // the error of the copy is returned

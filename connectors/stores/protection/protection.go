@@ -27,6 +27,30 @@ type Observer interface {
 	ObserveProtection(ctx context.Context) context.Context
 }
 
+// Copy copies a file within a store. The copy has the Protection of the original, if the store is a Store.
+func Copy(ctx context.Context, store connectors.Store, from connectors.Object, to string) error {
+	create := store.Create
+	if protecting, ok := store.(Store); ok {
+		p, err := protecting.ProtectionOf(ctx, from)
+		if err != nil {
+			return err
+		}
+		create = func(ctx context.Context, path string) (io.WriteCloser, error) {
+			return protecting.CreateProtected(ctx, path, p)
+		}
+	}
+	r, err := store.OpenRange(ctx, from, 0, from.Size)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	w, err := create(ctx, to)
+	if err != nil {
+		return err
+	}
+	return connectors.Fill(w, r, to)
+}
+
 // Protection is equal for files that the same people may read.
 type Protection struct {
 	Encryption, KMSKey string // as S3 names them; empty unless the object is encrypted by KMS

@@ -52,7 +52,7 @@ func (a *copyBatch) copier(
 		return nil, nil, err
 	}
 	c, err := a.b.newCopier(ctx, from, to, key)
-	c.head, c.downloads = head, a.downloads
+	c.head, c.downloads, c.only = head, a.downloads, a.only
 	return ctx, c, err
 }
 
@@ -78,6 +78,9 @@ func (c *copier) copy(ctx context.Context) (archived bool, err error) {
 	}
 	if isArchived(err) {
 		return true, nil
+	}
+	if c.only != (condition{}) && awsclient.Status(err) == http.StatusPreconditionFailed {
+		return false, connectors.Overtaken(c.path)
 	}
 	// The copy of an object with tags needs permissions that an upload does not.
 	refused := awsclient.Status(err) == http.StatusForbidden || awsclient.Status(err) == http.StatusMethodNotAllowed
@@ -111,7 +114,7 @@ func (c *copier) request(
 // whole copies in one request, and returns the ETag of the copy. ifMatch may be "".
 func (c *copier) whole(ctx context.Context, ifMatch string) (string, error) {
 	in := &s3.CopyObjectInput{
-		Bucket: &c.b.name, Key: &c.key, CopySource: &c.source,
+		Bucket: &c.b.name, Key: &c.key, CopySource: &c.source, IfNoneMatch: c.only.ifNoneMatch,
 		ServerSideEncryption: types.ServerSideEncryption(c.encryption.ServerSideEncryption),
 		SSEKMSKeyId:          c.encryption.SSEKMSKeyID, SSEKMSEncryptionContext: c.encryption.SSEKMSEncryptionContext,
 	}

@@ -57,6 +57,16 @@ func (s *Store) CopyVersions(
 	return copied, err
 }
 
+// CopyIfAbsent is like CopyVersions for one object, but fails if the target exists and the server has conditional writes.
+func (s *Store) CopyIfAbsent(ctx context.Context, from connectors.Object, to string) (copied bool, err error) {
+	b, _, base, err := s.locate(from.Path)
+	if err != nil {
+		return false, err
+	}
+	one := &copyBatch{b: b, base: base, downloads: make(chan struct{}, 1), only: condition{ifNoneMatch: new("*")}}
+	return one.copy(ctx, from, to)
+}
+
 func inParallel(ctx context.Context, n int, call func(ctx context.Context, i int) error) error {
 	g, running := errgroup.WithContext(ctx)
 	g.SetLimit(copiesAtOnce)
@@ -75,6 +85,7 @@ type copyBatch struct {
 	base      string               // of the paths of the originals
 	usual     *s3.HeadObjectOutput // nil: each object is asked for its encryption
 	downloads chan struct{}
+	only      condition // on the target
 }
 
 // usualEncryption returns the metadata of one object if a sample of them is encrypted alike, and otherwise nil.

@@ -195,6 +195,8 @@ func (f *Server) copy(w http.ResponseWriter, r *http.Request, key string) {
 		Fail(w, 412, "PreconditionFailed")
 	case o.class != "" && !o.restored:
 		Fail(w, 403, "InvalidObjectState")
+	case f.overtaken(r, key):
+		Fail(w, 412, "PreconditionFailed")
 	case !q.Has("uploadId"):
 		fmt.Fprintf(w, "<CopyObjectResult><ETag>%s</ETag></CopyObjectResult>", f.put(key, o.data, storedHeaders(r.Header)))
 	default:
