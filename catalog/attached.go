@@ -41,6 +41,7 @@ type Unchanged struct{ Table *Table }
 // DroppedTable is what UNDROP needs besides the files.
 type DroppedTable struct {
 	Definition json.RawMessage // see EncodeTable
+	ID         uint64          `json:",omitempty"` // by which its other entries in the trash know it; 0: it had none
 	Partitions []PartitionSpec `json:",omitempty"`
 	Debris     []string        `json:",omitempty"` // files that went to the trash with the table, but were no part of it
 	// SharedFolder is set if the DROP has spared files that winnow wrote, which UNDROP must not take for a successor's.

@@ -390,6 +390,9 @@ type Warehouse interface {
 	Discard(ctx context.Context, k Keeper, match func(*Discarded) bool) ([]*Discarded, error)
 	// Discarded returns the dropped tables and replaced files that have not been deleted yet, oldest first.
 	Discarded(ctx context.Context) ([]*Discarded, error)
+	// LockDiscarded waits until nobody else moves, restores or deletes the replaced files of d, and keeps it so until unlock
+	// is called. now is the present state of d, or nil if it is no longer on record.
+	LockDiscarded(ctx context.Context, d *Discarded) (now *Discarded, unlock func(), err error)
 	// Forget removes d from the list that Discarded returns. The caller has deleted its files.
 	Forget(ctx context.Context, d *Discarded) error
 }

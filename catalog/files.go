@@ -158,12 +158,13 @@ type Discarded struct {
 	Table    *Table   // nil: the files were replaced
 	Write    string   // name of the write that replaced the files, as recorded in their tombstones; "": no tombstones
 	Export   bool     // as in Write
-	Folders  []Folder // the replaced files, with their original folders; only a sample once all are in the trash, unless a table was dropped
+	Folders  []Folder // the replaced files, with their original folders; only a sample once all are in the trash, unless a statement can restore them
 	Trash    []string // the trash folders that hold it now; empty: it is in its original place
 	Deleting bool     // vacuum has begun to delete the table, which cannot be restored any more
 	Stays    bool     // files could not be moved, so they stay in their original place
 
 	Dropped *DroppedTable // as in Replace
+	Removal *Removal      // nil unless UNDELETE can return the files
 }
 
 // Waits reports whether d has yet to go to the trash.

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/json"
@@ -206,6 +207,7 @@ func (c *change) apply(now *catalog.Snapshot, w *catalog.Write, ch catalog.Chang
 		if t.ID, err = c.next(); err != nil {
 			return nil, err
 		}
+		t.ID = cmp.Or(of.FormerID, t.ID)
 		if err := c.takeOver(t); err != nil {
 			return nil, err
 		}
@@ -230,6 +232,10 @@ func (c *change) apply(now *catalog.Snapshot, w *catalog.Write, ch catalog.Chang
 		}
 	case catalog.Restored:
 		return now, c.restored(of.Of)
+	case catalog.Undoable:
+		return now, c.undoable(of)
+	case catalog.Undeleted:
+		return now, c.undeleted(of.Of)
 	case catalog.BeginDelete:
 		return now, c.beginDelete(of.Of)
 	case catalog.Undrop:

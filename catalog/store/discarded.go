@@ -28,6 +28,7 @@ type storedDiscarded struct {
 	Export   bool             `json:",omitempty"`
 
 	Dropped *catalog.DroppedTable `json:",omitempty"`
+	Removal *catalog.Removal      `json:",omitempty"`
 }
 
 // discard stores d in the bucket of replaced files or in the trash bucket.
@@ -51,7 +52,7 @@ func (c *change) discard(bucket []byte, d *catalog.Discarded) error {
 	for _, t := range d.Trash {
 		out.Trash = append(out.Trash, c.s.relative(t))
 	}
-	out.Dropped = d.Dropped
+	out.Dropped, out.Removal = d.Dropped, d.Removal
 	b, err := json.Marshal(&out)
 	if err != nil {
 		return diag.Errorf(diag.Internal, "%w", err)
@@ -88,7 +89,7 @@ func (s *Store) decodeDiscarded(k, v []byte) (*catalog.Discarded, error) {
 	if in.Table != nil {
 		d.Table = s.decode("", "", in.Table)
 	}
-	d.Dropped = in.Dropped
+	d.Dropped, d.Removal = in.Dropped, in.Removal
 	for i := range d.Folders {
 		d.Folders[i].Path = s.absolute(d.Folders[i].Path)
 	}

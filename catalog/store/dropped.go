@@ -32,7 +32,7 @@ func (c *change) discardDropped(w *catalog.Write, r catalog.Replace) error {
 
 // describeDropped adds the partitions of t to d. If t was dropped in place before, d takes the place of that entry.
 func (c *change) describeDropped(d *catalog.Discarded, t *catalog.Table) error {
-	d.Dropped = &catalog.DroppedTable{Definition: d.Dropped.Definition, SharedFolder: d.Dropped.SharedFolder}
+	d.Dropped = &catalog.DroppedTable{Definition: d.Dropped.Definition, ID: t.ID, SharedFolder: d.Dropped.SharedFolder}
 	if parts := c.tx.Bucket(partitionsBucket).Bucket(numberKey(t.ID)); parts != nil {
 		eachWith(parts, nil, func(k, v []byte) {
 			d.Dropped.Partitions = append(d.Dropped.Partitions, c.s.decodePartition(t, parseKey(k), v))

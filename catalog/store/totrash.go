@@ -18,8 +18,8 @@ import (
 // planningTime is how long Discard waits for statements that do not know yet which folders they read.
 const planningTime = 100 * time.Millisecond
 
-// namesInTrash is how many files of a folder stay on record after their move. Vacuum deletes whole entries, and needs
-// names only to recognize a table format.
+// namesInTrash is how many files of a folder stay on record after their move, unless a statement can restore them.
+// Vacuum deletes whole entries, and needs names only to recognize a table format.
 const namesInTrash = 100
 
 // waiting returns the dropped tables and replaced files that have yet to go to the trash, oldest first.
@@ -227,7 +227,7 @@ func (c *change) recordDiscarded(d *catalog.Discarded) error {
 			return err
 		}
 	}
-	if onlyFiles(d) && !d.Stays {
+	if onlyFiles(d) && d.Removal == nil && !d.Stays {
 		for i, f := range d.Folders {
 			d.Folders[i].Files = f.Files[:min(len(f.Files), namesInTrash)]
 		}

@@ -59,4 +59,7 @@ func (r *report) announce() {
 			r.print("  " + text)
 		}
 	}
+	for _, w := range r.receipts {
+		r.print("  " + w.String())
+	}
 }

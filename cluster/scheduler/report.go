@@ -35,6 +35,7 @@ type report struct {
 
 	verdict  verdict
 	warnings warning.List // of the statement: why the rows are incomplete or changed
+	receipts warning.List // what the commit has moved to the trash
 	caveats  warning.List // what its readers are told about those and the verdict
 	empty    bool         // the statement has found no rows
 	refused  bool         // max.bad.rows has failed the run
@@ -90,6 +91,14 @@ func (r *report) setWarnings(all warning.List) {
 	r.e.Warnings, r.e.Incomplete = all.Grouped().Texts(), all.AffectsResult()
 	for _, note := range all.WithCode(warning.Workbook).Notes() { // they name the cells that the run has rewritten
 		r.e.Warnings = append(r.e.Warnings, note.String())
+	}
+}
+
+// addReceipts records with the run what its commit moves to the trash.
+func (r *report) addReceipts(receipts warning.List) {
+	r.receipts = receipts
+	for _, w := range receipts {
+		r.e.Warnings = append(r.e.Warnings, w.String())
 	}
 }
 

@@ -333,10 +333,13 @@ func (r *Runner) statement(ctx context.Context, shown *report) (committed bool, 
 			shown.setWarnings(warnings)
 			return shown.addSheets(ctx, sheets)
 		},
-		Commit: catalog.Schedules{Do: func(s schedule.State) error {
-			committed = true
-			return r.end(s, shown, nil)
-		}},
+		Commit: func(receipts warning.List) catalog.Change {
+			return catalog.Schedules{Do: func(s schedule.State) error {
+				committed = true
+				shown.addReceipts(receipts)
+				return r.end(s, shown, nil)
+			}}
+		},
 	})
 	if _, statErr := os.Stat(saved); statErr == nil && err != nil {
 		e.Status = schedule.Delivering

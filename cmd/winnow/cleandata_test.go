@@ -27,7 +27,7 @@ func TestCleanDataIsQuiet(t *testing.T) {
 					t.Errorf("%s\n%v", sql, got.err)
 				}
 				for _, w := range got.warnings.Grouped() {
-					if w.Code != warning.PrunedByPath {
+					if w.Code != warning.PrunedByPath && !w.IsReceipt() {
 						t.Errorf("%s\n%s: %s", sql, w.Code, w.Text)
 					}
 				}

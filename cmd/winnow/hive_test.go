@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -104,6 +105,7 @@ func TestHiveDefaultFileSystem(t *testing.T) {
 		HADOOP_CONF_DIR=hadoop hive -S -e "set fs.defaultFS=file:///; load data inpath 'in' into table u"`)
 	const copied = " was copied, and not moved as in Hive: remove its files before you load it again\n"
 	const remote = "warning: s3a://b/user/ann/i*" + copied + "2\n"
+	got = regexp.MustCompile(`note: moved 1 file .*\n`).ReplaceAllString(got, "")
 	if want := "1\n" + remote + "3\n" + remote + "warning: in" + copied; got != want {
 		t.Errorf("got:\n%s\nwant:\n%s", got, want)
 	}

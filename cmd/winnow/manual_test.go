@@ -195,7 +195,7 @@ func (w workspace) runPage(t *testing.T, page []byte, each func(input, got, show
 			printedTo = m[1]
 		case info == "sh" && i+1 < len(blocks) && blocks[i+1][2] == blocks[i+1][3] && len(bytes.TrimSpace(page[m[1]:blocks[i+1][0]])) == 0:
 			printed = runShellWith(t, cmp.Or(w.program, os.Args[0]), w.dir, string(body))
-			printed, printedTo = summaryLine.ReplaceAllString(printed, ""), m[1]
+			printed, printedTo = steadyReceipts(summaryLine.ReplaceAllString(printed, "")), m[1]
 		case info == "":
 			t.Errorf("this block has no language and does not follow a command:\n%s", body)
 		case kind == "text" && name != "":
@@ -206,6 +206,22 @@ func (w workspace) runPage(t *testing.T, page []byte, each func(input, got, show
 		t.Error(printed)
 	}
 	return append(out, page[at:]...)
+}
+
+var (
+	entryName = regexp.MustCompile(`(ENTRY '|(?m:^))[0-9a-v]{8}('|\t\d{4}-[-\d]+ [:\d]+)`)
+	writtenOn = regexp.MustCompile(`trash: written (on|from [-\d]+ to) [-\d]+`)
+)
+
+// steadyReceipts replaces the random names of entries in the trash, and the times at which files were written or removed.
+func steadyReceipts(printed string) string {
+	printed = entryName.ReplaceAllStringFunc(printed, func(match string) string {
+		if strings.HasPrefix(match, "ENTRY") {
+			return "ENTRY '4aeuli86'"
+		}
+		return "4aeuli86\t2024-05-02 04:00:00"
+	})
+	return writtenOn.ReplaceAllString(printed, "trash: written on 2024-05-02")
 }
 
 // runShell returns what commands print; winnow is this very program.

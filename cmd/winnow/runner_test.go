@@ -145,11 +145,11 @@ func checkCodes(t *testing.T, what string, recorded *string, warnings warning.Li
 	}
 }
 
-// codesOf returns the distinct codes in order, without the note that every query by path has.
+// codesOf returns the distinct codes in order, without the notes that every query by path and every removal has.
 func codesOf(warnings warning.List) string {
 	var codes []string
 	for _, w := range warnings {
-		if w.Code != warning.Inferred {
+		if w.Code != warning.Inferred && !w.IsReceipt() {
 			codes = append(codes, string(w.Code))
 		}
 	}
@@ -250,7 +250,8 @@ func (s *stage) runAll(t *testing.T, steps []*step) {
 		case s.actions[st.sql] != nil:
 			s.actions[st.sql]()
 		case st.sql == showWarnings:
-			st.got.text = s.stable(lines(last.warnings.Texts()))
+			isFault := func(w warning.Warning) bool { return !w.IsReceipt() } // receipts have dates and random names
+			st.got.text = s.stable(lines(last.warnings.Where(isFault).Texts()))
 		case st.background:
 			res, err := s.engine.Coord.Connect(st.user).Query(t.Context(), s.expand(st.sql))
 			if err != nil {

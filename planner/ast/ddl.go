@@ -129,6 +129,15 @@ type UndropTable struct {
 	Name QName
 }
 
+// Undelete is UNDELETE FROM, which returns an entry of the trash to its table.
+type Undelete struct {
+	Pos
+	Table     QName
+	Entry     string
+	Partition *PartSpec // nil if not written
+	Force     bool
+}
+
 // Truncate is TRUNCATE TABLE.
 type Truncate struct {
 	Pos

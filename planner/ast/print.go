@@ -236,6 +236,13 @@ func (p *printer) optProps(word string, list []Property) {
 }
 
 // partition writes PARTITION (…) with a leading space, or nothing if s is nil.
+// PrintPartition returns a PARTITION clause with a space before it, or "" if s is nil.
+func PrintPartition(s *PartSpec) string {
+	p := &printer{}
+	p.partition(s)
+	return p.String()
+}
+
 func (p *printer) partition(s *PartSpec) {
 	if s == nil {
 		return

@@ -40,6 +40,12 @@ func (p *printer) ddl(s Statement) {
 	case *UndropTable:
 		p.WriteString("undrop table ")
 		p.qname(s.Name)
+	case *Undelete:
+		p.WriteString("undelete from ")
+		p.qname(s.Table)
+		p.words(" entry ", Quote(s.Entry))
+		p.partition(s.Partition)
+		p.when(s.Force, " force")
 	case *Truncate:
 		p.WriteString("truncate table ")
 		p.qname(s.Name)

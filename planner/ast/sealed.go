@@ -15,6 +15,7 @@ func (*Use) statement()             {}
 func (*CreateTable) statement()     {}
 func (*DropTable) statement()       {}
 func (*UndropTable) statement()     {}
+func (*Undelete) statement()        {}
 func (*Truncate) statement()        {}
 func (*CreateView) statement()      {}
 func (*AlterViewAs) statement()     {}

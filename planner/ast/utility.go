@@ -15,6 +15,7 @@ const (
 	ShowCreateTable       ShowKind = "create table"
 	ShowCreateDB          ShowKind = "create database"
 	ShowPartitions        ShowKind = "partitions"
+	ShowTrash             ShowKind = "trash"
 	ShowConf              ShowKind = "conf"
 	ShowLocks             ShowKind = "locks"
 	ShowTransactions      ShowKind = "transactions"
@@ -35,7 +36,7 @@ type Show struct {
 	Extended  bool      // SHOW EXTENDED TABLES
 	Sorted    bool      // SHOW SORTED COLUMNS
 	Database  Ident     // IN|FROM db
-	Table     *QName    // columns, tblproperties, create table, partitions, locks
+	Table     *QName    // columns, tblproperties, create table, partitions, trash, locks
 	Pattern   *string   // LIKE 'a*|b*', with or without the word LIKE
 	Escape    *string   // with it, and for catalogs and session, the pattern is that of the operator LIKE
 	Query     *Query    // stats, in place of Table

@@ -60,6 +60,8 @@ func TableNames(st Statement) []QName {
 			}
 		case *Delete:
 			names = append(names, n.Table)
+		case *Undelete:
+			names = append(names, n.Table)
 		case *Load:
 			names = append(names, n.Table)
 		case *Truncate:

@@ -43,10 +43,7 @@ func (e *Env) checkCutoffs(
 		return err
 	}
 	defer keys.Release()
-	if err := e.refuseMistakes(ctx, t, removed, keys, conds...); err != nil {
-		return err
-	}
-	return e.warnOfOddCutoffs(ctx, t, keys, conds)
+	return e.refuseMistakes(ctx, t, removed, keys, conds...)
 }
 
 // refuseMistakes checks the comparisons without which conds would not have chosen the partitions in removed. keys are
@@ -147,21 +144,11 @@ func (e *Env) mistakeOf(
 		}
 		operand, values = date, e.valuesOf(ctx, date, removed)
 	}
-	if i := slices.IndexFunc(values, otherDate().MatchString); i >= 0 {
-		return values[i] + notYearFirst, nil
-	}
-	if len(values) == 0 || slices.ContainsFunc(values, isDate) {
-		return "", nil
-	}
-	all, err := e.allKeys(ctx, t)
-	if err != nil {
+	misread, err := e.misreadValue(ctx, t, operand, values, cutoff)
+	if misread == "" || err != nil {
 		return "", err
 	}
-	defer all.Release()
-	if slices.ContainsFunc(e.valuesOf(ctx, operand, all), isDate) { // a few stray folders among dates may go
-		return "", nil
-	}
-	return values[0] + notYearFirst, nil
+	return misread + notYearFirst, nil
 }
 
 // allKeys returns the keys of all partitions of t. A metastore can take minutes to list them, so checks ask last.

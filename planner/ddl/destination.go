@@ -12,7 +12,6 @@ import (
 	"github.com/winnowdb/winnow/catalog/projection"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/optimize"
-	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -42,8 +41,7 @@ func (e *Env) Destinations(ctx context.Context, t *catalog.Table, wanted [][]cat
 		if wanted, err = e.projected(ctx, t, p, wanted); err != nil {
 			return nil, err
 		}
-		t = t.Clone()
-		t.Props = map[string]string{property.Partitions.Key: property.PathPartitions} // the folders say which of them exist
+		t = ByFolders(t) // the folders say which of them exist
 	}
 	existing, err := e.equal(ctx, t, wanted)
 	if err != nil {

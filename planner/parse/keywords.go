@@ -108,7 +108,7 @@ var unreserved = wordset.New(`add after analyze archive asc ast bucket buckets c
 	partitioned partitions plan prepare properties purge quarter query recordreader recordwriter recover
 	refresh reload rename repair replace reset respect restrict schedule scheduled schema schemas second
 	semi serde serdeproperties sets show skewed sort sorted source statistics stored string struct sync
-	tables tblproperties temporary terminated textfile time tinyint touch try_cast undrop uniontype unknown
+	tables tblproperties temporary terminated textfile time tinyint touch try_cast undelete undrop uniontype unknown
 	unload unnest unset use view views week within year zone limit`)
 
 // Keywords returns the keywords of the grammar, sorted and in lower case, for use in auto-completion.

@@ -31,7 +31,7 @@ func reading(d dialect.Dialect, s string) dialect.Dialect {
 		if !w.showsAsTrino() {
 			return d.Definitions()
 		}
-	case "drop", "msck", "load", "use", "truncate", "undrop":
+	case "drop", "msck", "load", "use", "truncate", "undelete", "undrop":
 		return d.Definitions()
 	}
 	return d

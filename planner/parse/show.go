@@ -51,6 +51,8 @@ func (p *parser) show() ast.Statement {
 		p.showCreate(s)
 	case p.accept("partitions"):
 		p.showPartitions(s)
+	case p.accept("trash"):
+		s.Kind, s.Table = ast.ShowTrash, p.tableNamed()
 	case p.accept("conf"):
 		s.Kind, s.Key = ast.ShowConf, p.str("a key in quotes")
 	default:

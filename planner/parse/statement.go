@@ -13,7 +13,7 @@ var (
 	commonVerbs = []string{"select", "from", "with", "insert", "create", "drop", "alter", "show", "describe", "explain",
 		"use", "truncate", "msck", "analyze", "load", "unload", "copy", "summarize", "prepare", "execute", "refresh", "set", "kill", "cancel"}
 	otherVerbs = []string{"add", "begin", "call", "comment", "commit", "deallocate", "delete", "desc", "dfs", "exit", "grant", "list", "merge", "pivot",
-		"quit", "reload", "repair", "reset", "revoke", "rollback", "source", "start", "tail", "undrop", "update", "values"}
+		"quit", "reload", "repair", "reset", "revoke", "rollback", "source", "start", "tail", "undelete", "undrop", "update", "values"}
 )
 
 // beginsStatement reports whether s begins with the first word of a statement.
@@ -75,6 +75,8 @@ func (p *parser) rareStatement(t token) ast.Statement {
 		u := &ast.UndropTable{Name: p.changedName()}
 		u.Pos = p.from(start)
 		return u
+	case p.accept("undelete"):
+		return p.undelete(start)
 	case p.accept("tail"):
 		s := &ast.Tail{Rows: -1}
 		if p.accept("all") {
@@ -197,6 +199,19 @@ func (p *parser) delete() ast.Statement {
 	}
 	d.Pos = p.from(start)
 	return d
+}
+
+// undelete reads the rest of UNDELETE FROM t ENTRY 'id' [PARTITION (…)] [FORCE].
+func (p *parser) undelete(start int) ast.Statement {
+	p.expect("from")
+	u := &ast.Undelete{Table: p.changedName()}
+	if !p.accept("entry") {
+		p.unexpected("ENTRY and a name that SHOW TRASH lists")
+	}
+	u.Entry = p.str("the name of the entry in quotes")
+	u.Partition, u.Force = p.partSpec(), p.accept("force")
+	u.Pos = p.from(start)
+	return u
 }
 
 // multiInsert parses INSERT … SELECT …, repeated, after FROM.

@@ -59,6 +59,8 @@ func (c check) statement(st ast.Statement) error {
 			return err
 		}
 		return c.seesAll(st.Table) // a condition reads the values of partitions
+	case *ast.Undelete:
+		return c.writes(st.Table, false)
 	case *ast.Msck:
 		return c.repair(st)
 	case *ast.Analyze:
@@ -336,7 +338,7 @@ func (c check) alterDatabase(st *ast.AlterDatabase) error {
 
 func (c check) show(st *ast.Show) error {
 	switch st.Kind {
-	case ast.ShowProps, ast.ShowPartitions:
+	case ast.ShowProps, ast.ShowPartitions, ast.ShowTrash:
 		return c.seesAll(*st.Table)
 	case ast.ShowCreateTable:
 		t, err := c.table(*st.Table)

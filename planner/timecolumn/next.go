@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/layout"
+	"github.com/winnowdb/winnow/exec/text/javatime"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
@@ -69,4 +71,23 @@ func (k key) write(t time.Time, like string) string {
 		like = like[at+width:]
 	}
 	return string(out) + like
+}
+
+// Periods returns a function that gives the period of a partition of t as pruning knows it, in the zone of the folders.
+// The period is unknown if the values are not a time.
+func Periods(t *catalog.Table) func([]catalog.Value) Range {
+	unknown := func([]catalog.Value) Range { return Range{} }
+	zone, err := javatime.LoadZone(strings.TrimSpace(property.TimeZone.Get(t.Props)))
+	if err != nil {
+		return unknown
+	}
+	c := OfFolders(t, zone)
+	if dates, _ := layout.Of(t); dates.Depth() > 0 { // DDL has checked the layout
+		c = ByNames(t, dates)
+		c.Zone = zone
+	}
+	if c == nil {
+		return unknown
+	}
+	return c.Folder
 }

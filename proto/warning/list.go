@@ -118,6 +118,13 @@ func (l List) Grouped() List { return l.Where(func(w Warning) bool { return !w.I
 // Notes is like Grouped, but returns only the notes.
 func (l List) Notes() List { return l.Where(Warning.IsNote).group() }
 
+// ForPeople is like Grouped and Notes together, but counts receipts as notes.
+func (l List) ForPeople() (warnings, notes List) {
+	all := l.Grouped()
+	isFault := func(w Warning) bool { return !w.IsReceipt() }
+	return all.Where(isFault), append(l.Notes(), all.Where(Warning.IsReceipt)...)
+}
+
 func (l List) group() List {
 	type key struct {
 		code          Code

@@ -20,6 +20,10 @@ func (w Warning) IsNote() bool {
 	return w.Note || w.Code == Inferred || w.Code == RenamedColumn || w.Code == ConvertedToUTC
 }
 
+// IsReceipt reports whether w says what its statement has removed. It reaches all clients as a warning does, but people
+// are shown it as a note.
+func (w Warning) IsReceipt() bool { return w.Code == Trashed }
+
 // KeptByDrop returns the warning that a DROP has left files of a table in place. No other OldFiles names a table.
 func KeptByDrop(table, format string, args ...any) Warning {
 	return OldFiles.Newf(format, args...).OnTable(table)
@@ -40,7 +44,8 @@ func (w Warning) ShownWhenQuiet() bool {
 	skippedByGuess := w.Code == PrunedByPath || (w.Code == OtherKinds && !w.Note)
 	earlierRows := w.Code == SharedFolder && w.Table != "" && w.File == ""
 	keepsOldRows := keptByDrop || earlierRows
-	return keepsOldRows || skippedByGuess || w.Code == ClosedFiles
+	lacksRows := w.Code == ClosedFiles || w.Code == NotReturned
+	return keepsOldRows || skippedByGuess || lacksRows
 }
 
 // errorKinds has the error code for a warning of each class.
@@ -91,7 +96,7 @@ func (c Code) AboutWritten() bool { return c == WrittenRows || c == WrittenValue
 func (l List) Restricted() (out List) {
 	for _, w := range l {
 		switch {
-		case w.Code.AboutWritten():
+		case w.Code.AboutWritten(), w.IsReceipt(): // a receipt names only what its user may see
 			out.Add(w)
 		case w.AffectsResult():
 			text := "the result may be incomplete: " + w.Code.Meaning() +

@@ -113,7 +113,7 @@ func (w Warning) AsNote() Warning {
 
 // String returns w as a terminal shows it.
 func (w Warning) String() string {
-	if w.IsNote() {
+	if w.IsNote() || w.IsReceipt() {
 		return "note: " + w.Text
 	}
 	return "warning: " + w.Text

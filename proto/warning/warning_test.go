@@ -67,7 +67,7 @@ func TestPolicy(t *testing.T) {
 		seen := l.Restricted()
 		text := fmt.Sprintf("%#v", seen)
 		reveals := strings.Contains(text, "secret") || strings.Contains(text, "Count:7")
-		if seen.AffectsResult() != affects || reveals != k.Code.AboutWritten() {
+		if seen.AffectsResult() != affects || reveals != (k.Code.AboutWritten() || k.Code == Trashed) {
 			t.Errorf("a restricted user sees %s", text)
 		}
 	}

@@ -49,7 +49,9 @@ func TestWarningsOfScheduledRuns(t *testing.T) {
 	res, err := conn.RunScheduled(t.Context(), "from (select 1) x insert into commas select 'a,b' insert into sheet select null, null", &coord.Scheduled{
 		Saved: dir + "/saved", Check: func(coord.Evidence) error { return nil }, Delivered: func(_ []commands.Sheet, all warning.List) error { got = all.Texts(); return nil },
 		Caveats: func(all warning.List) warning.List { return all },
-		Commit:  catalog.Schedules{Do: func(schedule.State) error { return nil }},
+		Commit: func(warning.List) catalog.Change {
+			return catalog.Schedules{Do: func(schedule.State) error { return nil }}
+		},
 	})
 	if err != nil {
 		t.Fatal(err)

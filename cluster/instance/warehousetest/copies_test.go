@@ -61,7 +61,7 @@ func (p process) warns(sql string) string {
 	if err != nil {
 		p.t.Fatalf("%s: %v", sql, err)
 	}
-	return strings.Join(sum.Stats.GetWarnings(), "\n")
+	return strings.Join(faultsOf(sum).Texts(), "\n")
 }
 
 func TestCopyKeepsTheOriginalsRows(t *testing.T) {

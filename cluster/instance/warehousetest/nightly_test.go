@@ -379,7 +379,7 @@ func TestPlainCreateWarnsOfEarlierRuns(t *testing.T) {
 				p := processIn(t, t.TempDir())
 				p.do("set winnow.strict = true")
 				_, sum, err := enginetest.Rows(p.conn, "create "+c.create+" t "+layout)
-				all := sum.Stats.WarningList()
+				all := faultsOf(sum)
 				if shown := all.Where(warning.Warning.ShownWhenQuiet); err != nil || len(shown) != c.warnings || len(all) > len(shown) {
 					t.Errorf("create %s t %s: %v, %v", c.create, layout, err, all)
 				}

@@ -15,7 +15,9 @@ import (
 	"github.com/winnowdb/winnow/catalog/glue/gluetest"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
+	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // leaves checks the number of files in a folder, with hidden ones, once nothing moves.
@@ -27,11 +29,16 @@ func (p process) leaves(folder string, want int) {
 	}
 }
 
+// faultsOf returns the warnings of a statement, apart from those that only say what it has removed.
+func faultsOf(sum coord.Summary) warning.List {
+	return sum.Stats.WarningList().Where(func(w warning.Warning) bool { return !w.IsReceipt() })
+}
+
 // tells runs a statement and checks that it warns with a text, or not at all if that is "".
 func (p process) tells(sql, want string) {
 	p.t.Helper()
 	_, sum, err := enginetest.Rows(p.conn, sql)
-	got := strings.Join(sum.Stats.GetWarnings(), "\n")
+	got := strings.Join(faultsOf(sum).Texts(), "\n")
 	if err != nil || !strings.Contains(got, want) || want == "" && got != "" {
 		p.t.Errorf("%s: %v, with the warnings %q; want %q", sql, err, got, want)
 	}

@@ -25,7 +25,7 @@ import (
 func (p process) warnsOf(sql string, want ...warning.Code) {
 	p.t.Helper()
 	_, summary, err := enginetest.Rows(p.conn, sql)
-	if got := summary.Stats.WarningList(); err != nil || !slices.Equal(got.Codes(), want) {
+	if got := faultsOf(summary); err != nil || !slices.Equal(got.Codes(), want) {
 		p.t.Errorf("%s: got %v, %v; want %v", sql, got, err, want)
 	}
 }

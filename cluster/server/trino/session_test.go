@@ -170,7 +170,8 @@ func TestTransactionWithoutID(t *testing.T) {
 		c.headers["X-Trino-Transaction-Id"] = noTransaction
 		sql, refused := strings.CutPrefix(step, "!")
 		got := c.run(t, sql)
-		if refused != strings.Contains(got, "a write inside a transaction") || !refused && !strings.HasPrefix(got, "[") || strings.Contains(got, "warning") {
+		warns := strings.Contains(got, "warning") && !strings.Contains(got, "to the trash")
+		if refused != strings.Contains(got, "a write inside a transaction") || !refused && !strings.HasPrefix(got, "[") || warns {
 			t.Errorf("%s: %s", step, got)
 		}
 	}

@@ -53,6 +53,8 @@ func targetsOf(st ast.Statement) (all []ast.InsertTarget) {
 		add(&st.Name, true)
 	case *ast.Delete:
 		add(&st.Table, true)
+	case *ast.Undelete:
+		add(&st.Table, false)
 	case *ast.CreateTable:
 		if st.OrReplace && st.As != nil && st.Location != "" {
 			add(&st.Name, true)

@@ -37,8 +37,8 @@ type Scheduled struct {
 	// Delivered is called before Commit, with the spreadsheets that received rows. It gets all warnings of the write, including those raised after
 	// Check.
 	Delivered func(sheets []commands.Sheet, warnings warning.List) error
-	// Commit is a change that is committed together with the rows.
-	Commit catalog.Change
+	// Commit is as in commands.Scheduled.
+	Commit func(receipts warning.List) catalog.Change
 }
 
 // Evidence is what the guards of a scheduled query judge. It is complete, whichever user the query runs as.

@@ -184,6 +184,13 @@ func (s *statement) show(ctx context.Context, st ast.Statement) (*Result, error)
 			return nil, err
 		}
 	}
+	if show, ok := st.(*ast.Show); ok && show.Kind == ast.ShowTrash {
+		rows, err := s.commands().ShowTrash(ctx, show)
+		if err != nil {
+			return nil, err
+		}
+		return s.result(execution.Strings(rows.Columns, rows.Cells)), nil
+	}
 	rows, query, err := s.systemTables().Show(ctx, st)
 	if err != nil {
 		return nil, err

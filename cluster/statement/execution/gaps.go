@@ -1,14 +1,12 @@
 package execution
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/cluster/doctor"
 	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/planner"
@@ -67,11 +65,7 @@ func (p periodFiles) List(ctx context.Context, scan *logical.Scan, isNeeded func
 	each func(*catalog.PartitionSpec, []catalog.Object) (bool, error),
 ) error {
 	s, r := p.s, filesource.RequestOf(scan)
-	partitions := discover.Source{
-		Warehouse: cmp.Or[catalog.Warehouse](s.pinned, s.Source), Set: s.stores, Now: s.executor.Machine.Now,
-		Warn: warning.Discard,
-	}
-	tree, err := partitions.Tree(ctx, r.Filter.Asked, r.Filter.Partitions)
+	tree, err := s.quietPartitionSource().Tree(ctx, r.Filter.Asked, r.Filter.Partitions)
 	if err != nil {
 		return err
 	}

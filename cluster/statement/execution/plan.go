@@ -21,6 +21,7 @@ import (
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -103,6 +104,14 @@ func (s *Statement) partitionSource() discover.Source {
 	}
 }
 
+// quietPartitionSource is like partitionSource, for a listing beside the scans. It gives no warnings.
+func (s *Statement) quietPartitionSource() discover.Source {
+	return discover.Source{
+		Warehouse: cmp.Or[catalog.Warehouse](s.pinned, s.Source), Set: s.stores, Now: s.executor.Machine.Now,
+		Warn: warning.Discard,
+	}
+}
+
 // slots returns the number of tasks that can run at the same time.
 func (s *Statement) slots() (n int) {
 	for _, w := range s.executor.Members.Workers() {
@@ -158,6 +167,14 @@ func (s *Statement) SplitsIn(snap *catalog.Snapshot) splits.Config {
 // Inspect returns an doctor.Table for t, which holds everything that is needed to read the table's files.
 func (s *Statement) Inspect(t *catalog.Table) doctor.Table {
 	return doctor.Table{Table: t, Set: s.executor.Set, Source: s.Source, Splits: s.SplitsIn(s.snap), Disk: s.cache()}
+}
+
+// FilesOf returns the data files of t from the listings of the latest plan. So they are the files that its scans read,
+// and that a DELETE with this plan removes.
+func (s *Statement) FilesOf(ctx context.Context, t *catalog.Table) ([]doctor.File, error) {
+	table := s.Inspect(t)
+	table.Set, table.Source = s.stores, s.quietPartitionSource()
+	return table.Files(ctx)
 }
 
 // Estimates returns an estimate of what each scan of p would read. p must be the statement's most recent plan. Estimates lists files but does not open

@@ -12,6 +12,16 @@ import (
 // Warn adds a warning for the user.
 func (s *Statement) Warn(w warning.Warning) { s.Warnings.AddNew(w) }
 
+// Quietly calls f, and drops the warnings that it causes. It is for checks that look at more than the statement reads.
+func (s *Statement) Quietly(f func() error) error {
+	planned, observed := slices.Clone(s.Warnings), s.Stats.WarningList()
+	defer func() {
+		s.Warnings = planned
+		s.Stats.SetWarnings(observed)
+	}()
+	return f()
+}
+
 // warningsWith returns the warnings of the statement so far, followed by those of a run.
 func (s *Statement) warningsWith(run *winnowpb.Stats) warning.List {
 	all := slices.Clone(s.Warnings)

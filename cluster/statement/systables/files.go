@@ -38,7 +38,7 @@ func (r Reader) aboutTable(env *bind.Env, t *catalog.Table, what string) (logica
 
 // addFiles adds a row for each data file of t.
 func (s *scan) addFiles(ctx context.Context, out *batcher, t *catalog.Table) error {
-	files, err := s.Host.Inspect(t).Files(ctx)
+	files, err := s.Host.FilesOf(ctx, t)
 	for _, f := range files {
 		var modified time.Time
 		if f.Listed == nil {

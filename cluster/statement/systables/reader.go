@@ -38,6 +38,8 @@ type Host interface {
 	Privileges(ctx context.Context) (*privileges.Set, error)
 	// Inspect returns t with everything that is needed to read its files.
 	Inspect(t *catalog.Table) doctor.Table
+	// FilesOf returns the data files of t, while a plan runs.
+	FilesOf(ctx context.Context, t *catalog.Table) ([]doctor.File, error)
 	// Describe returns the types of the parameters of a prepared statement, and the columns of its rows.
 	Describe(ctx context.Context, text string, st ast.Statement) ([]arrow.DataType, bind.Header, error)
 	// Supply returns a copy of t whose rows the plans of the statement get from this process.

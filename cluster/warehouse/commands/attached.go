@@ -247,6 +247,8 @@ func changedTables(st ast.Statement) (names []*ast.QName) {
 		names = append(names, &st.Table)
 	case *ast.Delete:
 		names = append(names, &st.Table)
+	case *ast.Undelete:
+		names = append(names, &st.Table)
 	case *ast.Truncate:
 		names = append(names, &st.Name)
 	case *ast.Msck:

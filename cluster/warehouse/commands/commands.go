@@ -60,6 +60,8 @@ type Host interface {
 	MayRestart(err error) bool
 	// StrayFiles reports whether repeated tasks of the last plan of Execute may have left files that it has not listed.
 	StrayFiles() bool
+	// Quietly calls f, and drops the warnings that it causes.
+	Quietly(f func() error) error
 	// Warn adds a warning for the user.
 	Warn(w warning.Warning)
 	// Refusal returns an error if strict mode does not accept the warnings so far.
@@ -86,10 +88,11 @@ type Statement struct {
 	Handed  bool  // a handler has received rows, which an error cannot undo
 	Changed bool  // a change has taken effect, or may have although it reported an error
 
-	env   *ddl.Env // set by Run
-	read  []string // folders that its queries read; see NoteRead
-	lost  error    // the cause of a failure; see transaction.loss
-	saved []saved  // rows of a scheduled run that the commit delivers
+	env   *ddl.Env  // set by Run
+	read  []string  // folders that its queries read; see NoteRead
+	lost  error     // the cause of a failure; see transaction.loss
+	saved []saved   // rows of a scheduled run that the commit delivers
+	added []written // the new files of all its transactions
 
 	onlyRows    bool // Rows counts all that it does; see Empty
 	sharesFiles bool // workers may check and copy its files
@@ -120,7 +123,7 @@ func (s *Statement) Run(ctx context.Context, st ast.Statement) (out Outcome, err
 			}
 		}
 	}
-	s.saved, s.lost = nil, nil
+	s.saved, s.added, s.lost = nil, nil, nil
 	defer func() {
 		if err != nil && ctx.Err() == nil {
 			err = cmp.Or(s.lost, err)
@@ -157,6 +160,8 @@ func (s *Statement) Run(ctx context.Context, st ast.Statement) (out Outcome, err
 		err = s.truncate(ctx, st)
 	case *ast.Delete:
 		return s.delete(ctx, st)
+	case *ast.Undelete:
+		return s.undelete(ctx, st)
 	case *ast.AlterTable:
 		if a, ok := st.Action.(*ast.Compact); ok && a.Kind == "" {
 			return s.concatenate(ctx, st)

@@ -57,11 +57,16 @@ func (t *transaction) commit(ctx context.Context) (err error) {
 	if err := t.s.Refusal(); err != nil {
 		return err
 	}
+	t.recordUndoable()
+	receipts, err := t.describeTrashed(ctx)
+	if err != nil {
+		return err
+	}
 	if run := t.s.Scheduled; run != nil && t.unpublished == nil {
 		if err := t.s.deliver(ctx); err != nil {
 			return err
 		}
-		t.change(run.Commit)
+		t.change(run.Commit(receipts))
 	}
 	if t.write == nil && len(t.changes) == 0 {
 		return nil
@@ -94,6 +99,9 @@ func (t *transaction) commit(ctx context.Context) (err error) {
 	t.tried = true
 	if err := t.s.Source.Apply(ctx, t.write, t.changes...); err != nil {
 		return err
+	}
+	for _, w := range receipts {
+		t.s.Warn(w)
 	}
 	t.warnDiscoveryOff()
 	err = t.finish(context.WithoutCancel(ctx))
@@ -261,6 +269,9 @@ func (t *transaction) placeFiles(ctx context.Context) error {
 			var copied int
 			copied, err = t.s.Set.MoveByCopy(ctx, t.moves[done:n])
 			done += copied
+		}
+		if errors.Is(err, fs.ErrExist) { // that file is not the transaction's to remove
+			t.placed = t.placed[:len(t.placed)-n+done]
 		}
 		if err != nil {
 			return fmt.Errorf("cannot move %s into place: %w", t.moves[min(done, n-1)].To, err)

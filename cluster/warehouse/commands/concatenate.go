@@ -186,6 +186,7 @@ func (s *Statement) replaceMerged(
 	}
 	isExternal := !owns(t, p.folder) || t.Catalog != ""
 	tx.overwritten[p.folder] = true
+	tx.notePartitions(p.PartitionSpec)
 	return tx.replace(ctx, t, catalog.Folder{Path: p.folder, Files: files, Copy: isExternal && !foreign})
 }
 

@@ -45,7 +45,12 @@ func (t *transaction) copyIn(
 	if err != nil || len(files) == 0 {
 		return nil, err
 	}
-	defer func() { t.add(copies) }() // after an error too, so that they are removed
+	defer func() { // after an error too, so that they are removed
+		for i := range min(len(copies), len(files)) { // only the sum of the sizes is used, so their order does not matter
+			copies[i].size = files[i].Size
+		}
+		t.add(copies)
+	}()
 	paths := make([]string, len(files))
 	for i, o := range files {
 		paths[i] = fmt.Sprintf("%s/%s-%d-%s", cmp.Or(staging, folder), name+mark, i, originalName(o))

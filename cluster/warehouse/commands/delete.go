@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/ddl"
+	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -36,12 +37,23 @@ func (s *Statement) delete(ctx context.Context, st *ast.Delete) (Outcome, error)
 	if err := tx.join(ctx, t, tableFolder(t)); err != nil {
 		return Outcome{}, err
 	}
+	if s.pins != nil { // a file that arrives after a subquery has checked its folder stays
+		s.pins.Target(t.Location)
+	}
 	env, err := tx.withEarlierPartitions(ctx, t)
 	if err != nil {
 		return Outcome{}, err
 	}
-	parts, err := s.deleted(ctx, env, t, st)
+	all, parts, plan, err := s.deleted(ctx, env, t, st)
 	if err != nil {
+		return Outcome{}, err
+	}
+	if plan != nil {
+		if err := env.CheckDeleted(ctx, t, plan, parts); err != nil {
+			return Outcome{}, err
+		}
+	}
+	if err := tx.removePartitions(ctx, env, "DELETE", t, parts); err != nil {
 		return Outcome{}, err
 	}
 	s.onlyRows = len(parts) == 0
@@ -58,30 +70,29 @@ func (s *Statement) delete(ctx context.Context, st *ast.Delete) (Outcome, error)
 	if t.IsPartitioned() && !t.PathPartitioned() && len(parts) > 0 {
 		tx.change(drop)
 	}
+	if err := tx.warnUnread(ctx, env, st, t, all, parts); err != nil {
+		return Outcome{}, err
+	}
 	if err := tx.commit(ctx); err != nil || !t.IsPartitioned() {
 		return Outcome{}, err
 	}
 	return Outcome{Text: fmt.Sprintf("partitions deleted: %d", len(parts))}, nil
 }
 
-// deleted returns the partitions of t for which the condition of st holds. A table without partitions is treated as a single partition.
+// deleted returns the partitions of t, those for which the condition of st holds, and the plan of that condition or nil.
+// A table without partitions is treated as a single partition.
 func (s *Statement) deleted(
 	ctx context.Context, env *ddl.Env, t *catalog.Table, st *ast.Delete,
-) ([]catalog.PartitionSpec, error) {
-	all, plan, err := env.Deleted(ctx, t, st)
-	if err != nil || plan == nil {
-		return all, err
+) (all, chosen []catalog.PartitionSpec, plan logical.Node, err error) {
+	if all, plan, err = env.Deleted(ctx, t, st); err != nil || plan == nil {
+		return all, all, nil, err
 	}
-	var chosen []catalog.PartitionSpec
 	err = s.Execute(ctx, plan, func(rec arrow.Record) {
 		for _, i := range rec.Column(0).(*array.Int64).Int64Values() {
 			chosen = append(chosen, all[i])
 		}
 	})
-	if err != nil {
-		return nil, err
-	}
-	return chosen, env.CheckDeleted(ctx, t, plan, chosen)
+	return all, chosen, plan, err
 }
 
 // empty schedules the files in p for removal when tx commits. p is either a partition of t or stands for the whole of an unpartitioned table. A

@@ -162,6 +162,7 @@ func (s *Statement) fill(ctx context.Context, tx *transaction, t *catalog.Table,
 		tx.begun[folderOf(to.PartitionSpec)] = len(to.Existing) == 0
 	}
 	tx.outdate(t, changed...)
+	tx.notePartitions(changed...)
 	if !overwrite {
 		return nil
 	}

@@ -99,6 +99,7 @@ type contents struct {
 	deep   bool // with its subfolders
 
 	visible []connectors.Object
+	nested  []connectors.Object          // the files in subfolders, unless deep makes them visible
 	indexes map[string]connectors.Object // by the path of the indexed file
 	strays  map[string]trash.Stray       // by write
 	busy    bool                         // it has invisible files that are not those of earlier runs
@@ -188,6 +189,8 @@ func (s *Statement) contentsIn(
 		}
 	}
 	if !deep {
+		isDirect := func(o connectors.Object) bool { return connectors.Parent(o.Path) == folder }
+		c.nested = slices.DeleteFunc(slices.Clone(c.visible), isDirect)
 		c.visible = directlyIn(folder, c.visible)
 	}
 	return c, watch.Check(ctx, c.visible)

@@ -203,6 +203,9 @@ func (s *Statement) dropPartitions(ctx context.Context, t *catalog.Table, a *ast
 	if err != nil {
 		return err
 	}
+	if err := tx.removePartitions(ctx, env, "DROP PARTITION", t, parts); err != nil {
+		return err
+	}
 	if err := tx.registerFound(ctx, t); err != nil {
 		return err
 	}

@@ -227,6 +227,9 @@ func (s *Statement) truncate(ctx context.Context, st *ast.Truncate) error {
 		}
 		tx.change(catalog.Unchanged{Table: t})
 	}
+	if err := tx.removePartitions(ctx, env, "TRUNCATE", t, parts); err != nil {
+		return err
+	}
 	tx.outdate(t, parts...)
 	adopted := catalog.DropPartitions{Database: t.Database, Name: t.Name, OnlyAdopted: true}
 	for _, p := range parts {

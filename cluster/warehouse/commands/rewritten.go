@@ -17,7 +17,7 @@ import (
 // A statement that reads the files which it replaces lists them once; see package pinned. This file finds the changes
 // by other programs that would still lose or double rows. The statement then starts again.
 
-// mayRewrite reports whether st can replace files with the result of a query.
+// mayRewrite reports whether st can replace files with the result of a query, or remove them because of one.
 func (s *Statement) mayRewrite(st ast.Statement) bool {
 	switch st := st.(type) {
 	case *ast.Insert:
@@ -26,8 +26,19 @@ func (s *Statement) mayRewrite(st ast.Statement) bool {
 		return st.OrReplace && st.As != nil
 	case *ast.MultiInsert, *ast.Unload:
 		return true
+	case *ast.Delete:
+		return hasQuery(st)
 	}
 	return false
+}
+
+func hasQuery(st ast.Statement) (found bool) {
+	ast.Walk(st, func(n ast.Node) bool {
+		_, isQuery := n.(*ast.Query)
+		found = found || isQuery
+		return !found
+	})
+	return found
 }
 
 // overwrites reports whether an INSERT replaces rows. keyword says whether it has OVERWRITE.
@@ -78,7 +89,7 @@ func (t *transaction) offload(ctx context.Context, query logical.Node, to target
 // checkRewritten fails if the commit could lose or double rows of other programs.
 func (t *transaction) checkRewritten(ctx context.Context) error {
 	s := t.s
-	if s.pins == nil {
+	if copiesNoRows := t.undoable != nil; s.pins == nil || copiesNoRows {
 		return nil
 	}
 	var read []connectors.Object

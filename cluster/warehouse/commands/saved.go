@@ -36,8 +36,8 @@ type Scheduled struct {
 	Caveats func(warning.List) warning.List
 	// Delivered is called when spreadsheets have their rows, before Commit. An error fails the attempt.
 	Delivered func([]Sheet) error
-	// Commit is a change that is committed together with the rows.
-	Commit catalog.Change
+	// Commit returns a change that is committed together with the rows. receipts say what that commit moves to the trash.
+	Commit func(receipts warning.List) catalog.Change
 
 	repeated bool // a table has the rows already, so they have passed Check
 }

@@ -34,6 +34,9 @@ type transaction struct {
 	changes []catalog.Change
 	runs    []string // the run markers that the commit creates
 
+	undoable   *catalog.Undoable          // set by DELETE, DROP PARTITION and TRUNCATE
+	partitions map[string][]catalog.Value // the values for the replaced folders that are known as partitions
+
 	unpublished *catalog.Table  // a table of an attached catalog that does not read the new files yet
 	begun       map[string]bool // folders of partitions that get their first rows
 	adopts      bool            // a new table may get the files of another one, so it leaves the folder's label
@@ -78,7 +81,7 @@ func (s *Statement) begin() *transaction {
 	return &transaction{
 		s: s, roots: map[string]*root{}, overwritten: map[string]bool{}, exports: map[string]bool{}, plain: map[string]bool{},
 		leases: map[string]*lease.Lease{}, denied: map[string]bool{},
-		seized: map[string]contents{}, begun: map[string]bool{},
+		seized: map[string]contents{}, begun: map[string]bool{}, partitions: map[string][]catalog.Value{},
 	}
 }
 
@@ -197,6 +200,7 @@ func (t *transaction) move(ctx context.Context, table *catalog.Table, folder str
 
 // add adds newly written files to the transaction. Files that are not at their final path yet are moved there at commit.
 func (t *transaction) add(files []written) {
+	t.s.added = append(t.s.added, files...)
 	for _, f := range files {
 		if f.path == f.final {
 			t.placed = append(t.placed, f.path)

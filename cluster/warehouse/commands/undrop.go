@@ -106,14 +106,15 @@ func (s *Statement) undropFiles(ctx context.Context, d *catalog.Discarded) error
 		return s.env.Bind.Snapshot.NoDatabase(t.Database)
 	}
 	t.Catalog = db.Catalog
-	moved, err := s.Source.Discard(ctx, s.Trash, func(other *catalog.Discarded) bool { return other.Number == d.Number })
+	if err := s.finishDiscarding(ctx, d); err != nil {
+		return err
+	}
+	d, unlock, err := s.Source.LockDiscarded(ctx, d) // a second UNDROP that fails would remove the files of this one
 	if err != nil {
 		return err
 	}
-	if len(moved) > 0 { // a killed DROP had not finished
-		d = moved[0]
-	}
-	if d.Dropped == nil {
+	defer unlock()
+	if d == nil || d.Dropped == nil {
 		return catalog.ErrStale
 	}
 	name := s.begin()
@@ -141,7 +142,7 @@ func (s *Statement) undropFiles(ctx context.Context, d *catalog.Discarded) error
 		d.Folders = nil
 	}
 	name.change(catalog.Restored{Of: d})
-	name.change(recreation(t, partitions)...)
+	name.change(recreation(t, d.Dropped.ID, partitions)...)
 	if err := s.publish(ctx, t, files, name); err != nil {
 		return err
 	}
@@ -154,12 +155,18 @@ func (s *Statement) undropFiles(ctx context.Context, d *catalog.Discarded) error
 	return nil
 }
 
-// recreation returns the changes that create t with its partitions.
-func recreation(t *catalog.Table, partitions []catalog.PartitionSpec) []catalog.Change {
+// finishDiscarding moves the files of d to the trash, in case its statement was killed before it had done so.
+func (s *Statement) finishDiscarding(ctx context.Context, d *catalog.Discarded) error {
+	_, err := s.Source.Discard(ctx, s.Trash, func(other *catalog.Discarded) bool { return other.Number == d.Number })
+	return err
+}
+
+// recreation returns the changes that create t with its former ID and its partitions.
+func recreation(t *catalog.Table, id uint64, partitions []catalog.PartitionSpec) []catalog.Change {
 	if t.Catalog != "" {
 		return []catalog.Change{catalog.Publish{Table: t, Partitions: partitions}}
 	}
-	changes := []catalog.Change{catalog.CreateTable{Table: t}}
+	changes := []catalog.Change{catalog.CreateTable{Table: t, FormerID: id}}
 	if len(partitions) > 0 {
 		changes = append(changes, catalog.AddPartitions{Database: t.Database, Name: t.Name, Partitions: partitions})
 	}
@@ -227,7 +234,7 @@ func (t *transaction) bringBack(ctx context.Context, table *catalog.Table, d *ca
 		return err
 	}
 	if d.Stays && d.Folders[0].Path == folder { // archived files cannot be copied
-		return t.s.Trash.Reveal(ctx, d)
+		return t.s.Trash.Reveal(ctx, d, d.Folders[0])
 	}
 	return nil
 }

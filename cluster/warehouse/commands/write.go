@@ -208,6 +208,7 @@ func (s *Statement) warnOrder(b *bind.Target) {
 type written struct {
 	path, final string // where it is, and where it belongs
 	partition   string // dynamic part of the partition's name, or ""
+	rows, size  int64  // no rows are counted in a copy
 }
 
 // write runs plan and adds the new files to tx, with their dynamic partitions.
@@ -328,9 +329,12 @@ func (s *Statement) runWrite(ctx context.Context, node *logical.Write) ([]writte
 	var files []written
 	err := s.Execute(ctx, node, func(rec arrow.Record) {
 		text := func(col, i int) string { return strings.Clone(rec.Column(col).(*array.String).Value(i)) }
+		number := func(col, i int) int64 { return rec.Column(col).(*array.Int64).Value(i) }
 		for i := range int(rec.NumRows()) {
-			files = append(files, written{path: text(0, i), partition: text(3, i), final: text(4, i)})
-			s.Rows += rec.Column(1).(*array.Int64).Value(i)
+			files = append(files, written{
+				path: text(0, i), rows: number(1, i), size: number(2, i), partition: text(3, i), final: text(4, i),
+			})
+			s.Rows += number(1, i)
 			s.Handed = s.Handed || node.Table.Handler != ""
 		}
 	})

@@ -136,7 +136,11 @@ func (t *Trash) spareAborted(ctx context.Context, d *catalog.Discarded) (homes [
 			homes = append(homes, f.Lease)
 		}
 	}
-	d.Folders = slices.DeleteFunc(d.Folders, func(f catalog.Folder) bool { return aborted[f.Lease] })
+	isAborted := func(f catalog.Folder) bool { return aborted[f.Lease] }
+	if slices.ContainsFunc(d.Folders, isAborted) { // its record would name folders that the entry no longer has
+		d.Removal = nil
+	}
+	d.Folders = slices.DeleteFunc(d.Folders, isAborted)
 	return homes, nil
 }
 

@@ -46,6 +46,12 @@ func (m *move) keepAppended(ctx context.Context, f catalog.Folder, destinations 
 	return nil
 }
 
+// Continuation returns the path of the file that gets the bytes that were appended to a replaced file of d.
+func Continuation(d *catalog.Discarded, file string) string {
+	folder, name := path.Split(file)
+	return fmt.Sprintf("%scontinued-%d-%s", folder, d.Number, name)
+}
+
 // copyTail writes the header of o, and the bytes that was did not have, to a new file in f.
 func (m *move) copyTail(ctx context.Context, f catalog.Folder, was catalog.File, o connectors.Object) error {
 	store, err := m.Set.Store(o.Path)
@@ -58,8 +64,7 @@ func (m *move) copyTail(ctx context.Context, f catalog.Folder, was catalog.File,
 			return err
 		}
 	}
-	folder, name := path.Split(f.Path + "/" + was.Name)
-	to := fmt.Sprintf("%scontinued-%d-%s", folder, m.d.Number, name)
+	to := Continuation(m.d, f.Path+"/"+was.Name)
 	if err := m.Set.Remove(ctx, to); err != nil { // the copy that a killed process has made
 		return err
 	}

@@ -62,12 +62,17 @@ func (t *Trash) binsBeside(ctx context.Context, root string) (bins []string, err
 			return bins, nil
 		}
 		if isTable {
-			bins = append(bins, above+"/"+OutsideFolder+"/"+datatype.EscapePartition(root[len(above)+1:]))
+			bins = append(bins, binIn(above, root))
 		}
 		// A job can export to a partition of a table that only other engines know.
 		isTable = tables[r.Folder(above)] || isTable && isPartitionFolder(path.Base(folder))
 		folder = above
 	}
+}
+
+// binIn returns the bin of a root in a folder above it.
+func binIn(above, root string) string {
+	return above + "/" + OutsideFolder + "/" + datatype.EscapePartition(root[len(above)+1:])
 }
 
 // eachInBins calls each with the files in those of the bins that the credentials cover.

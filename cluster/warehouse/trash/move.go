@@ -94,23 +94,24 @@ func (m *move) groups() (groups [][]*part, _ error) {
 			shared[key] = len(groups)
 			groups = append(groups, nil)
 		}
-		groups[shared[key]] = append(groups[shared[key]], &part{Folder: f, destinations: m.destinations(i)})
+		destinations := m.destinations(m.d, i, m.beside[catalog.Canonical(f.RootFolder())])
+		groups[shared[key]] = append(groups[shared[key]], &part{Folder: f, destinations: destinations})
 	}
 	return groups, nil
 }
 
 func isRemote(f catalog.Folder) bool { return connectors.Scheme(catalog.Canonical(f.Path)) != "" }
 
-// destinations returns where the files of the i-th folder can go, best first. The last ones are for credentials that
-// cover only the table or the partition.
-func (m *move) destinations(i int) (all []destination) {
-	f := m.d.Folders[i]
-	if m.InWarehouse(f.Path) {
-		to := m.pathOf(m.d, f.Path)
+// destinations returns where the files of the i-th folder of d can go, best first, given the bins beside its root. The
+// last ones are for credentials that cover only the table or the partition.
+func (t *Trash) destinations(d *catalog.Discarded, i int, beside []string) (all []destination) {
+	f := d.Folders[i]
+	if t.InWarehouse(f.Path) {
+		to := t.pathOf(d, f.Path)
 		return []destination{{entry: to, folder: to}}
 	}
 	if f.Copy && !isRemote(f) {
-		to := fmt.Sprint(strings.TrimSuffix(m.Warehouse, "/"), EntryPath(m.d), "/", i)
+		to := fmt.Sprint(strings.TrimSuffix(t.Warehouse, "/"), EntryPath(d), "/", i)
 		all = append(all, destination{entry: to, folder: to})
 	}
 	root, folder := catalog.Canonical(f.RootFolder()), catalog.Canonical(f.Path)
@@ -119,8 +120,8 @@ func (m *move) destinations(i int) (all []destination) {
 	if f.Gone && below != "" {
 		below += "/" + goneFolder
 	}
-	for _, bin := range slices.Concat(m.beside[root], inside) {
-		entry := bin + "/" + binEntry(m.d)
+	for _, bin := range slices.Concat(beside, inside) {
+		entry := bin + "/" + binEntry(d)
 		all = append(all, destination{bin, entry, entry + below, Suffix})
 	}
 	return all

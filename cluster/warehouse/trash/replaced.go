@@ -71,10 +71,8 @@ func (t *Trash) survey(
 // They can be removed after the files of the parts.
 func (t *Trash) spent(ctx context.Context, write string, others map[string]connectors.Object) (paths []string, _ error) {
 	var tombstones []connectors.Object
-	for p, o := range others {
-		if visibility.Replaces(p) && visibility.WriterOf(p) == write {
-			tombstones = append(tombstones, o)
-		}
+	for _, p := range tombstonesOf(write, others) {
+		tombstones = append(tombstones, others[p])
 	}
 	for _, b := range visibility.Burials(ctx, t.Set, tombstones, maps.Values(others)) {
 		useless := errors.Is(b.Err, visibility.ErrDamaged) || errors.Is(b.Err, connectors.ErrChanged)

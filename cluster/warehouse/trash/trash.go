@@ -99,8 +99,8 @@ func (t *Trash) discardTable(ctx context.Context, d *catalog.Discarded) error {
 	if d.Stays = !movable; d.Stays {
 		return err
 	}
-	keepers, err := t.keepers(ctx, from, catalog.Attached)
-	if d.Stays = err != nil || slices.ContainsFunc(keepers, func(o catalog.Owner) bool { return !o.Is(d.Table) }); d.Stays {
+	alone, err := t.HasFolderAlone(ctx, d.Table)
+	if d.Stays = !alone || err != nil; d.Stays {
 		return nil // if the check fails, the folder stays too; vacuum checks again, and reports the error
 	}
 	to := t.pathOf(d, from)
@@ -122,6 +122,12 @@ func (t *Trash) discardTable(ctx context.Context, d *catalog.Discarded) error {
 	}
 	d.Trash = []string{to}
 	return nil
+}
+
+// HasFolderAlone reports whether no other table or database needs the folder of a table.
+func (t *Trash) HasFolderAlone(ctx context.Context, table *catalog.Table) (bool, error) {
+	keepers, err := t.keepers(ctx, catalog.Canonical(table.Location), catalog.Attached)
+	return !slices.ContainsFunc(keepers, func(o catalog.Owner) bool { return !o.Is(table) }), err
 }
 
 // Movable implements catalog.Keeper.

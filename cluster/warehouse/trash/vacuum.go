@@ -210,6 +210,9 @@ func (t *Trash) stayed(ctx context.Context, e *Entry, d *catalog.Discarded) erro
 	if err != nil {
 		return err
 	}
+	if d.Removal != nil {
+		t.withoutRevealed(d, parts, others)
+	}
 	for _, p := range parts {
 		for _, o := range p.files {
 			if !p.grown[o.Path] {
@@ -324,6 +327,13 @@ func (t *Trash) Vacuum(ctx context.Context, e Entry) error {
 		if err := t.Source.Apply(ctx, nil, catalog.BeginDelete{Of: e.known}); err != nil {
 			return err
 		}
+	}
+	if e.known != nil && e.known.Removal != nil {
+		unlock, err := t.lockRemoval(ctx, e.known)
+		if err != nil {
+			return err
+		}
+		defer unlock()
 	}
 	if err := t.removeFiles(ctx, e.files); err != nil {
 		return err

@@ -354,7 +354,8 @@ func (s *Shell) summary(sum coord.Summary) {
 		}
 		return
 	}
-	for _, note := range WarningsFor(s.opts.Err, sum.Stats.WarningList()).Notes() {
+	_, notes := WarningsFor(s.opts.Err, sum.Stats.WarningList()).ForPeople()
+	for _, note := range notes {
 		fmt.Fprintln(s.opts.Err, render.OneLine(redact.Text(note.String())))
 	}
 	s.warnings = render.Warnings(sum.Stats)

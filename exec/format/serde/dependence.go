@@ -9,11 +9,11 @@ import (
 
 // This file tells caches which parts of a table's definition its values depend on.
 
-// notOfReaders lists the properties that only say which files are read, which definitions are valid, how strings
+// notOfReaders lists the properties that only say which files are read or kept, which definitions are valid, how strings
 // are ordered, or how files are written and cached. So a new property costs a miss and cannot give a wrong hit.
 var notOfReaders = settings.ListOf(property.Recursive, property.Partitions, property.PartitionFilter, property.Template,
 	property.Exclude, property.Layout, property.Cache, property.Index, property.ReadRestored, property.Compression,
-	property.WriteCompression, property.Export, property.RegexGroups, property.Order)
+	property.WriteCompression, property.Export, property.RegexGroups, property.Order, property.Keep)
 
 // ByKey follows the name of a column in the property.Shape that gives each key of its maps a shape. Scans ignore it.
 const ByKey = ".$by_key"

@@ -11,7 +11,10 @@ import (
 const MaxWarnings = 5
 
 // Warnings returns the warnings of a statement, one line for each kind.
-func Warnings(stats *winnowpb.Stats) []string { return stats.WarningList().Grouped().Texts() }
+func Warnings(stats *winnowpb.Stats) []string {
+	warnings, _ := stats.WarningList().ForPeople()
+	return warnings.Texts()
+}
 
 // The HTTP headers and gRPC trailers that carry warnings. Each has one value for each warning, in the same order.
 const (

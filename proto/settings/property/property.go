@@ -26,7 +26,7 @@ var (
 		Projection, Template, ProjectionType, ProjectionValues, ProjectionRange, ProjectionFormat, ProjectionInterval, ProjectionUnit, ProjectionDigits,
 		Exclude, Layout, Mostly, Notation, Order, Shape, OtherFormats,
 		EventTime, TimeColumn, TimePattern, TimeZone, TimeSlack, TimeExample, DefaultedFormat, CopiedZone,
-		DroppedColumns, RenamedColumns)
+		DroppedColumns, RenamedColumns, Keep)
 	// OfFiles lists the properties that apply to files of all formats. They and the following groups may be SerDe properties too.
 	OfFiles = settings.ListOf(Cache, Index, OnBadFile, ReadRestored, Compression, WriteCompression, Export)
 	// OfText lists the properties that apply to all text formats.
@@ -141,11 +141,14 @@ var (
 	ProjectionDigits   = settings.Int("projection.*.digits", 1, 1, 100, "the number of digits to which a projected integer is padded with leading zeros")
 
 	TimeColumn  = settings.Checked(settings.Text("winnow.time.column", "", "ts", "the column (or column.field) that holds the time by which the table is partitioned; filters on it then prune partitions"), "a column", "nowhere")
-	TimePattern = settings.Text("winnow.time.pattern", "", "yyyy-dd-MM", "the date pattern of the partition values, for pruning by winnow.time.column")
-	TimeZone    = settings.Checked(settings.Text("winnow.time.zone", "UTC", "Asia/Tokyo", "the time zone of the partition values, for pruning by winnow.time.column"),
+	TimePattern = settings.Text("winnow.time.pattern", "", "yyyy-dd-MM", "the date pattern of the partition values, for pruning by winnow.time.column and for winnow.keep")
+	TimeZone    = settings.Checked(settings.Text("winnow.time.zone", "UTC", "Asia/Tokyo", "the time zone of the partition values, for pruning by winnow.time.column and for winnow.keep"),
 		"a time zone such as Europe/Berlin or +01:00", "Mars/Olympus")
 	TimeSlack   = settings.Duration("winnow.time.slack", "1h", "how far the time of a row may be outside the period of its partition; pruning by time allows this margin")
 	TimeExample = settings.Text("winnow.time.example", "", "1700000000000", "a sample value of winnow.time.column, which determines the unit of a numeric column or the layout of a string column")
+
+	Keep = settings.Duration("winnow.keep", "",
+		"DELETE, DROP PARTITION and TRUNCATE refuse partitions whose period ends less than this long ago")
 
 	EventTime = settings.Checked(settings.Text("winnow.time.event", "", "ts; zone=Asia/Tokyo",
 		"the columns from which $time is read, with the options zone, year and regex; none: the table has no event time"),

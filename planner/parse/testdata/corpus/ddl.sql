@@ -30,6 +30,8 @@ create table t (a int not null, b int default 1 comment 'x' not null enable, pri
 create table t partitioned by (ds, hr) as select 1 a, '2' ds, 3 hr;
 drop table if exists d.t purge;
 undrop table t;
+undelete from d.t entry 'abc' partition (day = '1') force;
+show trash t;
 tail 10 select a from t where b > 0;
 tail all follow select a from t union all select a from u;
 truncate table t partition (ds = '1');

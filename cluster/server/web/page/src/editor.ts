@@ -18,7 +18,7 @@ const words =
   "materialized minute month msck not null nulls of offset on or order outer over overwrite partition partitioned partitions percent " +
   "preceding properties purge qualify query range recover regexp rename repair replace reset right rlike rollup row rows schedule " +
   "scheduled schema schemas second select semi serde serdeproperties set sets show sort sorted stored struct table tables tablesample " +
-  "tblproperties temporary terminated textfile then to transform true truncate unbounded undrop union unload unnest unset update use " +
+  "tblproperties temporary terminated textfile then to transform true truncate unbounded undelete undrop union unload unnest unset update use " +
   "using values view when where window with within year";
 const types = "bigint binary boolean char date decimal double float int integer json smallint string timestamp tinyint varchar";
 

@@ -1,0 +1,96 @@
+package catalog
+
+import (
+	"strings"
+	"time"
+
+	"github.com/winnowdb/winnow/connectors"
+)
+
+// Removal is what UNDELETE needs besides the files, in the entry of the trash that a DELETE, DROP PARTITION or TRUNCATE
+// has made. It is shared, so it must not be modified.
+type Removal struct {
+	Statement  string
+	TableID    uint64
+	Created    time.Time          // of the table
+	Definition Own                // the format and the columns that the table had
+	Partitions []RemovedPartition // those that have not been returned; a table without partitions counts as one
+}
+
+// RemovedPartition is a partition of a Removal.
+type RemovedPartition struct {
+	Values []Value `json:",omitempty"`
+	Own    Own     `json:",omitempty"`
+	// Location is absolute, unless InTable is set. It then continues the location of the table, which may change.
+	Location string `json:",omitempty"`
+	InTable  bool   `json:",omitempty"`
+	// Folder is the index of its files in Discarded.Folders, or -1 if the statement has left its folder alone.
+	Folder int
+}
+
+// In returns p as a partition of t.
+func (p RemovedPartition) In(t *Table) PartitionSpec {
+	spec := PartitionSpec{Values: p.Values, Location: p.Location, Own: p.Own}
+	if p.InTable {
+		spec.Location = strings.TrimSuffix(t.Location, "/") + p.Location
+	}
+	return spec
+}
+
+// Undoable adds a Removal to the entry of the trash that the changes before it have made for Table.
+type Undoable struct {
+	Statement  string
+	Table      *Table
+	Partitions []PartitionSpec
+}
+
+// Removal returns the record for an entry that has the given folders.
+func (u Undoable) Removal(folders []Folder) (*Removal, error) {
+	definition, err := u.Table.Own()
+	r := &Removal{Statement: u.Statement, TableID: u.Table.ID, Created: u.Table.Created, Definition: definition}
+	indexes := map[string]int{}
+	for i, f := range folders {
+		indexes[f.Path] = i
+	}
+	top := strings.TrimSuffix(u.Table.Location, "/")
+	for _, p := range u.Partitions {
+		removed := RemovedPartition{Values: p.Values, Own: p.Own, Location: strings.TrimSuffix(p.Location, "/"), Folder: -1}
+		if i, hasFolder := indexes[removed.Location]; hasFolder {
+			removed.Folder = i
+		}
+		if connectors.Below(removed.Location, top) {
+			removed.Location, removed.InTable = removed.Location[len(top):], true
+		}
+		r.Partitions = append(r.Partitions, removed)
+	}
+	return r, err
+}
+
+// Undeleted stores the Removal and the Folders of an entry from which UNDELETE has returned partitions. The statement
+// holds the lock of Warehouse.LockDiscarded.
+type Undeleted struct{ Of *Discarded }
+
+func (Undoable) sealed()  {}
+func (Undeleted) sealed() {}
+
+// RemovedFrom reports whether d has partitions that UNDELETE can return to t. Temporary tables and those of attached
+// catalogs have no IDs, so their names and the times of their creation identify them.
+func (d *Discarded) RemovedFrom(t *Table) bool {
+	r := d.Removal
+	if r == nil || len(r.Partitions) == 0 || r.TableID != t.ID {
+		return false
+	}
+	return t.ID != 0 || (d.Name == t.FullName() && r.Created.Equal(t.Created))
+}
+
+// FilesOf returns the files that d has of one of its partitions.
+func (d *Discarded) FilesOf(p RemovedPartition) []File {
+	if p.Folder < 0 {
+		return nil
+	}
+	return d.Folders[p.Folder].Files
+}
+
+// EntryID returns the name by which users refer to the entry of the trash that a write makes. Unlike the entry's number,
+// it is known before the commit, and no other warehouse has it.
+func EntryID(write string) string { return write[max(0, len(write)-randomDigits):] }

@@ -1,0 +1,249 @@
+package commands
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/files/visibility"
+	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
+	"github.com/winnowdb/winnow/cluster/warehouse/trash"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/planner/ddl"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// This file compares an entry of the trash with its table as it is now, and puts its files back; see undelete.go.
+
+// returning is a partition that UNDELETE can return. A table without partitions counts as one.
+type returning struct {
+	ddl.Returned
+	former catalog.Folder // where its files were
+
+	copies   []carried           // the files that its folder lacks
+	tails    []connectors.Object // files with the lines that were appended to its files while they left
+	found    int                 // the number of its files in the trash or in place
+	missing  int                 // the number of those that have been deleted
+	refilled bool                // it has files that the entry does not have
+}
+
+// returnable returns the partitions of d that st names.
+func (s *Statement) returnable(
+	ctx context.Context, t *catalog.Table, d *catalog.Discarded, st *ast.Undelete,
+) ([]*returning, error) {
+	destinations, err := s.env.Returned(ctx, t, d.Removal, st)
+	if err != nil {
+		return nil, err
+	}
+	var all []*returning
+	folders := visibility.Folders{}
+	for _, to := range destinations {
+		p := &returning{Returned: to}
+		if i := d.Removal.Partitions[to.Index].Folder; i >= 0 {
+			p.former = d.Folders[i]
+		}
+		maps.Copy(folders, visibility.FoldersOf(catalog.Folder{Path: folderOf(p.PartitionSpec), Files: p.former.Files}))
+		all = append(all, p)
+	}
+	located, err := s.Trash.Locate(ctx, d)
+	if err != nil {
+		return nil, err
+	}
+	there, err := folders.Files(ctx, s.Set)
+	if err != nil {
+		return nil, err
+	}
+	occupied := visibility.Folders{}
+	for path := range there {
+		occupied.Add(path)
+	}
+	for _, p := range all {
+		if len(p.former.Files) == 0 {
+			continue
+		}
+		visible, err := s.presentFiles(ctx, t, p, occupied)
+		if err != nil {
+			return nil, err
+		}
+		files := located[d.Removal.Partitions[p.Index].Folder]
+		if err := s.planCopies(ctx, t, d, p, files, there, visible); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// presentFiles returns the files that t reads for the values of p, by path. occupied has the folders in which a shared
+// listing has found anything, which saves a request for each of the others.
+func (s *Statement) presentFiles(
+	ctx context.Context, t *catalog.Table, p *returning, occupied visibility.Folders,
+) (map[string]connectors.Object, error) {
+	isNested := func(f catalog.File) bool { return strings.Contains(f.Name, "/") }
+	deep := bind.Recursive(s.env.Bind, t) || slices.ContainsFunc(p.former.Files, isNested)
+	own := folderOf(p.PartitionSpec)
+	folders := map[string]bool{}
+	if deep || occupied[own] > 0 {
+		folders[own] = true
+	}
+	for _, other := range p.Existing {
+		if folderOf(other) != own { // as with month=1 and month=01
+			folders[folderOf(other)] = true
+		}
+	}
+	files := map[string]connectors.Object{}
+	for folder := range folders {
+		objects, err := s.objectsIn(ctx, t, folder, deep)
+		if err != nil {
+			return nil, err
+		}
+		for _, o := range objects {
+			files[o.Path] = o
+		}
+	}
+	return files, nil
+}
+
+// planCopies completes p. files are those of its files that still exist, by name. there has all files in its folder, and
+// visible those that the table reads, both by path.
+func (s *Statement) planCopies(
+	ctx context.Context, t *catalog.Table, d *catalog.Discarded, p *returning,
+	files, there, visible map[string]connectors.Object,
+) error {
+	folder := folderOf(p.PartitionSpec)
+	for _, was := range p.former.Files {
+		o, exists := files[was.Name]
+		if !exists {
+			p.missing++
+			continue
+		}
+		p.found++
+		to := folder + "/" + was.Name
+		if tail, continued := visible[trash.Continuation(d, to)]; continued {
+			p.tails = append(p.tails, tail)
+			delete(visible, tail.Path)
+		}
+		own, err := s.isOwnFile(t, p.former.Path+"/"+was.Name)
+		if err != nil {
+			return err
+		}
+		if d.Waits() && !own { // its copy needs the name, and the move to the trash would take that copy too
+			return diag.Errorf(diag.Conflict, "cannot undelete yet: a statement from before the %s still reads %s",
+				d.Removal.Statement, t.FullName()).WithHint("try again when that statement has ended")
+		}
+		isBack := !d.Waits() && o.Path == to // it could not be moved, and only a tombstone hides it
+		other, isRead := visible[to]
+		_, taken := there[to]
+		if isRead && !isBack {
+			if isBack, err = s.sameContent(ctx, o, other); err != nil {
+				return err
+			}
+		}
+		if isIndex := connectors.IndexedBy(to) != ""; isBack || (isIndex && taken) {
+			delete(visible, to)
+			continue
+		}
+		p.copies = append(p.copies, carried{from: o, name: was.Name, renamed: own || taken, foreign: !own})
+	}
+	p.refilled = len(visible) > 0
+	return nil
+}
+
+// isOwnFile reports whether this warehouse wrote the file at p for t, so that a new name changes nothing for DROP and
+// overwrites.
+func (s *Statement) isOwnFile(t *catalog.Table, p string) (bool, error) {
+	if !ownership.ByWinnow(p) || ownership.MarksOf(p).Stamp != s.stampFor(outputOf(t)) {
+		return false, nil
+	}
+	return s.env.Bind.Snapshot.Files.Wrote(p)
+}
+
+// putBack adds the files and the partitions to the transaction, and takes them out of the entry d.
+func (t *transaction) putBack(ctx context.Context, table *catalog.Table, d *catalog.Discarded, parts []*returning) error {
+	if err := t.s.Refusal(); err != nil { // before the first file becomes visible
+		return err
+	}
+	if err := t.open(ctx); err != nil {
+		return err
+	}
+	t.change(catalog.Into{Table: table})
+	byRoot := map[string][]carried{}
+	for _, p := range parts {
+		folder := folderOf(p.PartitionSpec)
+		root := visibility.Root(table, folder)
+		for _, c := range p.copies {
+			c.name = strings.TrimPrefix(folder+"/"+c.name, root+"/")
+			byRoot[root] = append(byRoot[root], c)
+		}
+		t.s.read = append(t.s.read, folder) // a reload that commits meanwhile would double the rows
+		t.outdate(table, p.PartitionSpec)
+		if err := t.replaceTails(ctx, table, p); err != nil {
+			return err
+		}
+	}
+	for _, root := range slices.Sorted(maps.Keys(byRoot)) {
+		if err := t.copyAll(ctx, table, root, byRoot[root]); err != nil {
+			return err
+		}
+	}
+	t.registerReturned(table, parts)
+	return t.takeOutOf(ctx, d, parts)
+}
+
+// replaceTails removes the tails of p, because its files come back with those lines.
+func (t *transaction) replaceTails(ctx context.Context, table *catalog.Table, p *returning) error {
+	folder := folderOf(p.PartitionSpec)
+	tails, err := t.s.records(ctx, folder, p.tails)
+	if len(tails) == 0 || err != nil {
+		return err
+	}
+	return t.replace(ctx, table, catalog.Folder{Path: folder, Files: tails})
+}
+
+func (t *transaction) registerReturned(table *catalog.Table, parts []*returning) {
+	add := catalog.AddPartitions{Database: table.Database, Name: table.Name, IfNotExists: true, Written: true}
+	showsInFiles := true
+	for _, p := range parts {
+		if p.Registers {
+			add.Partitions = append(add.Partitions, p.PartitionSpec)
+			isRenamed := func(c carried) bool { return c.renamed }
+			showsInFiles = showsInFiles && plain(table, p.PartitionSpec) && slices.ContainsFunc(p.copies, isRenamed)
+		}
+	}
+	if !showsInFiles {
+		t.redefine(table)
+	}
+	if len(add.Partitions) > 0 {
+		t.change(add)
+	}
+}
+
+// takeOutOf removes the partitions from the entry d, and reveals their files that have never left their folders.
+func (t *transaction) takeOutOf(ctx context.Context, d *catalog.Discarded, parts []*returning) error {
+	returned := map[int]bool{}
+	var revealed []catalog.Folder
+	for _, p := range parts {
+		returned[p.Index] = true
+		// The old files remain on record, and so hidden, if the table now has copies of them.
+		if replacedByCopies := d.Waits() || p.former.Path != folderOf(p.PartitionSpec); !replacedByCopies {
+			revealed = append(revealed, p.former)
+			d.Folders[d.Removal.Partitions[p.Index].Folder].Files = nil
+		}
+	}
+	rest := *d.Removal
+	rest.Partitions = nil
+	for i, p := range d.Removal.Partitions {
+		if !returned[i] {
+			rest.Partitions = append(rest.Partitions, p)
+		}
+	}
+	d.Removal = &rest
+	t.change(catalog.Undeleted{Of: d})
+	if !d.Stays {
+		return nil
+	}
+	return t.s.Trash.Reveal(ctx, d, revealed...)
+}

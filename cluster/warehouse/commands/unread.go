@@ -1,0 +1,120 @@
+package commands
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/discover"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/ddl"
+	"github.com/winnowdb/winnow/proto/warning"
+)
+
+// DELETE removes only the files that its table reads. This file warns of other files of the same days, because whoever
+// expires a day expects its records to be gone.
+
+// warnUnread gives those warnings. env has the partitions of the table, and removed are those that st has chosen.
+func (t *transaction) warnUnread(
+	ctx context.Context, env *ddl.Env, st *ast.Delete, table *catalog.Table, all, removed []catalog.PartitionSpec,
+) error {
+	s := t.s
+	if !s.seesAll(table) {
+		return nil
+	}
+	var beside, unlisted []connectors.Object
+	err := s.Quietly(func() (err error) {
+		if beside, err = s.filesBesidePartitions(ctx, table, all, removed); err == nil {
+			unlisted, err = s.filesOfUnlisted(ctx, env, st, table, all)
+		}
+		return unlessBeyondCredentials(err)
+	})
+	if err != nil { // the advice must not stop the statement
+		s.Warn(warning.OldFiles.Newf("cannot tell whether files that %s does not read stay behind: %v", table.FullName(), err))
+	}
+	var nested []connectors.Object
+	for _, c := range t.rewritten {
+		nested = append(nested, c.nested...)
+	}
+	leaving := t.replacedPaths()
+	tell := func(files []connectors.Object, where, remedy string) {
+		if i := slices.IndexFunc(files, func(o connectors.Object) bool { return !leaving[o.Path] }); i >= 0 {
+			s.Warn(warning.OldFiles.Newf("DELETE leaves files that %s does not read, %s, such as %s: %s",
+				table.FullName(), where, files[i].Path, remedy))
+		}
+	}
+	const byHand = "delete them with the tools of your storage"
+	tell(nested, "in subfolders", "set 'recursive'='true' to include subfolders, or "+byHand)
+	tell(beside, "beside the folders of its partitions", byHand)
+	if table.PathPartitioned() {
+		tell(unlisted, "in matching folders outside its projection", "widen the projection, or "+byHand)
+	} else {
+		tell(unlisted, "in matching folders that are not registered", "register them with MSCK REPAIR TABLE, or "+byHand)
+	}
+	return context.Cause(ctx)
+}
+
+// filesBesidePartitions returns files such as day=1/a.log in a table that has folders for hours, if all hours of that day
+// are removed.
+func (s *Statement) filesBesidePartitions(
+	ctx context.Context, t *catalog.Table, all, removed []catalog.PartitionSpec,
+) ([]connectors.Object, error) {
+	if len(t.Partition) < 2 {
+		return nil, nil
+	}
+	staying := map[string]int{} // by the folder above
+	for _, p := range all {
+		staying[connectors.Parent(folderOf(p))]++
+	}
+	lastKey := t.Partition[len(t.Partition)-1].Name + "="
+	for _, p := range removed {
+		above := connectors.Parent(folderOf(p))
+		isDefault := folderOf(p) == t.PartitionLocation(p.Values)
+		if staying[above]--; staying[above] > 0 || !isDefault {
+			continue
+		}
+		files, err := s.objectsIn(ctx, t, above, true)
+		files = slices.DeleteFunc(files, func(o connectors.Object) bool {
+			return strings.HasPrefix(strings.ToLower(o.Path[len(above)+1:]), lastKey)
+		})
+		if len(files) > 0 || err != nil {
+			return files, err
+		}
+	}
+	return nil, nil
+}
+
+// filesOfUnlisted returns the files of the first folder that is no partition of t, although st would match it. known are
+// the partitions.
+func (s *Statement) filesOfUnlisted(
+	ctx context.Context, env *ddl.Env, st *ast.Delete, t *catalog.Table, known []catalog.PartitionSpec,
+) ([]connectors.Object, error) {
+	if !t.IsPartitioned() || discover.ByFolders(t) {
+		return nil, nil
+	}
+	found, err := discover.Walk(ctx, s.Set, t, nil)
+	if err != nil {
+		return nil, err
+	}
+	isKnown := map[string]bool{}
+	for _, p := range known {
+		isKnown[catalog.Canonical(p.Location)] = true
+	}
+	others := slices.DeleteFunc(found.Partitions, func(p catalog.PartitionSpec) bool {
+		return isKnown[catalog.Canonical(p.Location)]
+	})
+	if len(others) == 0 {
+		return nil, nil
+	}
+	withOthers := *env
+	withOthers.Source = givenPartitions{env.Source, others}
+	_, matching, _, err := s.deleted(ctx, &withOthers, ddl.ByFolders(t), st)
+	for _, p := range matching {
+		if files, err := s.objectsIn(ctx, t, folderOf(p), true); len(files) > 0 || err != nil {
+			return files, err
+		}
+	}
+	return nil, err
+}
