@@ -20,7 +20,8 @@ import (
 // job is a model step whose path placeholders have been replaced by real paths.
 type job struct {
 	*model.Step
-	Day int // of the simulated clock
+	Day        int // of the simulated clock
+	StepNumber int
 }
 
 // server simulates one winnow process that serves a warehouse during a history. It has users and scheduled queries.
@@ -29,6 +30,7 @@ type server struct {
 	reports *scheduler.Runner
 	machine *sys.Machine
 	day     atomic.Int64
+	step    atomic.Int64         // the number of the step that runs
 	held    atomic.Pointer[held] // the last work that was held
 }
 
@@ -44,7 +46,9 @@ func newServer(out *fence, o order, fault func(point string) error) (*server, er
 	if m.Fault = fault; fault == nil {
 		m.Fault = s.pass
 	}
-	m.Now = func() time.Time { return model.Noon(int(s.day.Load())).Add(time.Since(start)) }
+	m.Now = func() time.Time { // see stepAt
+		return model.Noon(int(s.day.Load())).Add(time.Since(start).Truncate(time.Millisecond) + time.Duration(s.step.Load()))
+	}
 	s.world, err = newWorld(out, dir, settings{warehouse: o.Warehouse, stores: o.stores(m), memory: 64 << 20, machine: m, configure: func(cfg *coord.Config) {
 		cfg.Rights, cfg.Paths = func() *privileges.Policy { return policy }, []string{dir, sharedBucket}
 		cfg.Source = o.Without.warehouse(cfg.Source)
@@ -56,6 +60,10 @@ func newServer(out *fence, o order, fault func(point string) error) (*server, er
 	s.reports = &scheduler.Runner{Schedules: laxSchedules{s.store, o.Without}, Coord: s.coord, Now: m.Now, Folder: dir + "/saved", Log: slog.New(slog.DiscardHandler)}
 	return s, nil
 }
+
+// stepAt returns the number of the step in which a server had the time t. So even the entry in the trash of a killed
+// statement can be traced to its step.
+func stepAt(t time.Time) int { return t.Nanosecond() % int(time.Millisecond) }
 
 func (s *server) pass(point string) error {
 	if h := s.held.Load(); h != nil {
@@ -85,6 +93,7 @@ func (s *server) run(j *job) (err error) {
 	defer cancel()
 	defer s.coord.Trash().Background.Wait()
 	s.day.Store(int64(j.Day))
+	s.step.Store(int64(j.StepNumber))
 	switch j.Command {
 	case model.SQL:
 		w := s.session(j.User)

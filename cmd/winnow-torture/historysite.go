@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/store"
 	"github.com/winnowdb/winnow/cluster/warehouse/backup"
 	"github.com/winnowdb/winnow/cmd/winnow-torture/model"
@@ -92,7 +93,28 @@ func (s *site) job(step *model.Step) (*job, error) {
 		}
 		resolved.Text = strings.ReplaceAll(resolved.Text, model.FolderOf(name), folder)
 	}
-	return &job{&resolved, s.day}, nil
+	var err error
+	if strings.Contains(step.Text, model.EntryMark) {
+		resolved.Text, err = s.withEntry(step)
+	}
+	return &job{&resolved, s.day, step.Number()}, err
+}
+
+// withEntry returns the text of a step with the name of its entry in the trash. If the entry is gone, the placeholder
+// stays, and the step must fail.
+func (s *site) withEntry(step *model.Step) (string, error) {
+	srv, err := s.server(step.Warehouse, mainProcess)
+	if err != nil {
+		return "", err
+	}
+	entries, err := srv.store.Discarded(context.Background())
+	text := step.Text
+	for _, d := range entries {
+		if d.Removal != nil {
+			text = strings.ReplaceAll(text, fmt.Sprint(model.EntryMark, stepAt(d.When), "'"), catalog.EntryID(d.Write)+"'")
+		}
+	}
+	return text, err
 }
 
 // run performs a step without a fault. refusal is the error that winnow returned.

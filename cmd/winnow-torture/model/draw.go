@@ -25,6 +25,7 @@ var kinds = []kind{
 	{"load", 10, (*draft).load},
 	{"truncate", 3, (*draft).truncate},
 	{"delete", 3, (*draft).delete},
+	{"undelete", 14, (*draft).undelete},
 	{"or replace", 2, (*draft).replaceTable},
 	{"drop", 3, (*draft).drop},
 	{"undrop", 12, (*draft).undrop},

@@ -66,6 +66,9 @@ type Step struct {
 	apply   func(*effect) verdict
 }
 
+// Number returns what tells the step from the others of its history.
+func (s *Step) Number() int { return s.number }
+
 // Describe returns the step's command and its arguments as text.
 func (s *Step) Describe() string {
 	switch s.Command {
@@ -95,7 +98,8 @@ func (s *Step) Resumption() *Step {
 // FollowsDirectly reports whether s can run directly after the given killed step. That requires the model to be valid for s even if no cleanup has
 // happened in between.
 func (s *Step) FollowsDirectly(killed *Step) bool {
-	return s.Warehouse == killed.Warehouse && s.Killable && !strings.Contains(s.Text, folderMark)
+	return s.Warehouse == killed.Warehouse && s.Killable && !strings.Contains(s.Text, folderMark) &&
+		!strings.Contains(s.Text, EntryMark)
 }
 
 // SharedRoot is the placeholder in Step.Text for the folder that all warehouses share.
@@ -130,6 +134,7 @@ type effect struct {
 	number         int
 	killed         bool
 	exporter       string   // of the files that it writes from now on
+	output         string   // likewise
 	written        []string // folders
 	choices, asked uint
 }

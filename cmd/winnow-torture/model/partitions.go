@@ -99,13 +99,14 @@ func (d *draft) dropPartition() *Step {
 	name, old := d.table(partitionedTable)
 	p := d.partitionOf(old)
 	d.drawUser(name)
-	return partitionChange(name, "drop if exists "+partitionClause(p), func(e *effect, t *table) verdict {
+	chosen := func(other int) bool { return other == p }
+	return partitionChange(name, "drop if exists "+partitionClause(p), undoable(chosen, func(e *effect, t *table) verdict {
 		v := e.removes(name, *t)
 		if e.register(t); t.partitions[p].folder == "" {
 			return v
 		}
 		return max(v, e.release(t, p))
-	})
+	}))
 }
 
 // handOver moves partition p of the source table to partition q of the destination table. The two may be the same table. The files are moved too if the

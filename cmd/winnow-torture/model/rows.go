@@ -127,10 +127,15 @@ func (e *effect) add(folder string, f format, rows []row) {
 	e.written = append(e.written, folder)
 	files := slices.Clip(e.files(folder))
 	if len(rows) > 0 {
-		files = append(files, file{rows, f, e.tag, e.number, e.exporter})
+		files = append(files, file{rows, f, e.tag, e.number, e.exporter, e.output})
 		e.known[e.number] = true
 	}
 	e.setFiles(folder, files)
+}
+
+// ofEarlierRun reports whether another warehouse wrote f for the same output.
+func (s scope) ofEarlierRun(f file, output string) bool {
+	return f.tag != s.tag && f.output != "" && f.output == output
 }
 
 // clear removes the files of a folder that is being overwritten. The argument owned says whether the table owns the folder. In a folder that the table
@@ -141,7 +146,8 @@ func (e *effect) clear(folder string, owned, force bool) (v verdict) {
 		v = max(v, when(exported && e.user != Admin && !force && f.exporter != e.user, mayFail))
 		v = max(v, when(e.derived && !inWarehouse(folder) && !force, mayFail)) // a managed table of the original may have had the folder
 		if !owned && !force {
-			v = max(v, when(f.tag != e.tag && !e.known[f.write], fails), when(f.tag != e.tag || e.unknown(f), mayFail))
+			foreign := f.tag != e.tag && !e.known[f.write] && !e.ofEarlierRun(f, e.output)
+			v = max(v, when(foreign, fails), when(f.tag != e.tag || e.unknown(f), mayFail))
 		}
 	}
 	if e.reading { // the files stay for a while, and an older catalog would read them

@@ -33,7 +33,11 @@ type file struct {
 	tag      int    // of the catalog that wrote it; 0: another program
 	write    int    // number of the step
 	exporter string // the user who wrote it by path; "": it was written to a table
+	output   string // see outputOf; "" for a file of another program
 }
+
+// outputOf names a table, or an export if name is "". Each warehouse may replace the files that were written for it.
+func outputOf(name, folder string) string { return name + " in " + folder }
 
 // folders maps each folder to its visible files. A folder that has an entry without files may or may not exist.
 //
@@ -117,13 +121,15 @@ type catalog struct {
 	known    map[int]bool // the writes that it has committed
 	tables   map[string]table
 	dropped  []droppedTable // oldest first
-	database bool           // whether d exists
-	remote   bool           // the last d was created outside of the warehouse
+	removals []removal
+	database bool // whether d exists
+	remote   bool // the last d was created outside of the warehouse
 	schedule schedule
 }
 
 func (c catalog) clone() catalog {
 	c.known, c.tables, c.dropped = maps.Clone(c.known), maps.Clone(c.tables), slices.Clone(c.dropped)
+	c.removals = slices.Clone(c.removals)
 	return c
 }
 
@@ -241,7 +247,9 @@ func (s scope) definedTable(name string, t table) bool {
 		}
 		twice := slices.ContainsFunc(t.partitions[:p], func(q partition) bool { return q.folder == part.folder })
 		misread := slices.ContainsFunc(s.files(part.folder), func(f file) bool { return f.format != part.format })
-		if twice || misread || t.renamed && part.format == columnar {
+		// Whether the files of a copy of the warehouse count as those of another one depends on which of the two wrote them.
+		borrowed := !t.external && !t.owns(part.folder) && slices.ContainsFunc(s.files(part.folder), s.unknown)
+		if twice || misread || borrowed || t.renamed && part.format == columnar {
 			return false
 		}
 	}

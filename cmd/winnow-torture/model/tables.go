@@ -87,9 +87,10 @@ func (d *draft) createAs() *Step {
 	}
 	return statement(fmt.Sprintf("create %stable %s%s as select %s %s", kind, name, clauses, columns, src.from()), func(e *effect) verdict {
 		rows, v := e.read(src)
+		isEarlier := func(f file) bool { return e.ofEarlierRun(f, outputOf(name, at.shared)) }
 		for folder, files := range e.shared {
 			if t.external && below(folder, at.shared) {
-				v = max(v, mayFail, when(len(files) > 0, fails))
+				v = max(v, mayFail, when(len(files) > 0, fails), when(slices.ContainsFunc(files, isEarlier), unspecified))
 			}
 		}
 		for _, other := range e.tables {
@@ -190,6 +191,17 @@ func (d *draft) undrop() *Step {
 func (d *draft) vacuum() *Step {
 	return &Step{Command: Vacuum, Killable: true, apply: func(e *effect) verdict {
 		e.dropped = slices.DeleteFunc(e.dropped, func(droppedTable) bool { return !e.killed && !e.reading || e.either() })
+		for i := range e.warehouses {
+			e.warehouses[i].doubt(i == e.index)
+		}
+		if !e.killed && !e.reading && !e.copied {
+			e.removals = nil
+		}
+		if e.saved != nil {
+			saved := e.saved.clone()
+			saved.doubt(true)
+			e.saved = &saved
+		}
 		return when(e.copied, mayFail)
 	}}
 }

@@ -35,6 +35,7 @@ func (d *draft) copyWarehouse() *Step {
 	}
 	d.index = Second
 	return &Step{Command: Copy, apply: func(e *effect) verdict {
+		e.warehouses[First].doubt(false)
 		*e.warehouse = e.warehouses[First].clone()
 		e.borrows, e.copied, e.warehouses[First].copied = e.remote, true, true
 		e.derived = e.managesOutside()
@@ -118,7 +119,7 @@ func (d *draft) backUpOrRestore() *Step {
 // gather moves the data of all managed tables into the warehouse's folder, and discards the dropped tables.
 func (s scope) gather() {
 	s.derived = s.managesOutside()
-	s.dropped, s.remote, s.copied = nil, false, false
+	s.dropped, s.removals, s.remote, s.copied = nil, nil, false, false
 	moved := func(folder string) string {
 		for _, t := range s.tables {
 			if !t.external && !inWarehouse(t.folder) && below(folder, t.folder) {

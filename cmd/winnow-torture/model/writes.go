@@ -60,6 +60,7 @@ func (e *effect) open(to target) (table, verdict) {
 	if v != succeeds {
 		return t, v
 	}
+	e.output = outputOf(to.name, t.folder)
 	v = max(when(!e.may(t, inserting), fails), when(t.partitioned != to.shape.partitioned, unspecified))
 	if to.overwrite {
 		v = max(v, e.removes(to.name, t))
@@ -174,7 +175,7 @@ func (to export) directoryClause() string {
 
 func (e *effect) export(to export, rows []row) verdict {
 	v := max(e.reaches(to.folder), when(to.format.holds(rows) != succeeds, unspecified))
-	e.exporter = e.user
+	e.exporter, e.output = e.user, outputOf("", to.folder)
 	if !to.partitioned {
 		v = max(v, when(to.unload && len(e.files(to.folder)) > 0, fails), e.clear(to.folder, false, to.force))
 		e.add(to.folder, to.format, rows)
@@ -255,15 +256,16 @@ func (d *draft) truncate() *Step {
 		only = d.partitionOf(t)
 		clause = " " + partitionClause(only)
 	}
-	return alteration(name, "truncate table "+name+clause, func(e *effect, t *table) verdict {
+	chosen := func(p int) bool { return only == dynamic || only == p }
+	return alteration(name, "truncate table "+name+clause, undoable(chosen, func(e *effect, t *table) verdict {
 		v := max(e.removes(name, *t), when(t.external || only != dynamic && (!t.partitioned || t.partitions[only].folder == ""), fails))
 		for p, part := range t.partitions {
-			if part.folder != "" && (only == dynamic || only == p) {
+			if part.folder != "" && chosen(p) {
 				v = max(v, e.clear(part.folder, t.owns(part.folder), false), when(!t.owns(part.folder) || e.readByOthers(*t, part.folder), mayFail))
 			}
 		}
 		return v
-	})
+	}))
 }
 
 func (d *draft) delete() *Step {
@@ -274,10 +276,11 @@ func (d *draft) delete() *Step {
 		only = d.partitionOf(t)
 		condition = fmt.Sprintf(" where p = '%s'", partitionValues[only:only+1])
 	}
-	return alteration(name, "delete from "+name+condition, func(e *effect, t *table) verdict {
+	chosen := func(p int) bool { return only == dynamic || only == p }
+	return alteration(name, "delete from "+name+condition, undoable(chosen, func(e *effect, t *table) verdict {
 		v := max(e.removes(name, *t), when(only != dynamic && !t.partitioned, fails))
 		for p, part := range t.partitions {
-			if part.folder == "" || only != dynamic && only != p {
+			if part.folder == "" || !chosen(p) {
 				continue
 			}
 			owned := t.owns(part.folder)
@@ -289,7 +292,7 @@ func (d *draft) delete() *Step {
 			}
 		}
 		return v
-	})
+	}))
 }
 
 // putFile generates a step in which another program puts a text file into a shared folder.
