@@ -116,6 +116,7 @@ check kerberos "$java $hosts program:kadmin.local jars:hdfs jars:metastore" 'int
 check memory_budget "$bin" 'integration memory_limit 21 25 34 41 47 52 55 58 59 64 --at-once 10 --workers 2' 'ten heavy statements at once stay within the memory budget of each node'
 check real_servers "$java bench:generator server:s3 jars:hdfs jars:flight-jdbc clients:base program:soffice" \
   'python3 .ci/bench/small.py "$winnow" "$scratch"; .ci/integration/real_servers.sh "$winnow" "$scratch"' "the benchmark's queries, then real S3, HDFS and Flight SQL clients"
+check undelete "$java program:curl server:seaweedfs jars:hdfs" 'integration undelete' 'removals are undone to the byte in SeaweedFS and HDFS, also after a kill'
 check hive_clients "$java server:hive_clients" 'integration hive_clients' 'beeline, hive-jdbc, PyHive and impyla'
 check torture_schedulers $torture 'torture killed-schedulers 12' 'scheduled reports write their rows once despite kills'
 check torture_lost_disks $torture 'torture lost-disks 4' 'a take-over after a lost disk loses and repeats no row'
@@ -123,6 +124,7 @@ check torture_writes $torture 'torture killed-writes 60' 'killed writers tear an
 check dbt "$bin venv:dbt" 'integration dbt_project "$(venv dbt)/dbt"' 'a dbt project with the Trino adapter'
 check athena_api "$hosts venv:athena" 'use_venv athena; integration athena_api' "boto3, the AWS CLI, PyAthena, awswrangler and dbt-athena on Athena's API"
 check shared_folders "$bin venv:lake" 'use_venv lake; integration shared_folders' "pyarrow, DuckDB and Polars find winnow's rows after random writes"
+check retention "$bin venv:lake" 'use_venv lake; fault retention "$(amount 10 1)" "$(amount 2 24)"' 'the statements of docs/retention.md lose and double no row in 120 days'
 check sqlfuzz "$bin venv:peers" 'use_venv peers; integration sqlfuzz --seconds "$(amount 20 60)"' 'random queries, compared with DuckDB and with their variants'
 check trino_clients "$java jars:trino-clients clients:trino" 'integration trino_clients' 'the clients of Trino and Presto'
 check trino_drivers "$bin" 'integration trino_drivers' "Trino's drivers for Go and Node"

@@ -1,5 +1,6 @@
 """Starts a store of each kind, and reads its files without winnow."""
 
+import getpass
 import http.client
 import json
 import os
@@ -32,7 +33,7 @@ def request(method: str, url: str, body: bytes | None = None) -> bytes:
     content = response.read()
     if response.status == 307:
         return request(method, response.headers["Location"], body)
-    if response.status != 200:
+    if response.status not in (200, 201):
         kind = FileNotFoundError if response.status == 404 else OSError
         raise kind(f"{method} {url}: {response.status} {content[:300]!r}")
     return content
@@ -95,6 +96,9 @@ class Hdfs:
 
     def read(self, name: str) -> bytes:
         return request("GET", f"{self.url}/{quote(name)}?op=OPEN")
+
+    def write(self, name: str, content: bytes) -> None:
+        request("PUT", f"{self.url}/{quote(name)}?op=CREATE&user.name={getpass.getuser()}", content)
 
 
 Store = Disk | S3 | Hdfs
