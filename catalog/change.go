@@ -37,7 +37,7 @@ type CreateTable struct {
 	Table       *Table
 	IfNotExists bool
 	Replace     bool
-	FormerID    uint64 // of the dropped table that it restores; 0: it gets a new one
+	FormerID    uint64 // the ID of the dropped table that is restored; 0: the table gets a new ID
 }
 
 // DropTable removes a table or view and its partitions. A managed table is recorded as a Discarded entry.

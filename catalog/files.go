@@ -158,7 +158,7 @@ type Discarded struct {
 	Table    *Table   // nil: the files were replaced
 	Write    string   // name of the write that replaced the files, as recorded in their tombstones; "": no tombstones
 	Export   bool     // as in Write
-	Folders  []Folder // the replaced files, with their original folders; only a sample once all are in the trash, unless a statement can restore them
+	Folders  []Folder // the replaced files, with their original folders; the trash may keep only a sample of their names
 	Trash    []string // the trash folders that hold it now; empty: it is in its original place
 	Deleting bool     // vacuum has begun to delete the table, which cannot be restored any more
 	Stays    bool     // files could not be moved, so they stay in their original place

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/stores/protection"
 )
 
 // Removal is what UNDELETE needs besides the files, in the entry of the trash that a DELETE, DROP PARTITION or TRUNCATE
@@ -12,7 +13,7 @@ import (
 type Removal struct {
 	Statement  string
 	TableID    uint64
-	Created    time.Time          // of the table
+	Created    time.Time          // when the table was created
 	Definition Own                // the format and the columns that the table had
 	Partitions []RemovedPartition // those that have not been returned; a table without partitions counts as one
 }
@@ -26,6 +27,8 @@ type RemovedPartition struct {
 	InTable  bool   `json:",omitempty"`
 	// Folder is the index of its files in Discarded.Folders, or -1 if the statement has left its folder alone.
 	Folder int
+	// Protection is that of its folder. It is nil if the store has no real folders, or the statement has left the folder.
+	Protection *protection.Protection `json:",omitempty"`
 }
 
 // In returns p as a partition of t.
@@ -42,6 +45,8 @@ type Undoable struct {
 	Statement  string
 	Table      *Table
 	Partitions []PartitionSpec
+	// Protections has those of the folders that go with their partitions, by path.
+	Protections map[string]*protection.Protection
 }
 
 // Removal returns the record for an entry that has the given folders.
@@ -55,6 +60,7 @@ func (u Undoable) Removal(folders []Folder) (*Removal, error) {
 	top := strings.TrimSuffix(u.Table.Location, "/")
 	for _, p := range u.Partitions {
 		removed := RemovedPartition{Values: p.Values, Own: p.Own, Location: strings.TrimSuffix(p.Location, "/"), Folder: -1}
+		removed.Protection = u.Protections[removed.Location]
 		if i, hasFolder := indexes[removed.Location]; hasFolder {
 			removed.Folder = i
 		}

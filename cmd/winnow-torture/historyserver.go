@@ -20,7 +20,7 @@ import (
 // job is a model step whose path placeholders have been replaced by real paths.
 type job struct {
 	*model.Step
-	Day        int // of the simulated clock
+	Day        int // the day of the simulated clock
 	StepNumber int
 }
 

@@ -34,23 +34,32 @@ func (e *Env) CheckKept(ctx context.Context, t *catalog.Table, removed []catalog
 	periodOf := timecolumn.Periods(t)
 	floor := e.Bind.Session.Now.Add(-keep)
 	var protected [][]catalog.Value
+	var firstEnd time.Time
 	for _, p := range removed {
-		if periodOf(p.Values).To.After(floor) {
-			protected = append(protected, p.Values)
+		end := periodOf(p.Values).To
+		if !end.After(floor) {
+			continue
 		}
+		if protected == nil || end.Before(firstEnd) {
+			firstEnd = end
+		}
+		protected = append(protected, p.Values)
 	}
 	if len(protected) > 0 {
-		what := RangeOf(t, protected).String()
+		// The end shows a period that is longer than the user thinks, as when only the year is understood.
+		what := RangeOf(t, protected).String() + "; the earliest of their periods ends at " + firstEnd.Format(time.RFC3339)
 		if rights := e.Bind.Rights; rights != nil && !rights.SeesAll(t) {
 			what = "some partitions"
 		}
-		return diag.Errorf(diag.Denied, "nothing was removed: %s, which protects %s", declares, what).WithHint("check the condition; %s", lift)
+		return diag.Errorf(diag.Denied, "nothing was removed: %s, which protects %s", declares, what).
+			WithHint("check the condition, and set '%s' if a period is misread; %s", property.TimePattern.Key, lift)
 	}
 	if dated, err := e.hasDates(ctx, t, removed); dated || err != nil {
 		return err
 	}
 	return diag.Errorf(diag.Denied, "nothing was removed: %s, but no partition has a date by which to tell its age", declares).
-		WithHint("if their values are dates, set '%s' to their pattern, such as dd-MM-yyyy; %s", property.TimePattern.Key, lift)
+		WithHint("if their values are dates, set '%s' to their pattern, such as dd-MM-yyyy; %s",
+			property.TimePattern.Key, lift)
 }
 
 // hasDates reports whether any partition of t has a period. Those without one are then strays, which may go.
@@ -94,7 +103,8 @@ func RangeOf(t *catalog.Table, partitions [][]catalog.Value) PartitionRange {
 	}
 	return PartitionRange{
 		Count: len(partitions), Undated: len(undated),
-		First: t.PartitionName(slices.MinFunc(dated, order).values), Last: t.PartitionName(slices.MaxFunc(dated, order).values),
+		First: t.PartitionName(slices.MinFunc(dated, order).values),
+		Last:  t.PartitionName(slices.MaxFunc(dated, order).values),
 	}
 }
 

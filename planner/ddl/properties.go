@@ -228,7 +228,11 @@ func (e *Env) warnWithoutTimeColumn(t *catalog.Table, set func(key string) bool)
 	if property.TimeColumn.Get(t.Props) != "" {
 		return
 	}
-	for _, d := range settings.ListOf(property.TimeExample, property.TimePattern, property.TimeSlack, property.TimeZone) {
+	unused := settings.ListOf(property.TimeExample, property.TimePattern, property.TimeSlack, property.TimeZone)
+	if _, keeps := property.Keep.Text(t.Props); keeps { // it reads the periods of partitions too
+		unused = settings.ListOf(property.TimeExample, property.TimeSlack)
+	}
+	for _, d := range unused {
 		if text, _ := d.Text(t.Props); text != "" && set(d.Key) {
 			e.Warn(warning.NoEffect.Newf("the table property %q has no effect: %s is not set", d.Key, property.TimeColumn.Key))
 		}

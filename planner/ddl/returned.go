@@ -14,7 +14,7 @@ import (
 // Returned is where UNDELETE puts a removed partition.
 type Returned struct {
 	Destination
-	Index     int  // in catalog.Removal.Partitions
+	Index     int  // the position in catalog.Removal.Partitions
 	Registers bool // the catalog lacks the partition, and must have it
 }
 

@@ -2,7 +2,6 @@ package ddl
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -68,12 +67,23 @@ func (e *Env) recentStray(ctx context.Context, operand expr.Expr, keys arrow.Rec
 	for _, stray := range strays {
 		// The folder 0024-05-03 has its full year, whereas a cast makes that date of the folder 24-05-03.
 		date, _, _ := strings.Cut(stray, " ")
-		hasFullYear := strings.IndexAny(date, "-/._") == len("0024") && slices.Contains(stored, date)
-		if isOld := stray < limit && precedesAnyway(stray, dateParts(limit)); !hasFullYear && !isOld {
+		if hasFullYear := strings.IndexAny(date, "-/._") == len("0024") && slices.Contains(stored, date); hasFullYear {
+			if e.mayBeCurrent(date, limit) {
+				return stray
+			}
+		} else if stray >= limit || !precedesAnyway(stray, dateParts(limit)) {
 			return stray
 		}
 	}
 	return ""
+}
+
+// mayBeCurrent reports whether a date such as 0026-12-06 can be from a shipper that has begun to omit the century. With
+// one, it is then of this year or the last, and not before limit.
+func (e *Env) mayBeCurrent(date, limit string) bool {
+	meant, thisYear := "20"+date[2:], e.Bind.Session.Now.Year()
+	year := dateParts(meant)[0]
+	return (year == thisYear || year == thisYear-1) && compareDates(meant, limit) >= 0
 }
 
 // precedesAnyway reports whether a value that matches otherDate is before limit, wherever its year, month and day are.
@@ -106,26 +116,31 @@ func usesTimeKey(t *catalog.Table, x expr.Expr) (uses bool) {
 }
 
 // dividesNumbers reports whether values and cutoff are plain numbers, with values on both sides of the cutoff. The parts of
-// a date are all on one side of a whole date, and so are short dates and Unix times.
+// a date are all on one side of a whole date, and so are short dates and Unix times. If most values have one length, the
+// others can be strays, and do not count.
 func dividesNumbers(values []string, cutoff string) bool {
 	bound, err := strconv.ParseInt(cutoff, 10, 64)
 	if err != nil {
 		return false
 	}
-	var below, above, dayFirst int
+	var numbers []int64
+	byLength := map[int][]int64{}
+	dayFirst := 0
 	for _, value := range values {
 		number, err := strconv.ParseInt(value, 10, 64)
-		switch {
-		case err != nil:
+		if err != nil {
 			return false
-		case number < bound:
-			below++
-		default:
-			above++
 		}
-		if falseCutoff().MatchString(fmt.Sprintf("%08d", number)) { // such as 05102026
-			dayFirst++
+		length := max(len(value), len("31"))
+		numbers, byLength[length] = append(numbers, number), append(byLength[length], number)
+		if isDay := func(n int64) bool { return n >= 1 && n <= 31 }; isDay(number/1e6) && isDay(number/1e4%100) {
+			dayFirst++ // such as 05102026
 		}
 	}
-	return below > 0 && above > 0 && 2*dayFirst <= len(values)
+	for _, alike := range byLength {
+		if 2*len(alike) > len(values) {
+			numbers = alike
+		}
+	}
+	return slices.Min(numbers) < bound && bound <= slices.Max(numbers) && 2*dayFirst < len(values)
 }

@@ -68,8 +68,8 @@ func TestFloor(t *testing.T) {
 			for _, folder := range strings.Fields(c.removable + " " + c.kept) {
 				p.deliver(shared+"/t/"+folder+"/a", "1\n")
 			}
-			p.do(fmt.Sprintf("create table t (a int) partitioned by (%s) stored as textfile location '%s/t' "+
-				"tblproperties ('winnow.keep'='%.0fs'%s)", c.columns, shared, keep.Seconds(), c.properties))
+			p.do(fmt.Sprintf("create table t (a int) partitioned by (%s) stored as textfile location '%s/t'", c.columns, shared))
+			p.tells(fmt.Sprintf("alter table t set tblproperties ('winnow.keep'='%.0fs'%s)", keep.Seconds(), c.properties), "")
 			p.do("msck repair table t; set time zone 'Asia/Tokyo';" + forced)
 			before, refusal := p.contents(shared+"/t"), "which protects"
 			if c.removable == "" {
@@ -100,6 +100,13 @@ func partitionSpecs(names string) []string {
 	return strings.Fields(strings.ReplaceAll(regexp.MustCompile(`=([^/ ]+)`).ReplaceAllString(names, "='$1'"), "/", ","))
 }
 
+func TestCutoffSparesRecentDaysWithoutACentury(t *testing.T) {
+	p, now := processIn(t, t.TempDir()), time.Now()
+	p.do(fmt.Sprintf("create table t (a int) partitioned by (day string); insert into t values (1, '2020-01-01'), (2, '00%s')",
+		now.Format("06-01-02")))
+	p.fails("delete from t where day < '"+now.AddDate(0, 0, -90).Format(time.DateOnly)+"'", "begins with its full year")
+}
+
 func TestDeleteNamesFilesThatStayBehind(t *testing.T) {
 	const projected = "tblproperties ('projection.enabled'='true', 'projection.day.type'='integer', " +
 		"'projection.day.range'='2,9')"
@@ -108,6 +115,8 @@ func TestDeleteNamesFilesThatStayBehind(t *testing.T) {
 		{"day int", "", "day=2/a day=2/sub/a", "", "in subfolders, such as @/day=2/sub/a"},
 		{"day int", "tblproperties ('recursive'='true')", "day=2/a day=2/sub/a", "", ""},
 		{"day int, hour int", "", "day=2/hour=1/a day=2/b", "", "beside the folders of its partitions, such as @/day=2/b"},
+		{"day int, hour int", "", "day=2/hour=1/a day=1/b", "", "beside the folders of its partitions, such as @/day=1/b"},
+		{"day int, hour int", "", "day=2/hour=1/a day=3/b", "", ""},
 		{"day int", projected, "day=1/a day=2/a", "", "outside its projection, such as @/day=1/a"},
 		{"day int", projected, "day=2/a day=10/a", "", ""},
 		{"day int", "tblproperties ('winnow.partitions'='catalog')", "day=2/a", "day=1/a", "not registered, such as @/day=1/a"},
@@ -129,6 +138,16 @@ func TestDeleteNamesFilesThatStayBehind(t *testing.T) {
 			p.tells("delete from t where day < 3", strings.ReplaceAll(c.want, "@", folder))
 		})
 	}
+}
+
+func TestDeleteDoesNotNameTheFilesOfANestedPartition(t *testing.T) {
+	shared, p := filepath.ToSlash(t.TempDir()), processIn(t, t.TempDir())
+	p.deliver(shared+"/x/a", "1\n")
+	p.deliver(shared+"/x/y/a", "2\n")
+	p.do("create external table t (a int) partitioned by (day int) location '" + shared + "/t';" + forced)
+	p.do(fmt.Sprintf("alter table t add partition (day = 1) location '%s/x' partition (day = 2) location '%[1]s/x/y'", shared))
+	p.tells("delete from t where day = 1", "")
+	p.has("t", "2")
 }
 
 // A condition that has checked the rows of a day does not hold for a file that arrives later.

@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/catalog/glue/gluetest"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
+	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -203,6 +204,9 @@ func TestUndeleteOfOwnFiles(t *testing.T) {
 		"still its own": {parts, drop, `UNDO
 			insert overwrite table t partition (day = 1) values (9)
 			has 2 3 9`},
+		"renamed": {parts, drop, `alter table t rename to u
+			undelete from u entry $ENTRY
+			select a from u == 1 2 3`},
 		"undropped": {parts, drop, "drop table t \n undrop table t \n" + whole},
 		"replaced": {flat, "truncate table t", `create or replace table t as select 2 a
 			UNDO !! the trash has no entry`},
@@ -234,6 +238,27 @@ func TestUndeleteRestoresNamesAndEmptiesTheTrash(t *testing.T) {
 			t.Errorf("the table has %v, want %v", after, before)
 		}
 		p.holds(shared, "1 2 3 4")
+	})
+}
+
+func TestUndeleteRestoresThePermissionsOfAFolder(t *testing.T) {
+	shared := filepath.ToSlash(t.TempDir())
+	p, folder := shipped(t, t.TempDir(), shared), shared+"/t/day=1"
+	p.check(os.Chmod(folder, 0o770|os.ModeSetgid))
+	before, err := os.Stat(folder)
+	p.check(err)
+	p.tells(p.remove("delete from t"), "")
+	if after, err := os.Stat(folder); err != nil || after.Mode() != before.Mode() {
+		t.Errorf("got %v, %v; want the mode %v", after, err, before.Mode())
+	}
+}
+
+func TestUndeleteOfPartitionsThatShareAFolder(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		p := shipped(t, t.TempDir(), shared)
+		p.do("alter table t add partition (day = 2) partition (day = 9) location '" + shared + "/t/day=2'")
+		p.tells(p.remove("delete from t"), "")
+		p.has("t", "3 3")
 	})
 }
 
@@ -393,6 +418,26 @@ func TestUndeleteSparesAnObjectThatArrivesDuringItsCopy(t *testing.T) {
 	p.has("t", "1 2 4 5")
 	p.do(undo + " FORCE")
 	p.has("t", "1 2 3 4 5")
+}
+
+func TestFailedUndeleteLeavesNoObject(t *testing.T) {
+	bucket, p := enginetest.StartBucket(t), processIn(t, t.TempDir())
+	for day := range 40 {
+		bucket.Put(fmt.Sprintf("t/day=%d/a", day), []byte("1\n"))
+	}
+	p.do("create external table t (a int) partitioned by (day int) location 's3://b/t'")
+	undo := p.remove("delete from t")
+	bucket.Before(func(w http.ResponseWriter, r *http.Request) bool {
+		refused := r.Method == http.MethodPut && r.URL.Path == "/b/t/day=20/a"
+		if refused {
+			s3test.Fail(w, http.StatusForbidden, "AccessDenied")
+		}
+		return refused
+	})
+	if _, _, err := enginetest.Rows(p.conn, undo); err == nil {
+		t.Error("the statement has succeeded")
+	}
+	p.has("t", "")
 }
 
 func TestUndeleteCopiesWithinTheBucket(t *testing.T) {

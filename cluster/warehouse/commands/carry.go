@@ -24,12 +24,12 @@ const requestsAtOnce = 16
 // carriedMark begins the number that copyAll puts into the name of a file.
 const carriedMark = "moved"
 
-// carried is a file that is copied into a folder.
-type carried struct {
+// carriedFile is a file that is copied into a folder.
+type carriedFile struct {
 	from    connectors.Object
-	name    string // its path below that folder
+	name    string // the path of the copy below that folder
 	renamed bool   // the copy is named after the write, so that it appears with the commit
-	foreign bool   // it was not written for the table, which a new name must show
+	foreign bool   // the file was not written for the table, which a new name must show
 }
 
 // carry copies files into the folder of a table, given their paths below it. winnow's files are renamed. Those of other
@@ -43,7 +43,7 @@ func (t *transaction) carry(ctx context.Context, table *catalog.Table, files map
 	if err != nil {
 		return err
 	}
-	var copies []carried
+	var copies []carriedFile
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		foreign := !ownership.ByWinnow(name)
 		other, taken := there[name]
@@ -54,13 +54,13 @@ func (t *transaction) carry(ctx context.Context, table *catalog.Table, files map
 				continue
 			}
 		}
-		copies = append(copies, carried{from: files[name], name: name, renamed: taken || !foreign, foreign: foreign})
+		copies = append(copies, carriedFile{from: files[name], name: name, renamed: taken || !foreign, foreign: foreign})
 	}
 	return t.copyAll(ctx, table, folder, copies)
 }
 
 // copyAll adds the copies to a folder of the table. It overwrites no file.
-func (t *transaction) copyAll(ctx context.Context, table *catalog.Table, folder string, copies []carried) error {
+func (t *transaction) copyAll(ctx context.Context, table *catalog.Table, folder string, copies []carriedFile) error {
 	staging, prefix, err := t.into(ctx, table, folder)
 	if err != nil {
 		return err
@@ -75,7 +75,14 @@ func (t *transaction) copyAll(ctx context.Context, table *catalog.Table, folder 
 		}
 		f := written{path: cmp.Or(staging, folder) + "/" + name, final: folder + "/" + name, size: c.from.Size}
 		g.Go(func() error {
-			err := t.s.Trash.Duplicate(ctx, c.from, f.path)
+			if ctx.Err() != nil {
+				return context.Cause(ctx)
+			}
+			copying := ctx
+			if visibleAtOnce := staging == "" && !c.renamed; visibleAtOnce { // only its result tells whether to remove it
+				copying = context.WithoutCancel(ctx)
+			}
+			err := t.s.Trash.Duplicate(copying, c.from, f.path)
 			// A failed transaction removes its files. If an old name could not be taken, that file may be a new delivery.
 			if err == nil || c.renamed {
 				made[i] = f
@@ -89,7 +96,7 @@ func (t *transaction) copyAll(ctx context.Context, table *catalog.Table, folder 
 }
 
 // newName returns the path of the i-th copy of the write whose files have the given prefix.
-func (c carried) newName(prefix string, i int) string {
+func (c carriedFile) newName(prefix string, i int) string {
 	prefix = prefixFor(c.name, prefix)
 	if c.foreign && !hasForeignRows(c.name) {
 		prefix += ownership.ForeignMark

@@ -57,7 +57,9 @@ func (t *transaction) commit(ctx context.Context) (err error) {
 	if err := t.s.Refusal(); err != nil {
 		return err
 	}
-	t.recordUndoable()
+	if err := t.recordUndoable(ctx); err != nil {
+		return err
+	}
 	receipts, err := t.describeTrashed(ctx)
 	if err != nil {
 		return err

@@ -97,6 +97,10 @@ func (s *Statement) warnLeftovers(folder string) {
 
 // checkLeftovers is checkNewTable for the folders that existing tables and their partitions get.
 func (t *transaction) checkLeftovers(ctx context.Context) error {
+	isUndelete := func(c catalog.Change) bool { _, ok := c.(catalog.Undeleted); return ok }
+	if slices.ContainsFunc(t.changes, isUndelete) { // it has compared the folders with its own files
+		return nil
+	}
 	chosen := t.chosen()
 	folders, err := t.newFolders(ctx, chosen)
 	if err != nil {

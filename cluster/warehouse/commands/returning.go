@@ -19,30 +19,30 @@ import (
 
 // This file compares an entry of the trash with its table as it is now, and puts its files back; see undelete.go.
 
-// returning is a partition that UNDELETE can return. A table without partitions counts as one.
-type returning struct {
+// removedPartition is a partition that UNDELETE can return. A table without partitions counts as one.
+type removedPartition struct {
 	ddl.Returned
 	former catalog.Folder // where its files were
 
-	copies   []carried           // the files that its folder lacks
+	copies   []carriedFile       // the files that its folder lacks
 	tails    []connectors.Object // files with the lines that were appended to its files while they left
 	found    int                 // the number of its files in the trash or in place
 	missing  int                 // the number of those that have been deleted
-	refilled bool                // it has files that the entry does not have
+	refilled bool                // the partition has files that the entry does not have
 }
 
 // returnable returns the partitions of d that st names.
 func (s *Statement) returnable(
 	ctx context.Context, t *catalog.Table, d *catalog.Discarded, st *ast.Undelete,
-) ([]*returning, error) {
+) ([]*removedPartition, error) {
 	destinations, err := s.env.Returned(ctx, t, d.Removal, st)
 	if err != nil {
 		return nil, err
 	}
-	var all []*returning
+	var all []*removedPartition
 	folders := visibility.Folders{}
 	for _, to := range destinations {
-		p := &returning{Returned: to}
+		p := &removedPartition{Returned: to}
 		if i := d.Removal.Partitions[to.Index].Folder; i >= 0 {
 			p.former = d.Folders[i]
 		}
@@ -61,10 +61,16 @@ func (s *Statement) returnable(
 	for path := range there {
 		occupied.Add(path)
 	}
+	planned := map[string]*removedPartition{} // by the former folder
 	for _, p := range all {
 		if len(p.former.Files) == 0 {
 			continue
 		}
+		if first := planned[p.former.Path]; first != nil { // partitions can share a folder
+			p.missing, p.refilled = first.missing, first.refilled
+			continue
+		}
+		planned[p.former.Path] = p
 		visible, err := s.presentFiles(ctx, t, p, occupied)
 		if err != nil {
 			return nil, err
@@ -80,7 +86,7 @@ func (s *Statement) returnable(
 // presentFiles returns the files that t reads for the values of p, by path. occupied has the folders in which a shared
 // listing has found anything, which saves a request for each of the others.
 func (s *Statement) presentFiles(
-	ctx context.Context, t *catalog.Table, p *returning, occupied visibility.Folders,
+	ctx context.Context, t *catalog.Table, p *removedPartition, occupied visibility.Folders,
 ) (map[string]connectors.Object, error) {
 	isNested := func(f catalog.File) bool { return strings.Contains(f.Name, "/") }
 	deep := bind.Recursive(s.env.Bind, t) || slices.ContainsFunc(p.former.Files, isNested)
@@ -110,7 +116,7 @@ func (s *Statement) presentFiles(
 // planCopies completes p. files are those of its files that still exist, by name. there has all files in its folder, and
 // visible those that the table reads, both by path.
 func (s *Statement) planCopies(
-	ctx context.Context, t *catalog.Table, d *catalog.Discarded, p *returning,
+	ctx context.Context, t *catalog.Table, d *catalog.Discarded, p *removedPartition,
 	files, there, visible map[string]connectors.Object,
 ) error {
 	folder := folderOf(p.PartitionSpec)
@@ -146,7 +152,7 @@ func (s *Statement) planCopies(
 			delete(visible, to)
 			continue
 		}
-		p.copies = append(p.copies, carried{from: o, name: was.Name, renamed: own || taken, foreign: !own})
+		p.copies = append(p.copies, carriedFile{from: o, name: was.Name, renamed: own || taken, foreign: !own})
 	}
 	p.refilled = len(visible) > 0
 	return nil
@@ -162,7 +168,7 @@ func (s *Statement) isOwnFile(t *catalog.Table, p string) (bool, error) {
 }
 
 // putBack adds the files and the partitions to the transaction, and takes them out of the entry d.
-func (t *transaction) putBack(ctx context.Context, table *catalog.Table, d *catalog.Discarded, parts []*returning) error {
+func (t *transaction) putBack(ctx context.Context, table *catalog.Table, d *catalog.Discarded, parts []*removedPartition) error {
 	if err := t.s.Refusal(); err != nil { // before the first file becomes visible
 		return err
 	}
@@ -170,7 +176,7 @@ func (t *transaction) putBack(ctx context.Context, table *catalog.Table, d *cata
 		return err
 	}
 	t.change(catalog.Into{Table: table})
-	byRoot := map[string][]carried{}
+	byRoot := map[string][]carriedFile{}
 	for _, p := range parts {
 		folder := folderOf(p.PartitionSpec)
 		root := visibility.Root(table, folder)
@@ -180,6 +186,9 @@ func (t *transaction) putBack(ctx context.Context, table *catalog.Table, d *cata
 		}
 		t.s.read = append(t.s.read, folder) // a reload that commits meanwhile would double the rows
 		t.outdate(table, p.PartitionSpec)
+		if err := t.restoreFolder(ctx, folder, d.Removal.Partitions[p.Index].Protection); err != nil {
+			return err
+		}
 		if err := t.replaceTails(ctx, table, p); err != nil {
 			return err
 		}
@@ -194,7 +203,7 @@ func (t *transaction) putBack(ctx context.Context, table *catalog.Table, d *cata
 }
 
 // replaceTails removes the tails of p, because its files come back with those lines.
-func (t *transaction) replaceTails(ctx context.Context, table *catalog.Table, p *returning) error {
+func (t *transaction) replaceTails(ctx context.Context, table *catalog.Table, p *removedPartition) error {
 	folder := folderOf(p.PartitionSpec)
 	tails, err := t.s.records(ctx, folder, p.tails)
 	if len(tails) == 0 || err != nil {
@@ -203,13 +212,13 @@ func (t *transaction) replaceTails(ctx context.Context, table *catalog.Table, p 
 	return t.replace(ctx, table, catalog.Folder{Path: folder, Files: tails})
 }
 
-func (t *transaction) registerReturned(table *catalog.Table, parts []*returning) {
+func (t *transaction) registerReturned(table *catalog.Table, parts []*removedPartition) {
 	add := catalog.AddPartitions{Database: table.Database, Name: table.Name, IfNotExists: true, Written: true}
 	showsInFiles := true
 	for _, p := range parts {
 		if p.Registers {
 			add.Partitions = append(add.Partitions, p.PartitionSpec)
-			isRenamed := func(c carried) bool { return c.renamed }
+			isRenamed := func(c carriedFile) bool { return c.renamed }
 			showsInFiles = showsInFiles && plain(table, p.PartitionSpec) && slices.ContainsFunc(p.copies, isRenamed)
 		}
 	}
@@ -222,7 +231,7 @@ func (t *transaction) registerReturned(table *catalog.Table, parts []*returning)
 }
 
 // takeOutOf removes the partitions from the entry d, and reveals their files that have never left their folders.
-func (t *transaction) takeOutOf(ctx context.Context, d *catalog.Discarded, parts []*returning) error {
+func (t *transaction) takeOutOf(ctx context.Context, d *catalog.Discarded, parts []*removedPartition) error {
 	returned := map[int]bool{}
 	var revealed []catalog.Folder
 	for _, p := range parts {

@@ -25,7 +25,7 @@ type trashedFiles struct {
 	name       string
 	table      *catalog.Table // nil for an export
 	folders    map[string]bool
-	partitions map[string][]catalog.Value // by name
+	partitions map[string][]catalog.Value // the values of the partitions, by their names
 	files      int
 	bytes      int64
 	modified   [2]time.Time // the earliest and the latest time of a file
@@ -115,6 +115,9 @@ func (t *transaction) undoCommand(r catalog.Replace) string {
 
 // add counts the files of a folder. values are those of its partition, or nil if the paths of the files must tell them.
 func (f *trashedFiles) add(folder catalog.Folder, values []catalog.Value) {
+	if f.folders[folder.Path] { // partitions can share a folder
+		return
+	}
 	f.folders[folder.Path] = true
 	for _, file := range folder.Files {
 		modified := time.Unix(0, file.Modified)

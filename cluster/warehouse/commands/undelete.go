@@ -81,7 +81,7 @@ func (s *Statement) lockEntry(
 	ctx context.Context, t *catalog.Table, st *ast.Undelete,
 ) (d *catalog.Discarded, unlock func(), err error) {
 	unknown := diag.At(st.Span(), diag.Unknown, "the trash has no entry %s of %s", ast.Quote(st.Entry), t.FullName()).
-		WithHint("SHOW TRASH %s lists its entries; an entry ends when it is returned, or with winnow vacuum",
+		WithHint("SHOW TRASH %s lists its entries; an entry belongs to one table, and ends when it is returned or vacuumed",
 			ast.QuoteTable(t.Database, t.Name))
 	entries, err := s.entriesOf(ctx, t)
 	if err != nil {
@@ -108,8 +108,8 @@ func (s *Statement) lockEntry(
 }
 
 // chooseReturned returns the partitions that come back, and names the others. It fails if none does.
-func (s *Statement) chooseReturned(t *catalog.Table, st *ast.Undelete, asked []*returning) ([]*returning, error) {
-	var returned, refilled, incomplete []*returning
+func (s *Statement) chooseReturned(t *catalog.Table, st *ast.Undelete, asked []*removedPartition) ([]*removedPartition, error) {
+	var returned, refilled, incomplete []*removedPartition
 	for _, p := range asked {
 		switch {
 		case p.missing > 0:
@@ -146,7 +146,7 @@ func (s *Statement) chooseReturned(t *catalog.Table, st *ast.Undelete, asked []*
 }
 
 // nameAll names a few partitions one by one, and many by their range.
-func (s *Statement) nameAll(t *catalog.Table, parts []*returning) string {
+func (s *Statement) nameAll(t *catalog.Table, parts []*removedPartition) string {
 	const mostNamed = 5
 	var values [][]catalog.Value
 	var names []string
@@ -165,7 +165,7 @@ func (s *Statement) nameAll(t *catalog.Table, parts []*returning) string {
 }
 
 // finishReturn creates the folders of empty partitions, and deletes the entry d once all its files are in the table.
-func (s *Statement) finishReturn(ctx context.Context, t *catalog.Table, d *catalog.Discarded, returned []*returning) {
+func (s *Statement) finishReturn(ctx context.Context, t *catalog.Table, d *catalog.Discarded, returned []*removedPartition) {
 	ctx = context.WithoutCancel(ctx)
 	for _, p := range returned {
 		if p.Registers && owns(t, folderOf(p.PartitionSpec)) {

@@ -26,7 +26,7 @@ func (t *transaction) warnUnread(
 	}
 	var beside, unlisted []connectors.Object
 	err := s.Quietly(func() (err error) {
-		if beside, err = s.filesBesidePartitions(ctx, table, all, removed); err == nil {
+		if beside, err = s.filesBesidePartitions(ctx, env, st, table, all, removed); err == nil {
 			unlisted, err = s.filesOfUnlisted(ctx, env, st, table, all)
 		}
 		return unlessBeyondCredentials(err)
@@ -38,9 +38,15 @@ func (t *transaction) warnUnread(
 	for _, c := range t.rewritten {
 		nested = append(nested, c.nested...)
 	}
+	isPartition := map[string]bool{}
+	for _, p := range all {
+		isPartition[folderOf(p)] = true
+	}
+	isRead := func(o connectors.Object) bool { return isPartition[connectors.Parent(o.Path)] }
 	leaving := t.replacedPaths()
 	tell := func(files []connectors.Object, where, remedy string) {
-		if i := slices.IndexFunc(files, func(o connectors.Object) bool { return !leaving[o.Path] }); i >= 0 {
+		isLeft := func(o connectors.Object) bool { return !leaving[o.Path] && !isRead(o) }
+		if i := slices.IndexFunc(files, isLeft); i >= 0 {
 			s.Warn(warning.OldFiles.Newf("DELETE leaves files that %s does not read, %s, such as %s: %s",
 				table.FullName(), where, files[i].Path, remedy))
 		}
@@ -56,34 +62,63 @@ func (t *transaction) warnUnread(
 	return context.Cause(ctx)
 }
 
-// filesBesidePartitions returns files such as day=1/a.log in a table that has folders for hours, if all hours of that day
-// are removed.
+// filesBesidePartitions returns files such as day=1/a.log in a table that has folders for hours, if st removes all hours
+// of that day, or matches a day that has none.
 func (s *Statement) filesBesidePartitions(
-	ctx context.Context, t *catalog.Table, all, removed []catalog.PartitionSpec,
+	ctx context.Context, env *ddl.Env, st *ast.Delete, t *catalog.Table, all, removed []catalog.PartitionSpec,
 ) ([]connectors.Object, error) {
 	if len(t.Partition) < 2 {
 		return nil, nil
 	}
-	staying := map[string]int{} // by the folder above
+	staying := map[string]int{} // the number of partitions, by the folder above them
 	for _, p := range all {
 		staying[connectors.Parent(folderOf(p))]++
 	}
-	lastKey := t.Partition[len(t.Partition)-1].Name + "="
+	bare, err := s.foldersWithoutPartitions(ctx, t, staying)
+	if err != nil {
+		return nil, err
+	}
+	folders, err := s.matchingFolders(ctx, env, st, t, bare)
+	if err != nil {
+		return nil, err
+	}
 	for _, p := range removed {
 		above := connectors.Parent(folderOf(p))
-		isDefault := folderOf(p) == t.PartitionLocation(p.Values)
-		if staying[above]--; staying[above] > 0 || !isDefault {
-			continue
+		if staying[above]--; staying[above] == 0 && folderOf(p) == t.PartitionLocation(p.Values) {
+			folders = append(folders, above)
 		}
-		files, err := s.objectsIn(ctx, t, above, true)
+	}
+	lastKey := t.Partition[len(t.Partition)-1].Name + "="
+	for _, folder := range folders {
+		files, err := s.objectsIn(ctx, t, folder, true)
 		files = slices.DeleteFunc(files, func(o connectors.Object) bool {
-			return strings.HasPrefix(strings.ToLower(o.Path[len(above)+1:]), lastKey)
+			return strings.HasPrefix(strings.ToLower(o.Path[len(folder)+1:]), lastKey)
 		})
 		if len(files) > 0 || err != nil {
 			return files, err
 		}
 	}
 	return nil, nil
+}
+
+// foldersWithoutPartitions returns the folders of the level above the partitions of t that are not in used. Each has the
+// form of a partition whose last value is NULL.
+func (s *Statement) foldersWithoutPartitions(
+	ctx context.Context, t *catalog.Table, used map[string]int,
+) (bare []catalog.PartitionSpec, _ error) {
+	upper := t.Clone()
+	upper.Partition = t.Partition[:len(t.Partition)-1]
+	found, err := discover.Walk(ctx, s.Set, upper, nil)
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range found.Partitions {
+		if used[folderOf(p)] == 0 {
+			p.Values = append(p.Values, catalog.Value{Null: true})
+			bare = append(bare, p)
+		}
+	}
+	return bare, nil
 }
 
 // filesOfUnlisted returns the files of the first folder that is no partition of t, although st would match it. known are
@@ -105,16 +140,27 @@ func (s *Statement) filesOfUnlisted(
 	others := slices.DeleteFunc(found.Partitions, func(p catalog.PartitionSpec) bool {
 		return isKnown[catalog.Canonical(p.Location)]
 	})
-	if len(others) == 0 {
-		return nil, nil
-	}
-	withOthers := *env
-	withOthers.Source = givenPartitions{env.Source, others}
-	_, matching, _, err := s.deleted(ctx, &withOthers, ddl.ByFolders(t), st)
-	for _, p := range matching {
-		if files, err := s.objectsIn(ctx, t, folderOf(p), true); len(files) > 0 || err != nil {
+	folders, err := s.matchingFolders(ctx, env, st, t, others)
+	for _, folder := range folders {
+		if files, err := s.objectsIn(ctx, t, folder, true); len(files) > 0 || err != nil {
 			return files, err
 		}
 	}
 	return nil, err
+}
+
+// matchingFolders returns the folders of the candidates that st would remove if they were partitions of t.
+func (s *Statement) matchingFolders(
+	ctx context.Context, env *ddl.Env, st *ast.Delete, t *catalog.Table, candidates []catalog.PartitionSpec,
+) (folders []string, _ error) {
+	if len(candidates) == 0 {
+		return nil, nil
+	}
+	given := *env
+	given.Source = givenPartitions{env.Source, candidates}
+	_, matching, _, err := s.deleted(ctx, &given, ddl.ByFolders(t), st)
+	for _, p := range matching {
+		folders = append(folders, folderOf(p))
+	}
+	return folders, err
 }

@@ -98,8 +98,8 @@ func (s *Step) Resumption() *Step {
 // FollowsDirectly reports whether s can run directly after the given killed step. That requires the model to be valid for s even if no cleanup has
 // happened in between.
 func (s *Step) FollowsDirectly(killed *Step) bool {
-	return s.Warehouse == killed.Warehouse && s.Killable && !strings.Contains(s.Text, folderMark) &&
-		!strings.Contains(s.Text, EntryMark)
+	hasPlaceholder := strings.Contains(s.Text, folderMark) || strings.Contains(s.Text, EntryMark)
+	return s.Warehouse == killed.Warehouse && s.Killable && !hasPlaceholder
 }
 
 // SharedRoot is the placeholder in Step.Text for the folder that all warehouses share.

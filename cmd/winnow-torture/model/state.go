@@ -33,7 +33,7 @@ type file struct {
 	tag      int    // of the catalog that wrote it; 0: another program
 	write    int    // number of the step
 	exporter string // the user who wrote it by path; "": it was written to a table
-	output   string // see outputOf; "" for a file of another program
+	output   string // the table or export for which the file was written, see outputOf; "": none
 }
 
 // outputOf names a table, or an export if name is "". Each warehouse may replace the files that were written for it.
@@ -245,11 +245,13 @@ func (s scope) definedTable(name string, t table) bool {
 		if part.folder == "" {
 			continue
 		}
+		// Outside the table's folder, the manual does not say how the files of a copy of the warehouse count.
+		if !t.external && !t.owns(part.folder) && slices.ContainsFunc(s.files(part.folder), s.unknown) {
+			return false
+		}
 		twice := slices.ContainsFunc(t.partitions[:p], func(q partition) bool { return q.folder == part.folder })
 		misread := slices.ContainsFunc(s.files(part.folder), func(f file) bool { return f.format != part.format })
-		// Whether the files of a copy of the warehouse count as those of another one depends on which of the two wrote them.
-		borrowed := !t.external && !t.owns(part.folder) && slices.ContainsFunc(s.files(part.folder), s.unknown)
-		if twice || misread || borrowed || t.renamed && part.format == columnar {
+		if twice || misread || t.renamed && part.format == columnar {
 			return false
 		}
 	}

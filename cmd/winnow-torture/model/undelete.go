@@ -13,7 +13,7 @@ const EntryMark = "$ENTRY"
 // removal is the entry of the trash that a DELETE, DROP PARTITION or TRUNCATE has made.
 type removal struct {
 	step  int
-	table table // as it was before
+	table table // the table before the step
 	// files has the files of each partition that has not been returned. An empty partition has an empty list.
 	files [partitionCount][]file
 	// doubtful is set if a vacuum or another warehouse may have deleted any part of it.
@@ -98,7 +98,10 @@ func (e *effect) undelete(name string, t *table, r *removal, force bool) (v verd
 		to, fits := e.placeOf(t, r, p)
 		v = max(v, fits)
 		lacking, refilled := compareFiles(files, e.files(to.folder))
-		if (refilled && !force) || (r.doubtful && e.either()) {
+		if refilled && !force {
+			continue
+		}
+		if r.doubtful && e.either() {
 			continue
 		}
 		for _, f := range lacking {
@@ -121,8 +124,11 @@ func (e *effect) copyUncommitted(name string, t *table, r *removal, force bool) 
 	for p, files := range r.files {
 		to, _ := e.placeOf(t, r, p)
 		lacking, refilled := compareFiles(files, e.files(to.folder))
+		if refilled && !force {
+			continue
+		}
 		for _, f := range lacking {
-			if (force || !refilled) && !e.isOwn(name, f) && e.either() {
+			if !e.isOwn(name, f) && e.either() {
 				e.setFiles(to.folder, append(slices.Clip(e.files(to.folder)), f))
 			}
 		}
@@ -141,7 +147,8 @@ func (e *effect) placeOf(t *table, r *removal, p int) (partition, verdict) {
 		was.folder = t.folder + strings.TrimPrefix(was.folder, r.table.folder)
 	}
 	isShared := t.reads(was.folder) || e.readByOthers(*t, was.folder)
-	return was, max(when(isShared && !t.external, mayFail), when(t.reads(was.folder) || t.format != r.table.format, unspecified))
+	isUnclear := t.reads(was.folder) || t.format != r.table.format
+	return was, max(when(isShared && !t.external, mayFail), when(isUnclear, unspecified))
 }
 
 // compareFiles returns the removed files that a folder lacks, and whether the folder has any others.

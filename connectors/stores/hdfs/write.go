@@ -64,7 +64,7 @@ func (s *Store) create(ctx context.Context, location string, p *protection.Prote
 	}
 	w.opened = made
 	if p != nil {
-		if err := w.protect(*p); err != nil {
+		if err := w.c.protect(w.ctx, w.tmp, w.location, *p); err != nil {
 			return nil, errors.Join(err, w.Abort())
 		}
 	}

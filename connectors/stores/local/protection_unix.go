@@ -10,6 +10,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"strconv"
 	"syscall"
 
@@ -17,11 +18,20 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/protection"
 )
 
-var _ protection.Store = (*Store)(nil)
+var (
+	_ protection.Store   = (*Store)(nil)
+	_ protection.Folders = (*Store)(nil)
+)
 
 // ProtectionOf implements protection.Store.
-func (s *Store) ProtectionOf(_ context.Context, o connectors.Object) (p protection.Protection, _ error) {
-	file, err := name(o.Path)
+func (s *Store) ProtectionOf(ctx context.Context, o connectors.Object) (protection.Protection, error) {
+	p, err := s.FolderProtection(ctx, o.Path)
+	return protection.OfFile(p.Mode, p.Owner, p.Group, p.ACL), err
+}
+
+// FolderProtection implements protection.Folders.
+func (s *Store) FolderProtection(_ context.Context, path string) (p protection.Protection, _ error) {
+	file, err := name(path)
 	if err != nil {
 		return p, err
 	}
@@ -31,7 +41,8 @@ func (s *Store) ProtectionOf(_ context.Context, o connectors.Object) (p protecti
 	}
 	acl, err := aclOf(file)
 	stat := info.Sys().(*syscall.Stat_t)
-	return protection.OfFile(info.Mode(), fmt.Sprint(stat.Uid), fmt.Sprint(stat.Gid), acl), fault(err)
+	p = protection.Protection{Mode: info.Mode(), Owner: fmt.Sprint(stat.Uid), Group: fmt.Sprint(stat.Gid), ACL: acl}
+	return p, fault(err)
 }
 
 // CreateProtected implements protection.Store.
@@ -41,14 +52,37 @@ func (s *Store) CreateProtected(ctx context.Context, path string, p protection.P
 		if has, err := s.ProtectionOf(ctx, connectors.Object{Path: f.Name()}); err != nil || has == p {
 			return err
 		}
-		chmod := func(mode fs.FileMode) error {
-			if err := setACL(f, p.ACL); err != nil {
-				return err
-			}
-			return f.Chmod(mode)
-		}
-		return fault(p.Apply(func(owner, group string) error { return chown(f, owner, group) }, chmod))
+		return protect(f, p)
 	})
+}
+
+// MakeProtectedDir implements protection.Folders.
+func (s *Store) MakeProtectedDir(ctx context.Context, path string, p protection.Protection) error {
+	dir, err := name(path)
+	if err != nil {
+		return err
+	}
+	if err := inFolder(filepath.Dir(dir), func() error { return os.Mkdir(dir, p.Mode.Perm()) }); err != nil {
+		return fault(err)
+	}
+	if has, err := s.FolderProtection(ctx, path); err != nil || has == p {
+		return err
+	}
+	f, err := os.OpenFile(dir, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_DIRECTORY, 0)
+	if err != nil {
+		return fault(err)
+	}
+	return errors.Join(protect(f, p), f.Close())
+}
+
+func protect(f *os.File, p protection.Protection) error {
+	chmod := func(mode fs.FileMode) error {
+		if err := setACL(f, p.ACL); err != nil {
+			return err
+		}
+		return f.Chmod(mode)
+	}
+	return fault(p.Apply(func(owner, group string) error { return chown(f, owner, group) }, chmod))
 }
 
 // CopyAccess gives f the owner, group, mode and access control list of the file that it will replace, if there is one.

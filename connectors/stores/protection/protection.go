@@ -21,6 +21,14 @@ type Store interface {
 	CreateProtected(ctx context.Context, path string, p Protection) (io.WriteCloser, error)
 }
 
+// Folders is a connectors.Store whose folders can differ in who may use them.
+type Folders interface {
+	// FolderProtection returns the Protection of a folder. It always has the owner and the group, who may add files.
+	FolderProtection(ctx context.Context, path string) (Protection, error)
+	// MakeProtectedDir creates a folder that has p. The error is fs.ErrExist if the folder exists.
+	MakeProtectedDir(ctx context.Context, path string, p Protection) error
+}
+
 // Observer is a Store that sees the Protection of a file when it reads it.
 type Observer interface {
 	// ObserveProtection returns a context in which ProtectionOf needs no request for a file that was read in it.

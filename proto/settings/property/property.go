@@ -141,8 +141,10 @@ var (
 	ProjectionDigits   = settings.Int("projection.*.digits", 1, 1, 100, "the number of digits to which a projected integer is padded with leading zeros")
 
 	TimeColumn  = settings.Checked(settings.Text("winnow.time.column", "", "ts", "the column (or column.field) that holds the time by which the table is partitioned; filters on it then prune partitions"), "a column", "nowhere")
-	TimePattern = settings.Text("winnow.time.pattern", "", "yyyy-dd-MM", "the date pattern of the partition values, for pruning by winnow.time.column and for winnow.keep")
-	TimeZone    = settings.Checked(settings.Text("winnow.time.zone", "UTC", "Asia/Tokyo", "the time zone of the partition values, for pruning by winnow.time.column and for winnow.keep"),
+	TimePattern = settings.Text("winnow.time.pattern", "", "yyyy-dd-MM",
+		"the date pattern of the partition values, for pruning by winnow.time.column and for winnow.keep")
+	TimeZone = settings.Checked(settings.Text("winnow.time.zone", "UTC", "Asia/Tokyo",
+		"the time zone of the partition values, for pruning by winnow.time.column and for winnow.keep"),
 		"a time zone such as Europe/Berlin or +01:00", "Mars/Olympus")
 	TimeSlack   = settings.Duration("winnow.time.slack", "1h", "how far the time of a row may be outside the period of its partition; pruning by time allows this margin")
 	TimeExample = settings.Text("winnow.time.example", "", "1700000000000", "a sample value of winnow.time.column, which determines the unit of a numeric column or the layout of a string column")
