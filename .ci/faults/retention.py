@@ -70,10 +70,10 @@ def deliveries() -> dict[int, list[tuple[int, int, str]]]:
 
 
 def restored(row: Record) -> Record:
-    """Returns the record from which a row of the Parquet copy was made."""
-    if row["original"]:
-        return dict(json.loads(row["original"]))
-    return {"ts": f"{row['ts']:%FT%TZ}", "url": row["url"], "status": row["status"], **json.loads(row["rest"] or "{}")}
+    """Returns the record of a row of the Parquet copy, with the values of the columns that have one."""
+    columns = {"ts": f"{row['ts']:%FT%TZ}", "url": row["url"], "status": row["status"]}
+    record: Record = json.loads(row["record"])
+    return record | {name: value for name, value in columns.items() if value is not None}
 
 
 class Archive:
