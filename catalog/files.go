@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -128,6 +129,17 @@ type Folder struct {
 	Lease string `json:",omitempty"`
 	// Header is the number of lines that the table skips at the start of each file.
 	Header int `json:",omitempty"`
+}
+
+// Subfolders returns what follows Path in the folders that lead to the files, such as "" and "/host1", parents first.
+func (f Folder) Subfolders() []string {
+	below := map[string]bool{"": true}
+	for _, file := range f.Files {
+		for _, folder := range Upwards("/" + file.Name)[1:] {
+			below[folder] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(below))
 }
 
 // RootFolder returns the folder that records the owner of the files.

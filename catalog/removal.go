@@ -27,9 +27,12 @@ type RemovedPartition struct {
 	InTable  bool   `json:",omitempty"`
 	// Folder is the index of its files in Discarded.Folders, or -1 if the statement has left its folder alone.
 	Folder int
-	// Protection is that of its folder. It is nil if the store has no real folders, or the statement has left the folder.
-	Protection *protection.Protection `json:",omitempty"`
+	// Protections has the owners and permissions of the folders that were removed with its files.
+	Protections Protections `json:",omitempty"`
 }
+
+// Protections are by what follows the location of a partition in the path of a folder, such as "" or "/host1".
+type Protections map[string]protection.Protection
 
 // In returns p as a partition of t.
 func (p RemovedPartition) In(t *Table) PartitionSpec {
@@ -45,8 +48,8 @@ type Undoable struct {
 	Statement  string
 	Table      *Table
 	Partitions []PartitionSpec
-	// Protections has those of the folders that go with their partitions, by path.
-	Protections map[string]*protection.Protection
+	// Protections are by the locations of the partitions.
+	Protections map[string]Protections
 }
 
 // Removal returns the record for an entry that has the given folders.
@@ -60,7 +63,7 @@ func (u Undoable) Removal(folders []Folder) (*Removal, error) {
 	top := strings.TrimSuffix(u.Table.Location, "/")
 	for _, p := range u.Partitions {
 		removed := RemovedPartition{Values: p.Values, Own: p.Own, Location: strings.TrimSuffix(p.Location, "/"), Folder: -1}
-		removed.Protection = u.Protections[removed.Location]
+		removed.Protections = u.Protections[removed.Location]
 		if i, hasFolder := indexes[removed.Location]; hasFolder {
 			removed.Folder = i
 		}

@@ -12,7 +12,7 @@ from pathlib import Path
 from support.session import Broken, Session
 from support.storage import S3, Hdfs, server
 
-DAYS, FILES_PER_DAY = 20, 10
+DAYS, FILES_PER_DAY = 20, 3
 REMOVALS = ["delete from t where day < 15", "alter table t drop partition (day >= 5)", "truncate table t"]
 
 

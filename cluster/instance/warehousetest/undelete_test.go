@@ -241,15 +241,20 @@ func TestUndeleteRestoresNamesAndEmptiesTheTrash(t *testing.T) {
 	})
 }
 
-func TestUndeleteRestoresThePermissionsOfAFolder(t *testing.T) {
+func TestUndeleteRestoresThePermissionsOfFolders(t *testing.T) {
 	shared := filepath.ToSlash(t.TempDir())
-	p, folder := shipped(t, t.TempDir(), shared), shared+"/t/day=1"
-	p.check(os.Chmod(folder, 0o770|os.ModeSetgid))
-	before, err := os.Stat(folder)
-	p.check(err)
+	p := shipped(t, t.TempDir(), shared)
+	p.deliver(shared+"/t/day=1/host/a", "5\n")
+	p.do("alter table t set tblproperties ('recursive'='true')")
+	modes := map[string]os.FileMode{"/t/day=1": 0o770 | os.ModeSticky, "/t/day=1/host": 0o700}
+	for folder, mode := range modes {
+		p.check(os.Chmod(shared+folder, mode))
+	}
 	p.tells(p.remove("delete from t"), "")
-	if after, err := os.Stat(folder); err != nil || after.Mode() != before.Mode() {
-		t.Errorf("got %v, %v; want the mode %v", after, err, before.Mode())
+	for folder, mode := range modes {
+		if info, err := os.Stat(shared + folder); err != nil || info.Mode() != mode|os.ModeDir {
+			t.Errorf("%s: got %v, %v; want the mode %v", folder, info, err, mode)
+		}
 	}
 }
 
@@ -426,6 +431,7 @@ func TestFailedUndeleteLeavesNoObject(t *testing.T) {
 		bucket.Put(fmt.Sprintf("t/day=%d/a", day), []byte("1\n"))
 	}
 	p.do("create external table t (a int) partitioned by (day int) location 's3://b/t'")
+	p.do("insert into t values (1, 19), (1, 21)")
 	undo := p.remove("delete from t")
 	bucket.Before(func(w http.ResponseWriter, r *http.Request) bool {
 		refused := r.Method == http.MethodPut && r.URL.Path == "/b/t/day=20/a"
@@ -437,7 +443,7 @@ func TestFailedUndeleteLeavesNoObject(t *testing.T) {
 	if _, _, err := enginetest.Rows(p.conn, undo); err == nil {
 		t.Error("the statement has succeeded")
 	}
-	p.has("t", "")
+	p.holds("s3://b/t", "")
 }
 
 func TestUndeleteCopiesWithinTheBucket(t *testing.T) {

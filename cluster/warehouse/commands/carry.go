@@ -11,6 +11,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -20,6 +21,9 @@ import (
 )
 
 const requestsAtOnce = 16
+
+// copyGrace is how long a failed or cancelled statement waits for the copies that have begun.
+const copyGrace = 5 * time.Second
 
 // carriedMark begins the number that copyAll puts into the name of a file.
 const carriedMark = "moved"
@@ -68,6 +72,10 @@ func (t *transaction) copyAll(ctx context.Context, table *catalog.Table, folder 
 	made := make([]written, len(copies))
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(requestsAtOnce)
+	// A server completes a copy whose request is cancelled, possibly after the transaction has removed its files.
+	copying, stop := context.WithCancel(context.WithoutCancel(ctx))
+	defer stop()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(copyGrace, stop) })()
 	for i, c := range copies {
 		name := c.name
 		if c.renamed {
@@ -77,10 +85,6 @@ func (t *transaction) copyAll(ctx context.Context, table *catalog.Table, folder 
 		g.Go(func() error {
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
-			}
-			copying := ctx
-			if visibleAtOnce := staging == "" && !c.renamed; visibleAtOnce { // only its result tells whether to remove it
-				copying = context.WithoutCancel(ctx)
 			}
 			err := t.s.Trash.Duplicate(copying, c.from, f.path)
 			// A failed transaction removes its files. If an old name could not be taken, that file may be a new delivery.

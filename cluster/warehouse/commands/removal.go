@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"maps"
 	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -27,23 +28,20 @@ func (t *transaction) removePartitions(
 }
 
 // recordUndoable adds the record for UNDELETE to the changes, if files go to the trash.
-func (t *transaction) recordUndoable(ctx context.Context) error {
+func (t *transaction) recordUndoable(ctx context.Context) (err error) {
 	if t.undoable == nil {
 		return nil
 	}
 	record := *t.undoable
-	record.Protections = map[string]*protection.Protection{}
+	record.Protections = map[string]catalog.Protections{}
 	emptied := map[string]bool{}
 	for _, r := range t.replaced() {
-		if len(r.Files) > 0 {
-			emptied[r.Path] = true
+		if len(r.Files) == 0 {
+			continue
 		}
-		if store, hasFolders := t.s.Set.Stores[connectors.Scheme(r.Path)].(protection.Folders); hasFolders && r.Gone {
-			if p, err := store.FolderProtection(ctx, r.Path); err == nil {
-				record.Protections[r.Path] = &p
-			} else if !errors.Is(err, fs.ErrNotExist) {
-				return err
-			}
+		emptied[r.Path] = true
+		if record.Protections[r.Path], err = t.s.protectionsOf(ctx, r.Folder); err != nil {
+			return err
 		}
 	}
 	if record.Table.PathPartitioned() { // its partitions are nothing but their files
@@ -56,22 +54,44 @@ func (t *transaction) recordUndoable(ctx context.Context) error {
 	return nil
 }
 
-// restoreFolder creates the folder of a removed partition with its old owner and permissions, unless it exists.
-func (t *transaction) restoreFolder(ctx context.Context, folder string, was *protection.Protection) error {
-	store, hasFolders := t.s.Set.Stores[connectors.Scheme(folder)].(protection.Folders)
-	if !hasFolders || was == nil {
+// protectionsOf returns the owners and permissions of the folders that are removed with the files of f.
+func (s *Statement) protectionsOf(ctx context.Context, f catalog.Folder) (catalog.Protections, error) {
+	store, hasFolders := s.Set.Stores[connectors.Scheme(f.Path)].(protection.Folders)
+	if !hasFolders || !f.Gone {
+		return nil, nil
+	}
+	all := catalog.Protections{}
+	for _, below := range f.Subfolders() {
+		if p, err := store.FolderProtection(ctx, f.Path+below); err == nil {
+			all[below] = p
+		} else if !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// restoreFolders creates the missing folders of a removed partition with their old owners and permissions.
+func (t *transaction) restoreFolders(ctx context.Context, location string, were catalog.Protections) error {
+	store, hasFolders := t.s.Set.Stores[connectors.Scheme(location)].(protection.Folders)
+	if !hasFolders {
 		return nil
 	}
-	err := store.MakeProtectedDir(ctx, folder, *was)
-	if errors.Is(err, fs.ErrExist) {
-		return nil
+	for _, below := range slices.Sorted(maps.Keys(were)) {
+		was := were[below]
+		was.Mode |= 0o700 // only a superuser can give the folder away, and its new owner must fill it
+		err := store.MakeProtectedDir(ctx, location+below, was)
+		if errors.Is(err, fs.ErrExist) {
+			continue
+		}
+		t.made = slices.Insert(t.made, 0, location+below) // a failed transaction removes the deepest first
+		if errors.Is(err, protection.ErrGroup) {          // the rows matter more, and their files keep their own permissions
+			t.s.Warn(warning.Partitions.Newf("check the permissions of %s: %v", location+below, err))
+		} else if err != nil {
+			return err
+		}
 	}
-	t.made = append(t.made, folder)
-	if errors.Is(err, protection.ErrGroup) { // the rows matter more, and their files keep their own permissions
-		t.s.Warn(warning.Partitions.Newf("check the permissions of %s: %v", folder, err))
-		return nil
-	}
-	return err
+	return nil
 }
 
 // notePartitions tells the transaction to which partitions some folders belong.

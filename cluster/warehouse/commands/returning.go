@@ -186,7 +186,7 @@ func (t *transaction) putBack(ctx context.Context, table *catalog.Table, d *cata
 		}
 		t.s.read = append(t.s.read, folder) // a reload that commits meanwhile would double the rows
 		t.outdate(table, p.PartitionSpec)
-		if err := t.restoreFolder(ctx, folder, d.Removal.Partitions[p.Index].Protection); err != nil {
+		if err := t.restoreFolders(ctx, folder, d.Removal.Partitions[p.Index].Protections); err != nil {
 			return err
 		}
 		if err := t.replaceTails(ctx, table, p); err != nil {

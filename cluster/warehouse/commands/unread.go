@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -42,7 +43,12 @@ func (t *transaction) warnUnread(
 	for _, p := range all {
 		isPartition[folderOf(p)] = true
 	}
-	isRead := func(o connectors.Object) bool { return isPartition[connectors.Parent(o.Path)] }
+	isRead := func(o connectors.Object) bool {
+		if bind.Recursive(s.env.Bind, table) {
+			return slices.ContainsFunc(catalog.Upwards(o.Path), func(folder string) bool { return isPartition[folder] })
+		}
+		return isPartition[connectors.Parent(o.Path)]
+	}
 	leaving := t.replacedPaths()
 	tell := func(files []connectors.Object, where, remedy string) {
 		isLeft := func(o connectors.Object) bool { return !leaving[o.Path] && !isRead(o) }
@@ -51,13 +57,13 @@ func (t *transaction) warnUnread(
 				table.FullName(), where, files[i].Path, remedy))
 		}
 	}
-	const byHand = "delete them with the tools of your storage"
-	tell(nested, "in subfolders", "set 'recursive'='true' to include subfolders, or "+byHand)
-	tell(beside, "beside the folders of its partitions", byHand)
+	// No remedy is to delete the files by hand, because another table may read them.
+	tell(nested, "in subfolders", "set 'recursive'='true' to include subfolders")
+	tell(beside, "beside the folders of its partitions", "move them into such folders")
 	if table.PathPartitioned() {
-		tell(unlisted, "in matching folders outside its projection", "widen the projection, or "+byHand)
+		tell(unlisted, "in matching folders outside its projection", "widen the projection")
 	} else {
-		tell(unlisted, "in matching folders that are not registered", "register them with MSCK REPAIR TABLE, or "+byHand)
+		tell(unlisted, "in matching folders that are not registered", "register them with MSCK REPAIR TABLE")
 	}
 	return context.Cause(ctx)
 }

@@ -2,7 +2,6 @@ package trash
 
 import (
 	"context"
-	"maps"
 	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -15,13 +14,7 @@ import (
 
 // removeEmptied removes the folders that the files of f have left empty.
 func removeEmptied(ctx context.Context, dirs connectors.DirMaker, f catalog.Folder) error {
-	below := map[string]bool{"": true}
-	for _, file := range f.Files {
-		for _, folder := range catalog.Upwards("/" + file.Name)[1:] {
-			below[folder] = true
-		}
-	}
-	for _, folder := range slices.Backward(slices.Sorted(maps.Keys(below))) {
+	for _, folder := range slices.Backward(f.Subfolders()) {
 		if err := dirs.RemoveDir(ctx, f.Path+folder); err != nil {
 			return err
 		}
