@@ -23,7 +23,7 @@ Record = dict[str, Any]
 
 EVERY, HOURS = (int(text) for text in (sys.argv[2:] or ["1", "24"]))
 DAYS, KEPT = 120, 90
-SHIPPER_DOWN, BAD_VALUE, NEW_KEY = 20, 30, 40
+BLANK_LINE, SHIPPER_DOWN, BAD_VALUE, NEW_KEY = 10, 20, 30, 40
 STRAGGLER, STRAGGLER_DELAY = 25, 45  # its day has no text left by then
 CONVERSION_DOWN = range(75, 112)  # longer than the text is kept
 PAGE = (Path(__file__).resolve().parents[2] / "docs/retention.md").read_text()
@@ -95,7 +95,7 @@ class Archive:
         folder, records = f"logs/raw/day={date(day)}/", records_of(day, hour, host)
         if self.converts and (day, hour, host) == (STRAGGLER, 0, "b"):
             tally(not self.files(folder), "the straggler arrives after the text of its day has expired")
-        text = "".join(json.dumps(r) + "\n" for r in records)
+        text = "".join(json.dumps(r) + "\n" for r in records) + ("\n" if day == BLANK_LINE else "")
         self.objects[f"{folder}hour={hour:02}/{host}.json.gz"] = gzip.compress(text.encode())
         self.ledger |= {r["url"]: (day, r) for r in records}
 
@@ -115,7 +115,8 @@ class Archive:
 
     def check(self, day: int) -> None:
         due = {url: record for url, (written, record) in self.ledger.items() if written > day - KEPT}
-        text = [json.loads(line) for data in self.files("logs/raw/") for line in gzip.decompress(data).splitlines()]
+        lines = [line for data in self.files("logs/raw/") for line in gzip.decompress(data).splitlines()]
+        text = [json.loads(line) for line in lines if line]
         tables = [pyarrow.parquet.read_table(io.BytesIO(data), use_threads=False) for data in self.files("logs/archive/")]
         copy = [restored(row) for table in tables for row in table.to_pylist()]
         for records in (text, copy):
@@ -125,7 +126,7 @@ class Archive:
         tally(stored.keys() <= due.keys(), "old rows are gone", (day, stored.keys() - due.keys()))
         changed = [r for url, r in stored.items() if r != self.ledger[url][1]]
         tally(not changed, "no key or value is lost", (day, changed))
-        seen = must(self.warehouse, "select url from logs" if self.converts else "select url from raw")
+        seen = must(self.warehouse, "select url from logs" if self.converts else "select url from raw where url is not null")
         tally(Counter(seen) == Counter(due.keys()), "a query has each row once", (day, len(seen), len(due)))
         if day == DAYS:
             days = {r["ts"][:10] for r in text}

@@ -3,14 +3,17 @@
 usage: undelete.py WINNOW
 """
 
+import getpass
+import json
 import re
 import sys
 import tempfile
 from collections import Counter
 from pathlib import Path
+from urllib.parse import quote
 
 from support.session import Broken, Session
-from support.storage import S3, Hdfs, server
+from support.storage import S3, Hdfs, request, server
 
 DAYS, FILES_PER_DAY = 20, 3
 REMOVALS = ["delete from t where day < 15", "alter table t drop partition (day >= 5)", "truncate table t"]
@@ -44,7 +47,7 @@ class Table:
     def remove(self, sql: str) -> str:
         """Returns the command with which the statement's warning ends."""
         with self.session() as s:
-            return re.findall("UNDELETE .*", s.must(sql).warnings[-1])[0]
+            return s.must(sql).warnings[-1].partition("; to get them back, run ")[2]
 
     def run(self, sql: str) -> list[str]:
         with self.session() as s:
@@ -91,12 +94,26 @@ def check(t: Table) -> None:
     print(f"{t.store.root.split(':')[0]}: 5 removals undone; the kill came {'during' if killed else 'after'} its statement")
 
 
+def check_permissions(t: Table, store: Hdfs) -> None:
+    paths = [f"{store.url}/lake/t/day=7", f"{store.url}/{quote('lake/t/day=7/log 0+é.txt')}"]
+    for path in paths:
+        request("PUT", f"{path}?op=SETPERMISSION&permission=750&user.name={getpass.getuser()}")
+        request("PUT", f"{path}?op=SETOWNER&owner=flume&group=logs&user.name={getpass.getuser()}")
+    t.run(t.remove("delete from t where day = 7"))
+    for path in paths:
+        status = json.loads(request("GET", f"{path}?op=GETFILESTATUS&user.name={getpass.getuser()}"))["FileStatus"]
+        expect([status[key] for key in ("permission", "owner", "group")] == ["750", "flume", "logs"], f"{path}: {status}")
+
+
 def main() -> None:
     with tempfile.TemporaryDirectory() as scratch:
         with server("seaweedfs") as env:
             check(Table(sys.argv[1], S3(env), Path(scratch, "s3")))
         with server("hdfs") as env:
-            check(Table(sys.argv[1], Hdfs(env), Path(scratch, "hdfs")))
+            store = Hdfs(env)
+            table = Table(sys.argv[1], store, Path(scratch, "hdfs"))
+            check(table)
+            check_permissions(table, store)
 
 
 if __name__ == "__main__":
