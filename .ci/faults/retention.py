@@ -37,8 +37,8 @@ def date(day: int) -> str:
 
 
 def statements(heading: str) -> str:
-    """Returns the SQL of a section of the page, for the layout with hours."""
-    section = PAGE.split(f"\n## {heading}\n")[1].split("\n## ")[0]
+    """Returns the SQL of a section of the page without its repairs, for the layout with hours."""
+    section = PAGE.split(f"\n## {heading}\n")[1].split("\n## ")[0].split("\n### When the text stays")[0]
     sql = "".join(re.findall(r"(?ms)^```sql\n(.*?)^```$", section))
     return sql.replace("(day string) stored as jsonfile", "(day string, hour string) stored as jsonfile")
 
