@@ -71,7 +71,7 @@ func (b *binder) markCopies(written logical.Node) {
 	if !b.writes {
 		return
 	}
-	t := copyTrace{selected: b.selected, seen: map[copyStep]bool{},
+	t := copyTrace{selected: b.selected, seen: map[copyStep]bool{}, outputs: map[logical.Node]nodeOutput{},
 		columns: map[*logical.Scan][]string{}, isWhole: map[*logical.Scan]bool{}}
 	for _, f := range written.Fields() {
 		t.follow(written, f.ID, true)
@@ -87,8 +87,28 @@ func (b *binder) markCopies(written logical.Node) {
 type copyTrace struct {
 	selected map[expr.Expr]bool
 	seen     map[copyStep]bool // a shared subtree has several readers
+	outputs  map[logical.Node]nodeOutput
 	columns  map[*logical.Scan][]string
 	isWhole  map[*logical.Scan]bool
+}
+
+// nodeOutput has the fields of a node, and their positions by ID.
+type nodeOutput struct {
+	fields    []logical.Field
+	positions map[uint32]int
+}
+
+// outputOf asks each node only once, because a node builds the list of its fields anew for each call.
+func (t *copyTrace) outputOf(n logical.Node) nodeOutput {
+	out, known := t.outputs[n]
+	if !known {
+		out = nodeOutput{n.Fields(), map[uint32]int{}}
+		for i, f := range slices.Backward(out.fields) {
+			out.positions[f.ID] = i
+		}
+		t.outputs[n] = out
+	}
+	return out
 }
 
 type copyStep struct {
@@ -99,9 +119,9 @@ type copyStep struct {
 
 // follow traces a column that n may have. byStar says that no select list above n names it.
 func (t *copyTrace) follow(n logical.Node, column uint32, byStar bool) {
-	at := slices.IndexFunc(n.Fields(), func(f logical.Field) bool { return f.ID == column })
+	at, has := t.outputOf(n).positions[column]
 	step := copyStep{n, column, byStar}
-	if at < 0 || t.seen[step] {
+	if !has || t.seen[step] {
 		return
 	}
 	t.seen[step] = true
@@ -120,10 +140,10 @@ func (t *copyTrace) follow(n logical.Node, column uint32, byStar bool) {
 		}
 	case *logical.Union, *logical.Shared:
 		for _, in := range n.Inputs() {
-			t.follow(in, in.Fields()[at].ID, byStar)
+			t.follow(in, t.outputOf(in).fields[at].ID, byStar)
 		}
 	case *logical.SetOp:
-		t.follow(n.Left, n.Left.Fields()[at].ID, byStar)
+		t.follow(n.Left, t.outputOf(n.Left).fields[at].ID, byStar)
 	default:
 		for _, in := range n.Inputs() {
 			t.follow(in, column, byStar)
