@@ -235,6 +235,7 @@ type Mover interface {
 // Flusher is a Mover in which a file below WritingFolder does not become durable until MoveAll has moved it.
 type Flusher interface {
 	// Flush makes all files in a folder durable before they are moved, because they are visible as soon as they have their names.
+	// It skips files and folders that another process has removed.
 	Flush(ctx context.Context, folder string) error
 }
 

@@ -21,10 +21,7 @@ func (k *Keeper) Commit(ctx context.Context, home, write string) error {
 	}
 	store, _ := k.set.Store(home) // decide has reported the error
 	if disk, ok := store.(connectors.Flusher); ok && err == nil {
-		err = disk.Flush(ctx, visibility.Outcome.Path(home, write))
-		if errors.Is(err, fs.ErrNotExist) { // another process has finished the write
-			return nil
-		}
+		return disk.Flush(ctx, visibility.Outcome.Path(home, write))
 	}
 	return err
 }

@@ -192,7 +192,7 @@ func (s *Store) MakeDir(ctx context.Context, path string) error {
 	if err != nil {
 		return err
 	}
-	return fault(os.MkdirAll(file, 0o777))
+	return fault(makeFolder(file))
 }
 
 // RemoveDir removes an empty folder; see connectors.DirMaker.

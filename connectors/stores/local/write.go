@@ -88,12 +88,29 @@ const folderTries = 100
 // because other writes remove the folders that they find empty.
 func inFolder(dir string, add func() error) (err error) {
 	for range folderTries {
-		if err = os.MkdirAll(dir, 0o777); err == nil {
-			err = add()
+		if err := makeFolder(dir); err != nil {
+			return err
 		}
-		if !errors.Is(err, fs.ErrNotExist) {
+		if err = add(); !errors.Is(err, fs.ErrNotExist) {
 			break
 		}
+	}
+	return err
+}
+
+// makeFolder is os.MkdirAll for a folder that other writes create and remove at the same time. Its error is never
+// fs.ErrExist, which callers take to mean that the name of their file is in use.
+func makeFolder(dir string) (err error) {
+	for range folderTries {
+		err = os.MkdirAll(dir, 0o777)
+		removedMeanwhile := errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrExist)
+		if !removedMeanwhile {
+			return err
+		}
+	}
+	if link, ok := errors.AsType[*fs.PathError](err); ok && errors.Is(err, fs.ErrExist) {
+		return diag.Errorf(diag.Conflict, "cannot create the folder %s: %s is a broken symbolic link", dir, link.Path).
+			WithHint("mount or create the target of the link, or choose another location")
 	}
 	return err
 }
@@ -172,12 +189,16 @@ func (w *writer) Abort() error {
 // syncsLater says whether closed files and folders can be synced. On Windows they cannot.
 const syncsLater = runtime.GOOS != "windows"
 
-// Sync makes a closed file or a folder durable, where the operating system can.
+// Sync makes a closed file or a folder durable, where the operating system can. It is not an error if nothing exists
+// there, because other writes rename their temporary files and remove empty folders at any time.
 func Sync(path string) error {
 	if !syncsLater {
 		return nil
 	}
 	f, err := os.Open(path)
+	if absent(err) {
+		return nil
+	}
 	if err != nil {
 		return fault(err)
 	}
@@ -207,9 +228,12 @@ func (s *Store) Flush(_ context.Context, folder string) error {
 	}
 	var all []string
 	if err := filepath.WalkDir(top, func(p string, _ fs.DirEntry, err error) error {
+		if absent(err) { // another write has removed this folder, and the remaining ones must still be synced
+			return nil
+		}
 		all = append(all, p)
 		return err
-	}); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	}); err != nil {
 		return fault(err)
 	}
 	return syncAll(all)
