@@ -109,7 +109,7 @@ func (s *Store) update(f func(*change) error) error {
 	if err := s.present(); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if err := os.MkdirAll(s.warehouse, 0o777); err != nil {
+	if err := sys.MakeFolder(s.warehouse); err != nil {
 		return s.explain(err)
 	}
 	if err := s.machine.Fault("catalog.change"); err != nil {

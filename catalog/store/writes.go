@@ -14,6 +14,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -123,7 +124,7 @@ func (s *Store) Enter(w *catalog.Write, folders ...string) error {
 // writeIntent writes the intent file into a write's temporary folder, and syncs the file if durable is true. Callers must pass true if the write has
 // files outside the warehouse. For other writes, the folder is synced later together with the data files.
 func writeIntent(folder string, in intent, durable bool) error {
-	err := os.MkdirAll(folder, 0o777)
+	err := sys.MakeFolder(folder)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,8 @@
 // Package sys represents the machine as a struct of functions that tests can replace: clock, random numbers, connections, spill files and named fault
 // points. Product code uses a *Machine and never calls time.Now, rand, net.Dial or os.CreateTemp itself.
 //
+// It also creates local folders that several processes share (see MakeFolder).
+//
 // Read Machine first.
 package sys
 

@@ -84,7 +84,7 @@ func begin(dest string) error {
 	if !isLocal(dest) {
 		return nil
 	}
-	if err := os.MkdirAll(dest, 0o777); err != nil {
+	if err := sys.MakeFolder(dest); err != nil {
 		return err
 	}
 	err := os.Mkdir(dest+"/"+dataFolder, 0o700)

@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -120,10 +121,8 @@ func makePrivate(bin, root string) error {
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(path.Dir(bin), 0o777); err != nil {
-		return err
-	}
-	if err := os.Mkdir(bin, info.Mode().Perm()|0o700); !errors.Is(err, fs.ErrExist) {
+	err = sys.InFolder(path.Dir(bin), func() error { return os.Mkdir(bin, info.Mode().Perm()|0o700) })
+	if !errors.Is(err, fs.ErrExist) {
 		return err
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/protection"
+	"github.com/winnowdb/winnow/connectors/sys"
 )
 
 // duplicator is an object store that copies an object unless the target exists; see s3.Store.CopyIfAbsent.
@@ -35,7 +36,7 @@ func (t *Trash) Duplicate(ctx context.Context, from connectors.Object, to string
 		}
 	}
 	if connectors.Scheme(source) == "" {
-		if err := os.MkdirAll(path.Dir(target), 0o777); err != nil {
+		if err := sys.MakeFolder(path.Dir(target)); err != nil {
 			return err
 		}
 		if err := os.Link(source, target); err == nil { // not all file systems have links

@@ -76,6 +76,9 @@ func fault(err error) error {
 		return fmt.Errorf("%w: %w", connectors.ErrChanged, err)
 	case errors.Is(err, syscall.ENOTDIR):
 		return diag.Errorf(diag.Conflict, "%w", err).WithHint("a part of the path is a file; choose another location")
+	case errors.Is(err, sys.ErrBrokenLink):
+		return diag.Errorf(diag.Conflict, "%w", err).
+			WithHint("mount or create the target of the link, or choose another location")
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
 		return diag.Errorf(diag.Limit, "%w", err).WithHint("free some disk space, or choose a folder on another disk")
 	}
@@ -140,7 +143,7 @@ func move(m connectors.Rename, touched *touched) error {
 			break
 		}
 	}
-	if err := inFolder(filepath.Dir(dst), func() error { return renameNew(src, dst) }); err != nil {
+	if err := sys.InFolder(filepath.Dir(dst), func() error { return renameNew(src, dst) }); err != nil {
 		return fault(err)
 	}
 	if staged(src) {
@@ -192,7 +195,7 @@ func (s *Store) MakeDir(ctx context.Context, path string) error {
 	if err != nil {
 		return err
 	}
-	return fault(makeFolder(file))
+	return fault(sys.MakeFolder(file))
 }
 
 // RemoveDir removes an empty folder; see connectors.DirMaker.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/protection"
+	"github.com/winnowdb/winnow/connectors/sys"
 )
 
 var (
@@ -62,7 +63,7 @@ func (s *Store) MakeProtectedDir(ctx context.Context, path string, p protection.
 	if err != nil {
 		return err
 	}
-	if err := inFolder(filepath.Dir(dir), func() error { return os.Mkdir(dir, p.Mode.Perm()) }); err != nil {
+	if err := sys.InFolder(filepath.Dir(dir), func() error { return os.Mkdir(dir, p.Mode.Perm()) }); err != nil {
 		return fault(err)
 	}
 	if has, err := s.FolderProtection(ctx, path); err != nil || has == p {

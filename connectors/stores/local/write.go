@@ -74,45 +74,11 @@ func (s *Store) create(
 
 // createInFolder is os.OpenFile with O_CREATE for a file whose folder need not exist.
 func createInFolder(file string, flags int, mode fs.FileMode) (f *os.File, err error) {
-	err = inFolder(filepath.Dir(file), func() (err error) {
+	err = sys.InFolder(filepath.Dir(file), func() (err error) {
 		f, err = os.OpenFile(file, flags|os.O_CREATE, mode)
 		return err
 	})
 	return f, err
-}
-
-// folderTries limits inFolder, since the error can have another cause.
-const folderTries = 100
-
-// inFolder creates a folder, and calls add to put a file into it. It begins again if the folder vanishes in between,
-// because other writes remove the folders that they find empty.
-func inFolder(dir string, add func() error) (err error) {
-	for range folderTries {
-		if err := makeFolder(dir); err != nil {
-			return err
-		}
-		if err = add(); !errors.Is(err, fs.ErrNotExist) {
-			break
-		}
-	}
-	return err
-}
-
-// makeFolder is os.MkdirAll for a folder that other writes create and remove at the same time. Its error is never
-// fs.ErrExist, which callers take to mean that the name of their file is in use.
-func makeFolder(dir string) (err error) {
-	for range folderTries {
-		err = os.MkdirAll(dir, 0o777)
-		removedMeanwhile := errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrExist)
-		if !removedMeanwhile {
-			return err
-		}
-	}
-	if link, ok := errors.AsType[*fs.PathError](err); ok && errors.Is(err, fs.ErrExist) {
-		return diag.Errorf(diag.Conflict, "cannot create the folder %s: %s is a broken symbolic link", dir, link.Path).
-			WithHint("mount or create the target of the link, or choose another location")
-	}
-	return err
 }
 
 // writer writes a new file. It stores the context because Write and Close have no parameter for it.
