@@ -5,11 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+
+	"github.com/winnowdb/winnow/proto/meter"
 )
 
 // ReadInSteps reads an object with range requests that double in size, so that little is fetched if the caller stops
-// early. first is the size of the first request.
+// early. first is the size of the first request. The meter counts the requests as a sample.
 func ReadInSteps(ctx context.Context, store Store, o Object, first int64) io.ReadCloser {
+	ctx = meter.For(ctx, meter.Sample)
 	return &stepReader{ctx: ctx, store: store, object: o, step: first}
 }
 

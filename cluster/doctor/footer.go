@@ -7,6 +7,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/format/columnar"
 	"github.com/winnowdb/winnow/exec/format/serde"
+	"github.com/winnowdb/winnow/proto/meter"
 )
 
 // Footer opens the file o of t, which must be columnar.
@@ -15,7 +16,7 @@ func (t Table) Footer(ctx context.Context, o connectors.Object) (columnar.File, 
 	if err != nil {
 		return nil, err
 	}
-	return serde.Columnar(t.Format.Reader()).OpenObject(ctx, store, o)
+	return serde.Columnar(t.Format.Reader()).OpenObject(meter.For(ctx, meter.Sample), store, o)
 }
 
 // ByPosition reports whether t, which must be columnar, ignores the names in f.

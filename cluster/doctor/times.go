@@ -23,6 +23,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/meter"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -170,7 +171,7 @@ func readColumns(ctx context.Context, set *connectors.Set, t *catalog.Table, col
 		return err
 	}
 	for {
-		rec, err := rows.Next(ctx)
+		rec, err := rows.Next(meter.For(ctx, meter.Sample))
 		if errors.Is(err, io.EOF) {
 			return rows.Close()
 		} else if err != nil {

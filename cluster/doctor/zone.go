@@ -21,6 +21,7 @@ import (
 	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
+	"github.com/winnowdb/winnow/proto/meter"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -151,7 +152,7 @@ func (r *extentReader) linesAfter(ctx context.Context, o connectors.Object, from
 	if err != nil {
 		return nil, err
 	}
-	in, err := store.OpenRange(ctx, o, from, o.Size-from)
+	in, err := store.OpenRange(meter.For(ctx, meter.Sample), o, from, o.Size-from)
 	if err != nil {
 		return nil, err
 	}

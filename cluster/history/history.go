@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/meter"
 	"github.com/winnowdb/winnow/proto/progress"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -42,8 +43,9 @@ type Statement struct {
 	CPU        time.Duration    `json:"cpu,omitempty"`
 	Rows       int64            `json:"rows,omitempty"` // rows of the result
 	RowsRead   int64            `json:"rows_read,omitempty"`
-	Bytes      int64            `json:"bytes,omitempty"`   // as stored
-	ReadBy     map[string]int64 `json:"read_by,omitempty"` // Bytes by the scheme of the store: file, s3, hdfs
+	Bytes      int64            `json:"bytes,omitempty"`    // as stored
+	ReadBy     map[string]int64 `json:"read_by,omitempty"`  // Bytes by the scheme of the store: file, s3, hdfs
+	Requests   meter.Usage      `json:"requests,omitempty"` // to stores, also those that Bytes and Files leave out
 	Files      int64            `json:"files,omitempty"`
 	Partitions int              `json:"partitions,omitempty"`
 	Of         int              `json:"of,omitempty"`       // partitions of the tables; -1: not known

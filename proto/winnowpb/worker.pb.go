@@ -626,6 +626,7 @@ type WorkReply struct {
 	Draining      bool                   `protobuf:"varint,5,opt,name=draining,proto3" json:"draining,omitempty"`                                 // the worker wants to stop, and waits until the stream ends
 	Upload        *Upload                `protobuf:"bytes,60,opt,name=upload,proto3" json:"upload,omitempty"`                                     // of the attempt
 	RowsProcessed int64                  `protobuf:"varint,83,opt,name=rows_processed,json=rowsProcessed,proto3" json:"rows_processed,omitempty"` // by the query's operators since the last such message; only for display
+	Requests      []*Requests            `protobuf:"bytes,84,rep,name=requests,proto3" json:"requests,omitempty"`                                 // that the query has sent to stores since the last message
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -709,6 +710,74 @@ func (x *WorkReply) GetRowsProcessed() int64 {
 	return 0
 }
 
+func (x *WorkReply) GetRequests() []*Requests {
+	if x != nil {
+		return x.Requests
+	}
+	return nil
+}
+
+// Requests is a meter.Count with its purpose.
+type Requests struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Purpose       string                 `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
+	Count         int64                  `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	Bytes         int64                  `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Requests) Reset() {
+	*x = Requests{}
+	mi := &file_worker_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Requests) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Requests) ProtoMessage() {}
+
+func (x *Requests) ProtoReflect() protoreflect.Message {
+	mi := &file_worker_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Requests.ProtoReflect.Descriptor instead.
+func (*Requests) Descriptor() ([]byte, []int) {
+	return file_worker_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *Requests) GetPurpose() string {
+	if x != nil {
+		return x.Purpose
+	}
+	return ""
+}
+
+func (x *Requests) GetCount() int64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *Requests) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
 // Upload is an object that does not exist until it is completed; see connectors.HoldUploads.
 type Upload struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -721,7 +790,7 @@ type Upload struct {
 
 func (x *Upload) Reset() {
 	*x = Upload{}
-	mi := &file_worker_proto_msgTypes[9]
+	mi := &file_worker_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -733,7 +802,7 @@ func (x *Upload) String() string {
 func (*Upload) ProtoMessage() {}
 
 func (x *Upload) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[9]
+	mi := &file_worker_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -746,7 +815,7 @@ func (x *Upload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Upload.ProtoReflect.Descriptor instead.
 func (*Upload) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{9}
+	return file_worker_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Upload) GetPath() string {
@@ -788,7 +857,7 @@ type Done struct {
 
 func (x *Done) Reset() {
 	*x = Done{}
-	mi := &file_worker_proto_msgTypes[10]
+	mi := &file_worker_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -800,7 +869,7 @@ func (x *Done) String() string {
 func (*Done) ProtoMessage() {}
 
 func (x *Done) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[10]
+	mi := &file_worker_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -813,7 +882,7 @@ func (x *Done) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Done.ProtoReflect.Descriptor instead.
 func (*Done) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{10}
+	return file_worker_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Done) GetStats() *Stats {
@@ -894,7 +963,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_worker_proto_msgTypes[11]
+	mi := &file_worker_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -906,7 +975,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[11]
+	mi := &file_worker_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -919,7 +988,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{11}
+	return file_worker_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Progress) GetAttempt() uint32 {
@@ -982,7 +1051,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_worker_proto_msgTypes[12]
+	mi := &file_worker_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -994,7 +1063,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[12]
+	mi := &file_worker_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1007,7 +1076,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{12}
+	return file_worker_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Fault) GetKind() string {
@@ -1085,7 +1154,7 @@ type Misfit struct {
 
 func (x *Misfit) Reset() {
 	*x = Misfit{}
-	mi := &file_worker_proto_msgTypes[13]
+	mi := &file_worker_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1097,7 +1166,7 @@ func (x *Misfit) String() string {
 func (*Misfit) ProtoMessage() {}
 
 func (x *Misfit) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[13]
+	mi := &file_worker_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1110,7 +1179,7 @@ func (x *Misfit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Misfit.ProtoReflect.Descriptor instead.
 func (*Misfit) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{13}
+	return file_worker_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Misfit) GetLocation() string {
@@ -1149,7 +1218,7 @@ type FetchRequest struct {
 
 func (x *FetchRequest) Reset() {
 	*x = FetchRequest{}
-	mi := &file_worker_proto_msgTypes[14]
+	mi := &file_worker_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1161,7 +1230,7 @@ func (x *FetchRequest) String() string {
 func (*FetchRequest) ProtoMessage() {}
 
 func (x *FetchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[14]
+	mi := &file_worker_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1174,7 +1243,7 @@ func (x *FetchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchRequest.ProtoReflect.Descriptor instead.
 func (*FetchRequest) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{14}
+	return file_worker_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *FetchRequest) GetStore() string {
@@ -1235,7 +1304,7 @@ type FetchReply struct {
 
 func (x *FetchReply) Reset() {
 	*x = FetchReply{}
-	mi := &file_worker_proto_msgTypes[15]
+	mi := &file_worker_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1247,7 +1316,7 @@ func (x *FetchReply) String() string {
 func (*FetchReply) ProtoMessage() {}
 
 func (x *FetchReply) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[15]
+	mi := &file_worker_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1260,7 +1329,7 @@ func (x *FetchReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchReply.ProtoReflect.Descriptor instead.
 func (*FetchReply) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{15}
+	return file_worker_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *FetchReply) GetBatches() []*Batch {
@@ -1279,7 +1348,7 @@ type InfoRequest struct {
 
 func (x *InfoRequest) Reset() {
 	*x = InfoRequest{}
-	mi := &file_worker_proto_msgTypes[16]
+	mi := &file_worker_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1291,7 +1360,7 @@ func (x *InfoRequest) String() string {
 func (*InfoRequest) ProtoMessage() {}
 
 func (x *InfoRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[16]
+	mi := &file_worker_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1304,7 +1373,7 @@ func (x *InfoRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InfoRequest.ProtoReflect.Descriptor instead.
 func (*InfoRequest) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{16}
+	return file_worker_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *InfoRequest) GetCallBack() string {
@@ -1329,7 +1398,7 @@ type InfoReply struct {
 
 func (x *InfoReply) Reset() {
 	*x = InfoReply{}
-	mi := &file_worker_proto_msgTypes[17]
+	mi := &file_worker_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1341,7 +1410,7 @@ func (x *InfoReply) String() string {
 func (*InfoReply) ProtoMessage() {}
 
 func (x *InfoReply) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[17]
+	mi := &file_worker_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1354,7 +1423,7 @@ func (x *InfoReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InfoReply.ProtoReflect.Descriptor instead.
 func (*InfoReply) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{17}
+	return file_worker_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *InfoReply) GetName() string {
@@ -1463,7 +1532,7 @@ const file_worker_proto_rawDesc = "" +
 	"\x06Holder\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x14\n" +
 	"\x05store\x18\x02 \x01(\tR\x05store\x12\x18\n" +
-	"\aoutputs\x18\x03 \x03(\rR\aoutputs\"\x95\x02\n" +
+	"\aoutputs\x18\x03 \x03(\rR\aoutputs\"\xc6\x02\n" +
 	"\tWorkReply\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\rR\aattempt\x12*\n" +
 	"\abatches\x18\x02 \x03(\v2\x10.winnow.v1.BatchR\abatches\x12#\n" +
@@ -1471,7 +1540,12 @@ const file_worker_proto_rawDesc = "" +
 	"\bprogress\x18\x04 \x03(\v2\x13.winnow.v1.ProgressR\bprogress\x12\x1a\n" +
 	"\bdraining\x18\x05 \x01(\bR\bdraining\x12)\n" +
 	"\x06upload\x18< \x01(\v2\x11.winnow.v1.UploadR\x06upload\x12%\n" +
-	"\x0erows_processed\x18S \x01(\x03R\rrowsProcessed\"F\n" +
+	"\x0erows_processed\x18S \x01(\x03R\rrowsProcessed\x12/\n" +
+	"\brequests\x18T \x03(\v2\x13.winnow.v1.RequestsR\brequests\"P\n" +
+	"\bRequests\x12\x18\n" +
+	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x14\n" +
+	"\x05count\x18\x02 \x01(\x03R\x05count\x12\x14\n" +
+	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\"F\n" +
 	"\x06Upload\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x18\n" +
@@ -1555,7 +1629,7 @@ func file_worker_proto_rawDescGZIP() []byte {
 	return file_worker_proto_rawDescData
 }
 
-var file_worker_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_worker_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_worker_proto_goTypes = []any{
 	(*Batch)(nil),        // 0: winnow.v1.Batch
 	(*WorkRequest)(nil),  // 1: winnow.v1.WorkRequest
@@ -1566,48 +1640,50 @@ var file_worker_proto_goTypes = []any{
 	(*Input)(nil),        // 6: winnow.v1.Input
 	(*Holder)(nil),       // 7: winnow.v1.Holder
 	(*WorkReply)(nil),    // 8: winnow.v1.WorkReply
-	(*Upload)(nil),       // 9: winnow.v1.Upload
-	(*Done)(nil),         // 10: winnow.v1.Done
-	(*Progress)(nil),     // 11: winnow.v1.Progress
-	(*Fault)(nil),        // 12: winnow.v1.Fault
-	(*Misfit)(nil),       // 13: winnow.v1.Misfit
-	(*FetchRequest)(nil), // 14: winnow.v1.FetchRequest
-	(*FetchReply)(nil),   // 15: winnow.v1.FetchReply
-	(*InfoRequest)(nil),  // 16: winnow.v1.InfoRequest
-	(*InfoReply)(nil),    // 17: winnow.v1.InfoReply
-	nil,                  // 18: winnow.v1.Done.PartitionBytesEntry
-	(*Stage)(nil),        // 19: winnow.v1.Stage
-	(*Task)(nil),         // 20: winnow.v1.Task
-	(*Split)(nil),        // 21: winnow.v1.Split
-	(*Stats)(nil),        // 22: winnow.v1.Stats
+	(*Requests)(nil),     // 9: winnow.v1.Requests
+	(*Upload)(nil),       // 10: winnow.v1.Upload
+	(*Done)(nil),         // 11: winnow.v1.Done
+	(*Progress)(nil),     // 12: winnow.v1.Progress
+	(*Fault)(nil),        // 13: winnow.v1.Fault
+	(*Misfit)(nil),       // 14: winnow.v1.Misfit
+	(*FetchRequest)(nil), // 15: winnow.v1.FetchRequest
+	(*FetchReply)(nil),   // 16: winnow.v1.FetchReply
+	(*InfoRequest)(nil),  // 17: winnow.v1.InfoRequest
+	(*InfoReply)(nil),    // 18: winnow.v1.InfoReply
+	nil,                  // 19: winnow.v1.Done.PartitionBytesEntry
+	(*Stage)(nil),        // 20: winnow.v1.Stage
+	(*Task)(nil),         // 21: winnow.v1.Task
+	(*Split)(nil),        // 22: winnow.v1.Split
+	(*Stats)(nil),        // 23: winnow.v1.Stats
 }
 var file_worker_proto_depIdxs = []int32{
 	0,  // 0: winnow.v1.Batch.merged:type_name -> winnow.v1.Batch
 	2,  // 1: winnow.v1.WorkRequest.opening:type_name -> winnow.v1.Opening
-	19, // 2: winnow.v1.WorkRequest.stage:type_name -> winnow.v1.Stage
+	20, // 2: winnow.v1.WorkRequest.stage:type_name -> winnow.v1.Stage
 	6,  // 3: winnow.v1.WorkRequest.inputs:type_name -> winnow.v1.Input
 	3,  // 4: winnow.v1.WorkRequest.run:type_name -> winnow.v1.Assignment
-	20, // 5: winnow.v1.Opening.task:type_name -> winnow.v1.Task
+	21, // 5: winnow.v1.Opening.task:type_name -> winnow.v1.Task
 	7,  // 6: winnow.v1.Opening.coordinator:type_name -> winnow.v1.Holder
-	21, // 7: winnow.v1.Assignment.splits:type_name -> winnow.v1.Split
+	22, // 7: winnow.v1.Assignment.splits:type_name -> winnow.v1.Split
 	4,  // 8: winnow.v1.Assignment.fragments:type_name -> winnow.v1.FragmentKey
-	22, // 9: winnow.v1.Fragment.stats:type_name -> winnow.v1.Stats
+	23, // 9: winnow.v1.Fragment.stats:type_name -> winnow.v1.Stats
 	7,  // 10: winnow.v1.Input.holders:type_name -> winnow.v1.Holder
 	0,  // 11: winnow.v1.WorkReply.batches:type_name -> winnow.v1.Batch
-	10, // 12: winnow.v1.WorkReply.done:type_name -> winnow.v1.Done
-	11, // 13: winnow.v1.WorkReply.progress:type_name -> winnow.v1.Progress
-	9,  // 14: winnow.v1.WorkReply.upload:type_name -> winnow.v1.Upload
-	22, // 15: winnow.v1.Done.stats:type_name -> winnow.v1.Stats
-	12, // 16: winnow.v1.Done.fault:type_name -> winnow.v1.Fault
-	18, // 17: winnow.v1.Done.partition_bytes:type_name -> winnow.v1.Done.PartitionBytesEntry
-	5,  // 18: winnow.v1.Done.fragments:type_name -> winnow.v1.Fragment
-	13, // 19: winnow.v1.Fault.misfit:type_name -> winnow.v1.Misfit
-	0,  // 20: winnow.v1.FetchReply.batches:type_name -> winnow.v1.Batch
-	21, // [21:21] is the sub-list for method output_type
-	21, // [21:21] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	11, // 12: winnow.v1.WorkReply.done:type_name -> winnow.v1.Done
+	12, // 13: winnow.v1.WorkReply.progress:type_name -> winnow.v1.Progress
+	10, // 14: winnow.v1.WorkReply.upload:type_name -> winnow.v1.Upload
+	9,  // 15: winnow.v1.WorkReply.requests:type_name -> winnow.v1.Requests
+	23, // 16: winnow.v1.Done.stats:type_name -> winnow.v1.Stats
+	13, // 17: winnow.v1.Done.fault:type_name -> winnow.v1.Fault
+	19, // 18: winnow.v1.Done.partition_bytes:type_name -> winnow.v1.Done.PartitionBytesEntry
+	5,  // 19: winnow.v1.Done.fragments:type_name -> winnow.v1.Fragment
+	14, // 20: winnow.v1.Fault.misfit:type_name -> winnow.v1.Misfit
+	0,  // 21: winnow.v1.FetchReply.batches:type_name -> winnow.v1.Batch
+	22, // [22:22] is the sub-list for method output_type
+	22, // [22:22] is the sub-list for method input_type
+	22, // [22:22] is the sub-list for extension type_name
+	22, // [22:22] is the sub-list for extension extendee
+	0,  // [0:22] is the sub-list for field type_name
 }
 
 func init() { file_worker_proto_init() }
@@ -1618,15 +1694,15 @@ func file_worker_proto_init() {
 	file_plan_proto_init()
 	file_worker_proto_msgTypes[1].OneofWrappers = []any{}
 	file_worker_proto_msgTypes[3].OneofWrappers = []any{}
-	file_worker_proto_msgTypes[14].OneofWrappers = []any{}
-	file_worker_proto_msgTypes[17].OneofWrappers = []any{}
+	file_worker_proto_msgTypes[15].OneofWrappers = []any{}
+	file_worker_proto_msgTypes[18].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_worker_proto_rawDesc), len(file_worker_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   19,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/exec/format/logfields"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/format/textfile"
+	"github.com/winnowdb/winnow/proto/meter"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -46,7 +47,7 @@ func (t *text) raw(off, n int64) (io.Reader, error) {
 	if t.held != nil {
 		return io.NewSectionReader(t.held, off, n), nil
 	}
-	r, err := t.store.OpenRange(t.ctx, t.Object, off, n)
+	r, err := t.store.OpenRange(meter.For(t.ctx, meter.Scan), t.Object, off, n)
 	if err == nil {
 		t.open = append(t.open, func() { r.Close() }) // nothing was written
 	}

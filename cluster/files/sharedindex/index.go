@@ -21,6 +21,7 @@ import (
 	"github.com/winnowdb/winnow/exec/prune/summary"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag/redact"
+	"github.com/winnowdb/winnow/proto/meter"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -92,7 +93,8 @@ func (p *Place) Open(ctx context.Context) *Index {
 	}
 	const own = "/" + connectors.IndexFolder
 	x := &Index{
-		ctx: ctx, folder: strings.TrimSuffix(strings.TrimSuffix(p.Folder, "/"), own) + own + "/",
+		ctx:      meter.For(ctx, meter.Index),
+		folder:   strings.TrimSuffix(strings.TrimSuffix(p.Folder, "/"), own) + own + "/",
 		rootPath: p.Root, root: rootOf(p.Root), owner: xxh3.HashString(p.Files), mayBeEmpty: p.MayBeEmpty,
 		room:     budget.Lower(segmentBytes, p.Memory/memoryPart),
 		spill:    p.Spill,

@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/meter"
 )
 
 const (
@@ -48,7 +49,8 @@ func (f *Folders) Owners(ctx context.Context, q catalog.Question, wanted func(*c
 		return nil, err
 	}
 	// The settings of a session could make a read fail, and so hide the folders from everybody's checks.
-	plain, cancel := context.WithCancel(budget.NewContext(context.Background(), budget.FromContext(ctx)))
+	plain := budget.NewContext(context.Background(), budget.FromContext(ctx))
+	plain, cancel := context.WithCancel(meter.NewContext(plain, meter.FromContext(ctx)))
 	defer cancel()
 	defer context.AfterFunc(ctx, cancel)()
 	found := make([][]catalog.Owner, len(tables))

@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/meter"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
@@ -61,7 +62,7 @@ func openFooters(
 	opened, errs := make([]columnar.File, len(files)), make([]error, len(files))
 	const requests = 16
 	slots.Concurrent(len(files), max(requests, slots.Cores()), func(i int) {
-		opened[i], errs[i] = format.OpenObject(ctx, store, files[i])
+		opened[i], errs[i] = format.OpenObject(meter.For(ctx, meter.Sample), store, files[i])
 	})
 	return opened, errs
 }

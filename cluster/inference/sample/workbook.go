@@ -19,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/meter"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -70,7 +71,7 @@ func (o *objectAt) ReadAt(p []byte, off int64) (int, error) {
 	if size <= 0 {
 		return 0, io.EOF
 	}
-	r, err := o.store.OpenRange(o.ctx, o.object, off, size)
+	r, err := o.store.OpenRange(meter.For(o.ctx, meter.Sample), o.object, off, size)
 	if err != nil {
 		return 0, err
 	}

@@ -49,6 +49,7 @@ type link struct {
 	quiet int   // ticks since the last sign of life of the worker
 	signs int64 // the number of those at the last tick
 
+	connected   atomic.Bool // the stream has been opened
 	handling    atomic.Bool // a message is being handled, so the next one may have arrived
 	gone        atomic.Bool // gossip says that the worker has left
 	draining    atomic.Bool
@@ -196,10 +197,13 @@ func (l *link) receive() error {
 	if err != nil {
 		return l.broken(err)
 	}
-	stream, err := client.Work(l.ctx)
+	ctx, hangUp := l.streamContext()
+	defer hangUp()
+	stream, err := client.Work(ctx)
 	if err != nil {
 		return l.broken(err)
 	}
+	l.connected.Store(true)
 	l.q.attempts.Go(func() { l.send(stream) })
 	for {
 		reply, err := stream.Recv()
@@ -221,6 +225,9 @@ func (l *link) send(stream servicepb.WorkerService_WorkClient) {
 		select {
 		case <-l.posted:
 		case <-l.ctx.Done():
+			if l.awaitsLastReplies() {
+				l.cancelAttempts(stream) // if that fails, the stream has ended, which stops them too
+			}
 			return
 		}
 		l.mu.Lock()
@@ -262,6 +269,7 @@ func (l *link) handle(reply *winnowpb.WorkReply) error {
 		l.q.q.review()
 	}
 	progress.FromContext(l.ctx).Processed(reply.RowsProcessed)
+	l.countRequests(reply.Requests)
 	l.mu.Lock()
 	for _, p := range reply.Progress {
 		if a := l.attempts[p.Attempt]; a != nil {
@@ -276,6 +284,9 @@ func (l *link) handle(reply *winnowpb.WorkReply) error {
 	}
 	if reply.Upload != nil {
 		l.q.uploads.add(a.attempt, reply.Upload)
+	}
+	if l.ctx.Err() != nil { // nobody needs the output any more, and work ends the attempt
+		return nil
 	}
 	for _, b := range reply.Batches {
 		a.batches++

@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/node/feature"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/op/scan"
+	"github.com/winnowdb/winnow/proto/meter"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -235,7 +236,7 @@ func (m *taskMaker) queueNow(ctx context.Context, it *taskState) {
 		m.q.q.setOverlap(m.stage, m.overlap)
 	}
 	if m.ahead && !merges { // a merge sends its own requests, whose responses tell it the keys of the files
-		ctx, it.endExpecting = context.WithCancel(ctx)
+		ctx, it.endExpecting = context.WithCancel(meter.For(ctx, meter.Scan))
 		for _, split := range it.splits {
 			scan.Expect(ctx, m.q.cfg.Set, m.q.cfg.Cache, node, split)
 		}

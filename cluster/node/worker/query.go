@@ -22,6 +22,7 @@ import (
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/meter"
 	"github.com/winnowdb/winnow/proto/progress"
 	"github.com/winnowdb/winnow/proto/servicepb"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -37,7 +38,8 @@ type query struct {
 	memory  *budget.Budget // of the statement
 	budget  *budget.Budget // the part of memory that --memory limits
 	store   *exchange.Store
-	remove  func() // removes store from the node's exchange
+	meter   meter.Meter // has the requests that the coordinator has not yet been told of
+	remove  func()      // removes store from the node's exchange
 
 	// Only the goroutine of Work uses these.
 	stages map[uint32]*winnowpb.Stage
@@ -86,6 +88,7 @@ func (s *Server) open(stream servicepb.WorkerService_WorkServer, o *winnowpb.Ope
 	q.ctx = azurename.WithCoordinator(q.ctx, o.AzureAccount)
 	q.memory = s.base.Memory.Statement(q.cancel)
 	q.ctx = progress.NewContext(budget.NewContext(q.ctx, q.memory), new(progress.Counters))
+	q.ctx = meter.NewContext(q.ctx, &q.meter)
 	q.budget = q.memory.Part(budget.Lower(o.Task.MemoryBytes, s.QueryBytes))
 	q.store = exchange.NewStore(s.base.Machine, q.budget)
 	var err error
@@ -303,6 +306,9 @@ func (q *query) run(ctx context.Context, task *winnowpb.Task, a *winnowpb.Assign
 // send sends a message. If that fails, it ends the query, because the coordinator would wait for the message.
 func (q *query) send(reply *winnowpb.WorkReply) error {
 	reply.Draining = q.server.isDraining()
+	for purpose, c := range q.meter.Take() {
+		reply.Requests = append(reply.Requests, &winnowpb.Requests{Purpose: string(purpose), Count: c.Requests, Bytes: c.Bytes})
+	}
 	q.sending.Lock()
 	defer q.sending.Unlock()
 	if err := q.stream.Send(reply); err != nil {

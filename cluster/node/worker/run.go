@@ -20,6 +20,7 @@ import (
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/meter"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -51,7 +52,7 @@ func Run(ctx context.Context, env *op.Env, cache Fragments, emit Emit) (err erro
 	if err := env.Slot.Acquire(ctx); err != nil {
 		return err
 	}
-	ctx = settings.NewContext(ctx, env.Task.Session.GetSettings())
+	ctx = meter.For(settings.NewContext(ctx, env.Task.Session.GetSettings()), meter.Scan)
 	root, err := buildRoot(env, cache)
 	if err != nil {
 		return err

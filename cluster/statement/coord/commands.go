@@ -18,7 +18,7 @@ func (s *statement) commands() *commands.Statement {
 	withTemporary.Source = s.Source
 	s.writes = &commands.Statement{
 		Host: commandHost{s}, Set: s.conn.coord.cfg.Set, Source: s.Source, Trash: &withTemporary, Session: s.Session, ID: s.Tracked.ID, NextRun: s.conn.Session.NextRun,
-		Inferred: s.InferenceCache(),
+		Inferred: s.InferenceCache(), Meter: &s.Tracked.Meter,
 	}
 	if run := s.scheduled; run != nil {
 		s.writes.Scheduled = &commands.Scheduled{

@@ -186,7 +186,11 @@ func (s *statement) explainPlan(ctx context.Context, st *ast.Explain, n logical.
 		for _, part := range p.Before {
 			out = append(append(out, "computed first:"), splitLines(logical.Print(part))...)
 		}
-		return append(append(out, splitLines(profile.Stages(p.Plan, sum.Stats))...), Describe(sum)), nil
+		out = append(out, splitLines(profile.Stages(p.Plan, sum.Stats))...)
+		if len(sum.Requests) > 0 {
+			out, sum.Requests = append(out, sum.Requests.String()), nil // the summary need not repeat them
+		}
+		return append(out, Describe(sum)), nil
 	}
 	out := splitLines(logical.Print(p.Logical))
 	estimates, err := s.Estimates(ctx, p)

@@ -142,6 +142,7 @@ func (s *statement) conclude(ctx context.Context, run func() (*Result, error)) (
 		if s.Hidden() {
 			res.summary.PrunedByTime = out.Plan != nil && out.Plan.PrunesByTime() // it reveals no rows
 			out.HideStatistics()
+			res.meter = nil
 		}
 	}()
 	return run()

@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/statement/execution"
 	"github.com/winnowdb/winnow/cluster/statement/tracker"
 	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/proto/meter"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -37,6 +38,7 @@ type Result struct {
 	restart restart                          // nil unless the statement is a query
 	redact  func(error) error                // takes the secrets out of an error; nil: there are none
 	summary Summary
+	meter   *meter.Meter // nil if the user may not see the metrics
 	now     func() time.Time
 	once    sync.Once
 	reading sync.Mutex // held by Next and Close
@@ -73,6 +75,7 @@ func (c *Coordinator) newResult(out *execution.Output, tracked *tracker.Statemen
 func (s *statement) result(out *execution.Output) *Result {
 	r := s.conn.coord.newResult(out, s.Tracked)
 	r.strict, r.Waited = s.Session.Strict(), s.Tracked.Waited()
+	r.meter = &s.Tracked.Meter
 	if s.Report != nil {
 		r.report = s.Statement
 	}
@@ -174,7 +177,7 @@ func (r *Result) Summary() Summary {
 	if end.IsZero() {
 		end = r.now()
 	}
-	s.Elapsed = end.Sub(s.started)
+	s.Elapsed, s.Requests = end.Sub(s.started), r.meter.Usage()
 	out := r.out.Load()
 	s.Stats = out.Progress().Stats
 	if len(s.Stats.GetCodedWarnings())+len(r.losses) > 0 {

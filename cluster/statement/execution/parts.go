@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/meter"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -38,6 +39,12 @@ func (f *firstParts) rows(
 	part := *f.s
 	part.isPart, part.continues, part.Warnings, part.Stats = true, true, nil, &winnowpb.Stats{}
 	defer f.s.Tracked.Rows.Store(f.s.Tracked.Rows.Load()) // the client does not get these rows
+	scanned := f.s.Tracked.Meter.Usage()[meter.Scan]
+	defer func() {
+		if !ok {
+			f.s.Tracked.Meter.Abandon(scanned)
+		}
+	}()
 	var r *Output
 	p, err := part.PlanAndAdmit(ctx, n)
 	if err == nil {

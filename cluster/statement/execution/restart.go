@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/node/dispatch"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/meter"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -60,6 +61,7 @@ func (s *Statement) ForgetFiles(ctx context.Context) error {
 // snapshot. warnings are those that it had before that attempt.
 func (s *Statement) Restart(warnings warning.List) {
 	s.Tracked.Rows.Store(0)
+	s.Tracked.Meter.Abandon(meter.Count{})
 	s.nextAttempt(warnings)
 }
 

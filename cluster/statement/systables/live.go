@@ -24,7 +24,8 @@ func liveTables() []definition {
 			peak_memory_bytes:bigint bad_rows:bigint bad_values:bigint bad_texts:bigint warnings error_kind error plan
 			engine engine_id files_skipped:bigint bytes_skipped:bigint files_cached:bigint bytes_cached:bigint
 			files_reused:bigint bytes_reused:bigint listed:bigint partitions_sent:bigint progress:double
-			incomplete:boolean warning_codes error_reason`, (*scan).openQueries},
+			incomplete:boolean warning_codes error_reason requests:bigint request_bytes:bigint requests_by_purpose`,
+			(*scan).openQueries},
 		{"tasks", `query_id stage:bigint task:bigint attempt:bigint node state started:timestamp wall_seconds:double
 			rows_read:bigint bytes:bigint error`, (*scan).openTasks},
 		{"nodes", `name role state slots:bigint tasks:bigint memory_bytes:bigint memory_used_bytes:bigint rpc flight
@@ -60,7 +61,8 @@ func (s *scan) openQueries(ctx context.Context) (supplied.Batches, error) {
 			q.Rows, q.RowsRead, q.Bytes, q.Files, int64(q.Partitions), q.Spilled, q.Peak,
 			q.BadRows, q.BadValues, q.BadTexts, strings.Join(q.Warnings, "\n"), string(q.Kind), q.Error, q.Plan, cmp.Or(q.Engine, "winnow"), q.EngineID,
 			q.FilesSkipped, q.BytesSkipped, q.FilesCached, q.BytesCached, q.FilesReused, q.BytesReused, q.Listed, q.PartitionsSent, fraction,
-			q.Incomplete, warning.Join(q.Codes), string(q.Reason))
+			q.Incomplete, warning.Join(q.Codes), string(q.Reason),
+			q.Requests.Total().Requests, q.Requests.Total().Bytes, q.Requests.String())
 	}), nil
 }
 

@@ -55,6 +55,7 @@ func (t *Tracker) describe(s *Statement, now time.Time) *history.Statement {
 	t.mu.Unlock()
 	h := s.identify()
 	h.Wall, h.Rows, h.Closed, h.Counts = now.Sub(s.Started), s.Rows.Load(), s.hidden.Load(), s.counters.Counts()
+	h.Requests = s.Meter.Usage()
 	if queued {
 		h.State = history.Queued
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/statement/sessions"
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/proto/budget"
+	"github.com/winnowdb/winnow/proto/meter"
 	"github.com/winnowdb/winnow/proto/progress"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -34,6 +35,7 @@ type Statement struct {
 	Started time.Time
 	Rows    atomic.Int64   // number of rows returned so far
 	Memory  *budget.Budget // what it holds in this process
+	Meter   meter.Meter    // its requests to stores, from all nodes
 
 	Deadlines Deadlines // its limits of run time
 
@@ -83,6 +85,7 @@ func (t *Tracker) Begin(ctx context.Context, from Origin, sql string) (context.C
 	s := &Statement{Origin: from, User: from.Session.User(), Started: t.machine.Now(), tracker: t, sql: sql, trace: traceparent(ctx), cancel: cancel}
 	s.Memory = t.opts.Memory.Statement(cancel)
 	ctx = budget.NewContext(ctx, s.Memory)
+	s.Meter.Outer = meter.FromContext(ctx)
 	if s.ID == "" {
 		s.ID = t.NewID()
 	}
@@ -92,7 +95,7 @@ func (t *Tracker) Begin(ctx context.Context, from Origin, sql string) (context.C
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.running[s.ID] = s
-	return progress.NewContext(ctx, &s.counters), s
+	return progress.NewContext(meter.NewContext(ctx, &s.Meter), &s.counters), s
 }
 
 // Audit records in the audit log that s is about to run. If it returns an error, the statement must be refused.

@@ -18,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/meter"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -79,6 +80,7 @@ type Statement struct {
 	Inferred  sample.Cache
 	Session   *funcs.Session
 	ID        string
+	Meter     *meter.Meter         // also counts the cleanup, which outlives the context of the statement
 	NextRun   func() *winnowpb.Run // identifies the next INSERT into a table with a storage handler
 	Scheduled *Scheduled           // nil unless the statement is a run of a scheduled query
 

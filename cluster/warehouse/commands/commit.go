@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/warehouse/trash"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/meter"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -322,7 +323,7 @@ func (t *transaction) end() {
 	if w == nil {
 		return
 	}
-	ctx := settings.NewContext(context.Background(), t.s.Session.Settings)
+	ctx := settings.NewContext(meter.NewContext(context.Background(), t.s.Meter), t.s.Session.Settings)
 	if t.tried { // an error can come after the catalog has stored the commit
 		committed, err := t.committed(ctx)
 		t.s.Changed = t.s.Changed || committed || err != nil

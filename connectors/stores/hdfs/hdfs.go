@@ -28,6 +28,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/prefetch"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/meter"
 )
 
 // Config says how to connect to the clusters. The zero value uses the environment.
@@ -251,7 +252,7 @@ func (s *Store) RemoveDir(ctx context.Context, location string) error {
 		}
 		return c.explain(err, location)
 	}
-	return c.explain(c.do(ctx, func(u *session) error {
+	return c.explain(c.do(ctx, meter.Write, func(u *session) error {
 		err := u.client.Remove(name) // not recursive
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
@@ -269,7 +270,7 @@ func (s *Store) Remove(ctx context.Context, location string) error {
 	if name == "/" {
 		return diag.Errorf(diag.Denied, "cannot remove %q: it is the root of the file system", location)
 	}
-	return c.explain(c.do(ctx, func(u *session) error {
+	return c.explain(c.do(ctx, meter.Write, func(u *session) error {
 		err := u.client.RemoveAll(name)
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil

@@ -14,6 +14,7 @@ import (
 	"github.com/colinmarc/hdfs/v2"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/meter"
 )
 
 // List yields the files below prefix, or the file that prefix names; see connectors.Store.
@@ -108,7 +109,7 @@ func (s *Store) ListDir(ctx context.Context, dir string) iter.Seq2[connectors.Ob
 
 // stat returns information about name. The error is fs.ErrNotExist if it does not exist, including when a parent in its path is a file.
 func (c *cluster) stat(ctx context.Context, name string) (os.FileInfo, error) {
-	return get(ctx, c, func(u *session) (os.FileInfo, error) {
+	return get(ctx, c, meter.Listing, func(u *session) (os.FileInfo, error) {
 		info, err := u.client.Stat(name)
 		var remote hdfs.Error
 		// A path below a file.
@@ -120,10 +121,10 @@ func (c *cluster) stat(ctx context.Context, name string) (os.FileInfo, error) {
 }
 
 // get is like cluster.do, but for a function that returns a result.
-func get[T any](ctx context.Context, c *cluster, call func(*session) (T, error)) (T, error) {
+func get[T any](ctx context.Context, c *cluster, purpose meter.Purpose, call func(*session) (T, error)) (T, error) {
 	// The result goes through a channel, because a call that continues after the end of ctx must not write to a returned variable.
 	results := make(chan T, 1)
-	err := c.do(ctx, func(u *session) error {
+	err := c.do(ctx, purpose, func(u *session) error {
 		v, err := call(u)
 		if err == nil {
 			select {
@@ -142,13 +143,13 @@ func get[T any](ctx context.Context, c *cluster, call func(*session) (T, error))
 
 // mkdir creates a folder and its parents.
 func (c *cluster) mkdir(ctx context.Context, name string) error {
-	return c.do(ctx, func(u *session) error { return u.client.MkdirAll(name, 0o755) })
+	return c.do(ctx, meter.Write, func(u *session) error { return u.client.MkdirAll(name, 0o755) })
 }
 
 // rename renames src to dst, replacing any existing file. info describes src. If the response to an attempt was lost, the file ID in info is used to
 // find out whether that attempt succeeded.
 func (c *cluster) rename(ctx context.Context, src, dst string, info os.FileInfo) error {
-	return c.do(ctx, func(u *session) error {
+	return c.do(ctx, meter.Write, func(u *session) error {
 		err := u.client.Rename(src, dst)
 		if errors.Is(err, fs.ErrNotExist) {
 			if now, statErr := u.client.Stat(dst); statErr == nil && fileID(now) == fileID(info) {

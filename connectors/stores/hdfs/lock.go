@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/colinmarc/hdfs/v2"
+
+	"github.com/winnowdb/winnow/proto/meter"
 )
 
 // lockPause is the time between two attempts to get a lock.
@@ -27,7 +29,8 @@ func (s *Store) Lock(ctx context.Context, location string) (func(), error) {
 	lock := path.Join(path.Dir(name), "."+path.Base(name)+".lock")
 	for {
 		// A cancelled attempt could still get the lease, and nobody would end it.
-		holder, err := get(context.WithoutCancel(ctx), c, func(u *session) (*session, error) { return u.lease(lock) })
+		take := func(u *session) (*session, error) { return u.lease(lock) }
+		holder, err := get(context.WithoutCancel(ctx), c, meter.Write, take)
 		if err != nil {
 			return nil, c.explain(err, location)
 		}

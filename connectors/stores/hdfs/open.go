@@ -15,6 +15,7 @@ import (
 	"github.com/colinmarc/hdfs/v2"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/meter"
 )
 
 // This file finds the visible length of files that a writer holds open. The name node lists them with the length of
@@ -100,7 +101,7 @@ const unknownExcess = -1 << 50
 
 // excess returns the space that a file or folder takes beyond that of its bytes.
 func (c *cluster) excess(ctx context.Context, name string, replicas int64) (int64, error) {
-	return get(ctx, c, func(u *session) (int64, error) {
+	return get(ctx, c, meter.Listing, func(u *session) (int64, error) {
 		sum, err := u.client.GetContentSummary(name)
 		switch {
 		case err == nil:
@@ -114,7 +115,7 @@ func (c *cluster) excess(ctx context.Context, name string, replicas int64) (int6
 
 // visible returns the present version of a listed file, with the length that a reader can get.
 func (c *cluster) visible(ctx context.Context, name string, listed os.FileInfo) (os.FileInfo, error) {
-	info, err := get(ctx, c, func(u *session) (os.FileInfo, error) {
+	info, err := get(ctx, c, meter.Listing, func(u *session) (os.FileInfo, error) {
 		f, err := u.client.Open(name)
 		if err != nil {
 			return nil, err

@@ -13,6 +13,7 @@ import (
 
 	"github.com/colinmarc/hdfs/v2"
 
+	"github.com/winnowdb/winnow/proto/meter"
 	"github.com/winnowdb/winnow/proto/progress"
 )
 
@@ -40,7 +41,7 @@ func (c *cluster) readDir(ctx context.Context, dir string) iter.Seq2[os.FileInfo
 	return inPathOrder(func(n int) (_ page, err error) {
 		from := at
 		var tried atomic.Bool // a failed attempt may have moved the cursor
-		at, err = get(ctx, c, func(u *session) (cursor, error) {
+		at, err = get(ctx, c, meter.Listing, func(u *session) (cursor, error) {
 			if tried.Swap(true) || from.session != u {
 				return cursor{session: u}.next(dir, n)
 			}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/protection"
+	"github.com/winnowdb/winnow/proto/meter"
 )
 
 var (
@@ -68,10 +69,10 @@ func (c *cluster) protect(ctx context.Context, name, location string, p protecti
 		p.Group = ""
 	}
 	chown := func(owner, group string) error {
-		return c.do(ctx, func(u *session) error { return u.client.Chown(name, owner, group) })
+		return c.do(ctx, meter.Write, func(u *session) error { return u.client.Chown(name, owner, group) })
 	}
 	chmod := func(mode fs.FileMode) error {
-		return c.do(ctx, func(u *session) error { return u.client.Chmod(name, mode) })
+		return c.do(ctx, meter.Write, func(u *session) error { return u.client.Chmod(name, mode) })
 	}
 	if err = p.Apply(chown, chmod); errors.Is(err, protection.ErrGroup) {
 		return err

@@ -14,6 +14,7 @@ import (
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/meter"
 )
 
 const (
@@ -280,6 +281,7 @@ func (f *fetch) some(b []byte) (int, error) {
 		}
 	}
 	n, err := f.file.Read(b)
+	meter.Reads(f.ctx).Bytes(int64(n))
 	if n == 0 && err == nil || err == io.EOF {
 		err = io.ErrUnexpectedEOF
 	}
@@ -302,6 +304,7 @@ func (f *fetch) open() error {
 	if err != nil {
 		return err
 	}
+	meter.Reads(f.ctx).Request()
 	file, err := u.client.Open(f.name)
 	if err == nil {
 		f.file, f.session, f.pinned = file, u, false

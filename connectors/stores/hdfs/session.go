@@ -18,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/prefetch"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/meter"
 )
 
 const (
@@ -96,13 +97,14 @@ func (l *lost) Unwrap() error { return l.err }
 
 // do invokes the callback with a session, and retries until the name node responds or the retry period ends. An attempt can succeed even though its
 // response is lost, so the callback must check for that case itself.
-func (c *cluster) do(ctx context.Context, call func(*session) error) error {
+func (c *cluster) do(ctx context.Context, purpose meter.Purpose, call func(*session) error) error {
 	admitted, err := c.service.Enter(ctx)
 	if err != nil {
 		return err
 	}
 	err = c.loop(ctx, func(exec backoff.Progress) error {
 		admitted.Attempt()
+		meter.Of(ctx, purpose).Request()
 		err := c.once(ctx, call)
 		if err == nil || ctx.Err() != nil || isResponse(err) {
 			c.service.Tried(exec.Attempts(), "")

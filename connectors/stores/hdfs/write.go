@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/protection"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/meter"
 )
 
 // closeFor is how long Close waits for the data nodes to report the last block.
@@ -49,7 +50,7 @@ func (s *Store) create(ctx context.Context, location string, p *protection.Prote
 		return nil, c.explain(err, location)
 	}
 	w := &writer{ctx: ctx, machine: s.machine, c: c, location: location, to: name}
-	made, err := get(ctx, c, func(u *session) (opened, error) {
+	made, err := get(ctx, c, meter.Write, func(u *session) (opened, error) {
 		// Each attempt uses a new name, because an attempt without a response may have created its file.
 		o := opened{tmp: path.Join(path.Dir(name), fmt.Sprintf(".winnow-%016x", s.machine.Rand())), session: u}
 		var err error
@@ -111,6 +112,7 @@ func (w *writer) Write(p []byte) (int, error) {
 		return 0, nil // the library would begin a block, which no data node ever reports
 	}
 	n, err := w.file.Write(p)
+	meter.Of(w.ctx, meter.Write).Bytes(int64(n))
 	return n, w.explain(err)
 }
 
@@ -184,7 +186,7 @@ func (w *writer) Abort() error {
 func (w *writer) clean() error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(w.ctx), closeFor)
 	defer cancel()
-	return w.c.explain(w.c.do(ctx, func(u *session) error {
+	return w.c.explain(w.c.do(ctx, meter.Write, func(u *session) error {
 		err := u.client.Remove(w.tmp)
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil

@@ -14,6 +14,7 @@ import (
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/meter"
 	"github.com/winnowdb/winnow/proto/progress"
 )
 
@@ -173,6 +174,7 @@ func (w *walk) descend(ctx context.Context, file, path string) bool {
 // names returns the names of the regular files and folders in dir, including symbolic links to them. Folder names get a trailing slash, and the result
 // is sorted bytewise. This is the order of the full paths: "a.gz" comes before "a/x".
 func (w *walk) names(ctx context.Context, dir folder) (names []string, err error) {
+	meter.Of(ctx, meter.Listing).Request()
 	err = dir.each(ctx, func(name string, typ fs.FileMode) error {
 		if typ&fs.ModeSymlink != 0 {
 			link := connectors.WithSlash(dir.name) + name

@@ -40,6 +40,8 @@ func (s *Store) Map(ctx context.Context, o connectors.Object, off, n int64) (con
 	if err != nil { // the file system or a limit of the process does not allow it, which does not prevent reading
 		return nil, r.Close()
 	}
+	r.account.Request()
+	r.account.Bytes(n)
 	return &mapping{file: r, pages: pages, before: before}, nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/meter"
 )
 
 // OpenRange returns a reader for n bytes of o, starting at offset off; see connectors.Store. If the file has only grown since it was listed, as an
@@ -20,6 +21,7 @@ func (s *Store) OpenRange(ctx context.Context, o connectors.Object, off, n int64
 	if err != nil {
 		return nil, err
 	}
+	r.account.Request()
 	return r, nil
 }
 
@@ -30,7 +32,7 @@ func (s *Store) openRange(ctx context.Context, o connectors.Object, off, n int64
 	if off < 0 || n < 0 || off+n > o.Size {
 		return nil, fmt.Errorf("open %s: range %d+%d is not within its %d bytes", o.Path, off, n, o.Size)
 	}
-	r := &reader{ctx: ctx, store: s, kept: s.kept.use(o), o: o, off: off, end: off + n}
+	r := &reader{ctx: ctx, account: meter.Reads(ctx), store: s, kept: s.kept.use(o), o: o, off: off, end: off + n}
 	var err error
 	if r.kept != nil {
 		r.f = r.kept.file
@@ -70,6 +72,7 @@ func openPath(listed string) (*file, error) {
 // reader reads one range of one version of a file. The context is stored because Read has no parameter for it.
 type reader struct {
 	ctx      context.Context
+	account  meter.Account
 	store    *Store
 	f        *file
 	o        connectors.Object
@@ -120,6 +123,7 @@ func (r *reader) readFile(p []byte) (int, error) {
 		return 0, err
 	}
 	r.off += int64(n)
+	r.account.Bytes(int64(n))
 	return n, nil
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/meter"
 )
 
 // writeBuffer is how many bytes a writer buffers before it makes a system call.
@@ -68,6 +69,7 @@ func (s *Store) create(
 		if err := prepare(f); err != nil {
 			return nil, errors.Join(err, f.Close(), os.Remove(tmp))
 		}
+		meter.Of(ctx, meter.Write).Request()
 		return &writer{ctx: ctx, machine: s.machine, f: f, buf: bufio.NewWriterSize(f, writeBuffer), to: file}, nil
 	}
 }
@@ -104,6 +106,7 @@ func (w *writer) Write(p []byte) (int, error) {
 		return 0, err
 	}
 	n, err := w.buf.Write(p)
+	meter.Of(w.ctx, meter.Write).Bytes(int64(n))
 	return n, fault(err)
 }
 

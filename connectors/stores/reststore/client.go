@@ -132,7 +132,8 @@ func (c *Client) send(ctx context.Context, r Request, token string) (*http.Respo
 		req.Header.Set("Authorization", "Bearer "+token)
 	}
 	c.Finish(req)
-	resp, err := c.store.transport().RoundTrip(req) // unlike an http.Client, it does not quote a signed URL
+	// Unlike an http.Client, a transport does not quote a signed URL in its errors.
+	resp, err := objectstore.Metered{Base: c.store.transport()}.RoundTrip(req)
 	if err != nil {
 		return nil, err
 	}

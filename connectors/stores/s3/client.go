@@ -14,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/winnowdb/winnow/connectors/client/awsclient"
+	"github.com/winnowdb/winnow/connectors/stores/objectstore"
 	"github.com/winnowdb/winnow/connectors/stores/s3route"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -50,6 +51,10 @@ func connect(cfg Config, entry s3route.Entry, m *sys.Machine) (*connection, erro
 	if awsCfg.Region == "" {
 		awsCfg.Region = defaultRegion
 	}
+	transport = objectstore.Metered{Base: transport}
+	metered := *awsCfg.HTTPClient.(*http.Client)
+	metered.Transport = transport
+	awsCfg.HTTPClient = &metered
 	c := &connection{transport: transport, signer: v4.NewSigner(), hasOwnEndpoint: own != ""}
 	c.client = s3.NewFromConfig(awsCfg, func(o *s3.Options) {
 		if endpoint := cmp.Or(own, cfg.Endpoint); endpoint != "" {

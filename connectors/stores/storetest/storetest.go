@@ -42,6 +42,7 @@ func Run(t *testing.T, open func(t *testing.T) (connectors.Store, string)) {
 		{"abort", abort},
 		{"odd names", oddNames},
 		{"many", many},
+		{"metered", metered},
 		{"concurrent", concurrent},
 		{"cancel list", cancelList},
 		{"cancel read", cancelRead},

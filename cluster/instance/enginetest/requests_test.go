@@ -1,0 +1,96 @@
+package enginetest_test
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/winnowdb/winnow/cluster/instance/enginetest"
+	"github.com/winnowdb/winnow/cluster/statement/coord"
+	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
+)
+
+// lastRequests returns the requests of the connection's previous statement, as the history has them.
+func lastRequests(t *testing.T, conn *coord.Conn, column string) string {
+	const latest = "select %s from sys.queries where query not like '%%sys.queries%%' order by started desc limit 1"
+	return strings.TrimSpace(enginetest.SortedRows(t, conn, fmt.Sprintf(latest, column)))
+}
+
+func TestHistoryHasAllRequests(t *testing.T) {
+	for _, c := range []struct{ name, sql, purpose string }{
+		{"a scan", "select count(*) from t", "scan requests 41 "}, // one is retried
+		{"a sample", "select sum(n) from 's3://b/t/' where n < 0", "sample requests"},
+		{"a restart", "select count(distinct to_json(struct(*))) from 's3://b/t/'", "sample requests"},
+		{"a write", "create table u location 's3://b/u' as select n from t", "write requests"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			bucket := enginetest.StartBucket(t)
+			for i := range 40 {
+				bucket.Put(fmt.Sprintf("t/%02d.json", i), fmt.Appendf(nil, `{"n": %d}`+"\n", i))
+			}
+			bucket.Put("t/23.json", []byte(`{"n": 23, "late": true}`+"\n"))
+			conn := new(nodeStore).connectWithWorker(t, new(nodeStore))
+			answer(t, conn, "create external table t (n int) stored as jsonfile location 's3://b/t'")
+			bucket.Before(func(w http.ResponseWriter, r *http.Request) bool {
+				isFirst := r.URL.Path == "/b/t/07.json" && bucket.Requests("GET /b/t/07.json") == 1
+				if isFirst {
+					s3test.Fail(w, http.StatusInternalServerError, "InternalError")
+				}
+				return isFirst
+			})
+			before := bucket.Requests("")
+			answer(t, conn, c.sql)
+			if got, want := lastRequests(t, conn, "requests"), fmt.Sprint(bucket.Requests("")-before); got != want {
+				t.Errorf("the history has %s requests, but the bucket has served %s", got, want)
+			}
+			if got := lastRequests(t, conn, "requests_by_purpose"); !strings.Contains(got, c.purpose) {
+				t.Errorf("no %q in %q", c.purpose, got)
+			}
+		})
+	}
+}
+
+// TestRequestsOfCancelledTasksCount fails a query while a task on a worker waits for a response.
+func TestRequestsOfCancelledTasksCount(t *testing.T) {
+	bucket := enginetest.StartBucket(t)
+	bucket.Put("t/a", []byte("1\n"))
+	conn := new(nodeStore).connectWithWorker(t, new(nodeStore))
+	answer(t, conn, "create external table t (n int) location 's3://b/t'")
+	ctx, cancel := context.WithCancel(t.Context())
+	bucket.Before(func(_ http.ResponseWriter, r *http.Request) bool {
+		isRead := r.URL.Path == "/b/t/a"
+		if isRead {
+			cancel()
+			<-r.Context().Done()
+		}
+		return isRead
+	})
+	if res, err := conn.Query(ctx, "select sum(n) from t"); err == nil {
+		if _, err := enginetest.ReadRows(res); err == nil {
+			t.Error("the query was not cancelled")
+		}
+		res.Close()
+	}
+	if got := lastRequests(t, conn, "requests_by_purpose"); !strings.Contains(got, "scan requests 1 ") {
+		t.Errorf("the history has %q", got)
+	}
+}
+
+func TestSummaryShowsRequestsBesidesTheScan(t *testing.T) {
+	bucket := enginetest.StartBucket(t)
+	bucket.Put("t/a.json", []byte(`{"n": 1}`+"\n"))
+	conn := enginetest.Connect(t, t.TempDir())
+	answer(t, conn, "create external table t (n int) stored as jsonfile location 's3://b/t'")
+	answer(t, conn, "set winnow.cache=false")
+	for sql, want := range map[string]bool{"select sum(n) from t": false, "select sum(n) from 's3://b/t/'": true} {
+		_, sum, err := enginetest.Rows(conn, sql)
+		if line := coord.Describe(sum); err != nil || strings.Contains(line, "requests") != want {
+			t.Errorf("%s: %s, %v", sql, line, err)
+		}
+		if got, _ := answer(t, conn, "explain analyze "+sql); strings.Count(got, "listing requests") != 1 {
+			t.Errorf("explain analyze %s:\n%s", sql, got)
+		}
+	}
+}
