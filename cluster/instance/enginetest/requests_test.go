@@ -22,7 +22,7 @@ func TestHistoryHasAllRequests(t *testing.T) {
 	for _, c := range []struct{ name, sql, purpose string }{
 		{"a scan", "select count(*) from t", "scan requests 41 "}, // one is retried
 		{"a sample", "select sum(n) from 's3://b/t/' where n < 0", "sample requests"},
-		{"a restart", "select count(distinct to_json(struct(*))) from 's3://b/t/'", "sample requests"},
+		{"a restart", "select * from 's3://b/t/'", "abandoned requests"},
 		{"a write", "create table u location 's3://b/u' as select n from t", "write requests"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -109,6 +109,10 @@ func dialer(m *sys.Machine) func(ctx context.Context, network, addr string) (net
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
 		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 		defer cancel()
-		return m.Dial(ctx, network, addr)
+		conn, err := m.Dial(ctx, network, addr)
+		if err != nil {
+			return nil, err
+		}
+		return &meteredConn{Conn: conn}, nil
 	}
 }

@@ -133,7 +133,7 @@ func (c *Client) send(ctx context.Context, r Request, token string) (*http.Respo
 	}
 	c.Finish(req)
 	// Unlike an http.Client, a transport does not quote a signed URL in its errors.
-	resp, err := objectstore.Metered{Base: c.store.transport()}.RoundTrip(req)
+	resp, err := awsclient.Metered{Base: c.store.transport()}.RoundTrip(req)
 	if err != nil {
 		return nil, err
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/winnowdb/winnow/connectors/client/awsclient"
-	"github.com/winnowdb/winnow/connectors/stores/objectstore"
 	"github.com/winnowdb/winnow/connectors/stores/s3route"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -51,7 +50,7 @@ func connect(cfg Config, entry s3route.Entry, m *sys.Machine) (*connection, erro
 	if awsCfg.Region == "" {
 		awsCfg.Region = defaultRegion
 	}
-	transport = objectstore.Metered{Base: transport}
+	transport = awsclient.Metered{Base: transport}
 	metered := *awsCfg.HTTPClient.(*http.Client)
 	metered.Transport = transport
 	awsCfg.HTTPClient = &metered

@@ -1,9 +1,12 @@
-package objectstore
+package awsclient
 
 import (
+	"crypto/tls"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptrace"
+	"sync/atomic"
 
 	"github.com/winnowdb/winnow/proto/meter"
 )
@@ -17,12 +20,23 @@ func (t Metered) RoundTrip(req *http.Request) (*http.Response, error) {
 		return t.Base.RoundTrip(req)
 	}
 	account := accountOf(req)
-	// A request counts once it is written, as the store's bill has it: one that is cancelled before that costs nothing,
-	// and one that the transport repeats on another connection costs twice.
-	trace := &httptrace.ClientTrace{WroteHeaders: func() {
+	count := func() {
 		account.Request()
 		account.Bytes(req.ContentLength)
-	}}
+	}
+	// A request counts when it leaves, as on the store's bill: one that is cancelled before that costs nothing, and one
+	// that the transport repeats on another connection costs twice.
+	var conn atomic.Pointer[meteredConn]
+	trace := &httptrace.ClientTrace{
+		GotConn: func(got httptrace.GotConnInfo) { conn.Store(meteredConnOf(got.Conn)) },
+		WroteHeaders: func() { // to a buffer, which is never sent if the request has been cancelled
+			if c := conn.Load(); c != nil {
+				c.onWrite.Store(&count)
+			} else {
+				count()
+			}
+		},
+	}
 	resp, err := t.Base.RoundTrip(req.WithContext(httptrace.WithClientTrace(req.Context(), trace)))
 	if err == nil {
 		resp.Body = meteredBody{resp.Body, account}
@@ -38,6 +52,31 @@ func accountOf(req *http.Request) meter.Account {
 		return meter.Reads(req.Context())
 	}
 	return meter.Of(req.Context(), meter.Listing)
+}
+
+// meteredConn is a connection that counts a request when its bytes have been sent.
+type meteredConn struct {
+	net.Conn
+	onWrite atomic.Pointer[func()] // called after the next write, if that succeeds
+}
+
+// meteredConnOf returns the meteredConn below the layers of TLS, or nil.
+func meteredConnOf(c net.Conn) *meteredConn {
+	if secure, ok := c.(*tls.Conn); ok {
+		return meteredConnOf(secure.NetConn())
+	}
+	metered, _ := c.(*meteredConn)
+	return metered
+}
+
+// Write implements net.Conn.
+func (c *meteredConn) Write(p []byte) (int, error) {
+	count := c.onWrite.Swap(nil)
+	n, err := c.Conn.Write(p)
+	if count != nil && n > 0 {
+		(*count)()
+	}
+	return n, err
 }
 
 type meteredBody struct {
