@@ -118,6 +118,8 @@ type Table struct {
 	AskedPaths Prefixes `json:"-"`
 	// AskedExisting is set if that query returns the partitions themselves, so that projected ones must have a folder.
 	AskedExisting bool `json:"-"`
+	// AskedNames is set if the caller reads no rows of the partitions; see ForNames.
+	AskedNames bool `json:"-"`
 
 	Asked   []KeyCondition `json:"-"` // conditions of the query for which Source.Partitions is called; nil in definitions
 	ByPath  bool           `json:"-"` // it was inferred for one query, which names its location
@@ -344,14 +346,13 @@ type Source interface {
 	Partition(ctx context.Context, t *Table, values []Value) (*PartitionSpec, error)
 }
 
-type namesKey struct{}
-
-// ForNames returns a context for Source calls that need only metadata and will not read or write rows. A partition that is unreadable, because of its
-// format or a missing location, is then returned like any other instead of causing an error.
-func ForNames(ctx context.Context) context.Context { return context.WithValue(ctx, namesKey{}, true) }
-
-// IsForNames reports whether ctx comes from ForNames.
-func IsForNames(ctx context.Context) bool { return ctx.Value(namesKey{}) != nil }
+// ForNames returns a copy of t for Source calls that need only metadata and will not read or write rows. A partition
+// that is unreadable, because of its format or a missing location, is then returned like any other.
+func (t *Table) ForNames() *Table {
+	asked := *t
+	asked.AskedNames = true
+	return &asked
+}
 
 // Warehouse is a Source that statements can change. Its errors are *diag.Error with code EXISTS, UNKNOWN or CONFLICT.
 type Warehouse interface {

@@ -188,7 +188,7 @@ func Scan(ctx context.Context, tables []*Table, parts Source) (all []Owner, err 
 		if parts == nil || t.Damaged != nil || !t.IsPartitioned() || t.PathPartitioned() {
 			continue
 		}
-		rec, _, err := parts.Partitions(ForNames(ctx), t, nil)
+		rec, _, err := parts.Partitions(ctx, t.ForNames(), nil)
 		if err != nil {
 			return nil, err
 		}

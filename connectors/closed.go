@@ -1,7 +1,5 @@
 package connectors
 
-import "context"
-
 // Access says whether this process may open what a listing has found. A store that cannot tell says Permitted.
 type Access uint8
 
@@ -17,12 +15,16 @@ func (o Object) IsClosed() bool { return o.Access != Permitted }
 // LostAndFound is the folder that some file systems create in their root.
 const LostAndFound = "lost+found"
 
-type closedKey struct{}
-
-// WithClosed returns a copy of ctx in which, if wanted is true, listings yield Unlisted objects instead of failing.
-func WithClosed(ctx context.Context, wanted bool) context.Context {
-	return context.WithValue(ctx, closedKey{}, wanted)
+// ClosedLister is a Store that can tell which places this process may not open.
+type ClosedLister interface {
+	// WithClosed returns a view of the store whose listings yield Unlisted objects instead of failing.
+	WithClosed() Store
 }
 
-// WantsClosed reports whether the listings of ctx may yield Unlisted objects.
-func WantsClosed(ctx context.Context) bool { return ctx.Value(closedKey{}) == true }
+// WithClosed returns that view of s, or s itself if it is no ClosedLister.
+func WithClosed(s Store) Store {
+	if lister, ok := s.(ClosedLister); ok {
+		return lister.WithClosed()
+	}
+	return s
+}

@@ -348,6 +348,14 @@ type Set struct {
 	Handlers map[string]Handler
 	// View replaces the store that Lister returns for a location. It may be nil.
 	View func(store Store, location string) Store
+	// Guard belongs to the user of this copy of the set. Without one, package visibility refuses all files.
+	Guard Guard
+}
+
+// Guard keeps files from a user who could otherwise read them. Package visibility implements and applies it.
+type Guard interface {
+	// CheckFile returns an error if the user may not read path.
+	CheckFile(ctx context.Context, set *Set, path string) error
 }
 
 // Lister returns the store in which a query looks for its files at or below location.

@@ -160,7 +160,7 @@ type Source struct {
 	Now  func() time.Time // the current time, for the ranges of projected partitions
 	Warn warning.Func     // is told of folders that are not read; may be nil
 	// SkipsClosed reports whether a folder of a table that may not be opened goes to Warn. nil: it is an error.
-	SkipsClosed func(context.Context, *catalog.Table) bool
+	SkipsClosed func(*catalog.Table) bool
 }
 
 // Partitions implements catalog.Source. For a path-partitioned table it lists the folders and returns the partitions that prune keeps; the total number

@@ -117,7 +117,7 @@ func (tr *Tree) projectedIn(ctx context.Context, n Node) ([]Node, error) {
 	if len(children) == 1 && !mustExist {
 		return tr.onlyChild(ctx, store, n.Location, children)
 	}
-	entries, err := tr.list(ctx, n.Location, "")
+	entries, err := tr.list(ctx, n.Location, "", false)
 	tr.warnOfSlashes(ctx, n.Location, children, entries)
 	return tr.existing(children, entries), err
 }
@@ -128,12 +128,12 @@ func (tr *Tree) onlyChild(ctx context.Context, store connectors.Store, parent st
 	name, varies := tr.projection.Unescaped(only[0].Location)
 	if varies < 0 {
 		if disk, ok := store.(connectors.FolderChecker); ok && tr.warn != nil && !disk.HasFolder(only[0].Location) {
-			entries, _ := tr.list(ctx, parent, "") // the query does not depend on this folder
+			entries, _ := tr.list(ctx, parent, "", false) // the query does not depend on this folder
 			tr.existing(only, entries)
 		}
 		return only, nil
 	}
-	entries, err := tr.list(ctx, parent, name[:varies])
+	entries, err := tr.list(ctx, parent, name[:varies], false)
 	if err != nil && diag.KindOf(err) != diag.Denied {
 		return nil, err
 	}
@@ -205,7 +205,7 @@ func (tr *Tree) warnOfSlashes(ctx context.Context, parent string, children []Nod
 			continue
 		}
 		folder := parent + "/" + name
-		if inside, _ := tr.list(ctx, folder, ""); len(inside) > 0 { // the query does not depend on this folder
+		if inside, _ := tr.list(ctx, folder, "", false); len(inside) > 0 { // the query does not depend on this folder
 			tr.warnUnread(folder, path.Base(c.Location), "set storage.location.template")
 			return
 		}

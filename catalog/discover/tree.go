@@ -99,7 +99,7 @@ func (s Source) Tree(ctx context.Context, t *catalog.Table, prune catalog.Pruner
 	}
 	if err == nil {
 		tree.sparing = true
-		if s.SkipsClosed != nil && s.SkipsClosed(ctx, t) {
+		if s.SkipsClosed != nil && s.SkipsClosed(t) {
 			tree.warnClosed = s.Warn
 		}
 	}
@@ -172,7 +172,7 @@ func (tr *Tree) Children(ctx context.Context, n Node) (children []Node, err erro
 	if n.Projected != nil {
 		return tr.projectedIn(ctx, n)
 	}
-	entries, err := tr.list(connectors.WithClosed(ctx, true), n.Location, "")
+	entries, err := tr.list(ctx, n.Location, "", true)
 	for _, o := range entries {
 		location, isFolder := strings.CutSuffix(o.Path, "/")
 		name := location[min(len(n.Location)+1, len(location)):]
@@ -267,10 +267,15 @@ func (tr *Tree) skip(n Node, name string) {
 }
 
 // list returns the entries of a folder, sorted by path. It may leave out the names that do not begin with prefix.
-func (tr *Tree) list(ctx context.Context, folder, prefix string) (entries []connectors.Object, err error) {
+func (tr *Tree) list(
+	ctx context.Context, folder, prefix string, wantsClosed bool,
+) (entries []connectors.Object, err error) {
 	store, err := tr.set.Lister(folder)
 	if err != nil {
 		return nil, err
+	}
+	if wantsClosed {
+		store = connectors.WithClosed(store)
 	}
 	lister, ok := store.(connectors.DirLister)
 	if !ok {

@@ -81,7 +81,7 @@ func TestPartitionAddedAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if found, err := s.specs(ctx, p, []int{0}); err != nil || len(found) != 1 {
+	if found, err := s.specs(ctx, p, []int{0}, false); err != nil || len(found) != 1 {
 		t.Errorf("%v, %v", found, err)
 	}
 }

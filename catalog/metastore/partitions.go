@@ -70,7 +70,7 @@ func (s *Source) Partitions(ctx context.Context, t *catalog.Table, prune catalog
 	if err != nil {
 		return nil, 0, err
 	}
-	found, err := s.specs(ctx, p, rows)
+	found, err := s.specs(ctx, p, rows, t.AskedNames)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -142,7 +142,7 @@ func (s *Source) Partition(ctx context.Context, t *catalog.Table, values []catal
 	if !ok {
 		return nil, nil
 	}
-	found, err := s.specs(ctx, p, []int{row})
+	found, err := s.specs(ctx, p, []int{row}, t.AskedNames)
 	if err != nil || len(found) == 0 {
 		return nil, err
 	}
@@ -284,7 +284,7 @@ func (p *partitions) pruned(ctx context.Context, prune catalog.Pruner) ([]int, e
 
 // specs returns the partitions in the given rows, with their locations and formats. It waits for locations and formats that have never been fetched, but
 // waits only briefly for stale ones to be refreshed.
-func (s *Source) specs(ctx context.Context, p *partitions, rows []int) ([]catalog.PartitionSpec, error) {
+func (s *Source) specs(ctx context.Context, p *partitions, rows []int, onlyNames bool) ([]catalog.PartitionSpec, error) {
 	missing, old := p.due(rows, s.cfg.Machine.Now(), catalog.Horizon(ctx))
 	if err := s.readPlaces(ctx, p, missing); err != nil {
 		return nil, err
@@ -308,7 +308,7 @@ func (s *Source) specs(ctx context.Context, p *partitions, rows []int) ([]catalo
 	for _, i := range rows {
 		spec := catalog.PartitionSpec{Values: p.values(i), Location: p.places[i], Own: p.own[i].own}
 		switch {
-		case p.own[i].refused != nil && !catalog.IsForNames(ctx):
+		case p.own[i].refused != nil && !onlyNames:
 			return nil, fmt.Errorf("partition %s of %s: %w", p.of.PartitionName(spec.Values), p.of.FullName(), p.own[i].refused)
 		case spec.Location == "": // dropped since the names were read
 			continue

@@ -19,6 +19,8 @@ import (
 type Client interface {
 	// Query runs one statement. args are the values of its ? marks. The error is a *diag.Error.
 	Query(ctx context.Context, sql string, args ...any) (Rows, error)
+	// QueryWith is like Query, with options for an engine in this process. The protocol of a server has none.
+	QueryWith(ctx context.Context, o coord.Options, sql string, args ...any) (Rows, error)
 	// Progress returns the progress of the running statement, as far as the user may see it. It may be called while Query or Rows.Next waits. It returns
 	// false if no statement runs, or if the server does not report progress.
 	Progress(ctx context.Context) (tracker.Progress, bool)

@@ -20,6 +20,11 @@ type Embedded struct{ Conn *coord.Conn }
 
 // Query runs sql.
 func (e Embedded) Query(ctx context.Context, sql string, args ...any) (Rows, error) {
+	return e.QueryWith(ctx, coord.Options{}, sql, args...)
+}
+
+// QueryWith implements Client.
+func (e Embedded) QueryWith(ctx context.Context, o coord.Options, sql string, args ...any) (Rows, error) {
 	params, err := paramRow(args)
 	if err != nil {
 		return nil, err
@@ -40,7 +45,7 @@ func (e Embedded) Query(ctx context.Context, sql string, args ...any) (Rows, err
 			return nil, err
 		}
 	}
-	r, err := e.Conn.Run(ctx, text, st, values...)
+	r, err := e.Conn.RunWith(ctx, o, text, st, values...)
 	if err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/cluster/statement/sessions"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -22,10 +23,15 @@ type ReadOnly struct {
 
 // Query implements Client.
 func (c ReadOnly) Query(ctx context.Context, sql string, args ...any) (Rows, error) {
+	return c.QueryWith(ctx, coord.Options{}, sql, args...)
+}
+
+// QueryWith implements Client.
+func (c ReadOnly) QueryWith(ctx context.Context, o coord.Options, sql string, args ...any) (Rows, error) {
 	if err := c.check(ctx, sql); err != nil {
 		return nil, err
 	}
-	return c.Client.Query(ctx, sql, args...)
+	return c.Client.QueryWith(ctx, o, sql, args...)
 }
 
 func (c ReadOnly) check(ctx context.Context, sql string) error {

@@ -100,6 +100,11 @@ func fromStatus(err error) error {
 	return diag.Errorf(diag.Protocol, "%s: %w", st.Message(), err)
 }
 
+// QueryWith implements Client. The options do not reach the server, so the caller checks the warnings itself.
+func (c *Remote) QueryWith(ctx context.Context, _ coord.Options, sql string, args ...any) (Rows, error) {
+	return c.Query(ctx, sql, args...)
+}
+
 // Query runs sql on the server.
 func (c *Remote) Query(ctx context.Context, sql string, args ...any) (Rows, error) {
 	params, err := paramRow(args)

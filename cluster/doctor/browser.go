@@ -22,7 +22,7 @@ import (
 
 // Browser inspects tables by name on behalf of one user, without running a statement. The web UI and winnow doctor use it.
 type Browser struct {
-	Set    *connectors.Set
+	Set    *connectors.Set   // with the guard of the user
 	Source catalog.Warehouse // as the user sees it
 	User   string
 	Policy func() *privileges.Policy // nil: there is no authentication
@@ -85,9 +85,6 @@ func (b Browser) Faults(ctx context.Context, database, table, path string, limit
 	if err != nil || !within {
 		return nil, cmp.Or(err, error(diag.Errorf(diag.NotFound, "%s has no file %s", t.FullName(), path)))
 	}
-	if r := b.privilegesIn(snap); r != nil {
-		ctx = visibility.Guard(ctx, func() (*privileges.Set, error) { return r, nil })
-	}
 	if err := visibility.CheckFile(ctx, b.Set, new(catalog.Resolver).Literal(path)); err != nil {
 		return nil, err
 	}
@@ -117,7 +114,7 @@ func (b Browser) isFileOf(ctx context.Context, t *catalog.Table, file string) (b
 	if connectors.Below(file, t.Location) || !t.IsPartitioned() {
 		return connectors.Below(file, t.Location), nil
 	}
-	rec, _, err := b.Source.Partitions(catalog.ForNames(ctx), t, nil)
+	rec, _, err := b.Source.Partitions(ctx, t.ForNames(), nil)
 	if err != nil {
 		return false, err
 	}

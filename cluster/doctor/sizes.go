@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/cluster/files/splits"
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/listing"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -39,7 +40,7 @@ func (b Browser) PartitionSizes(ctx context.Context, database, table string, lim
 	if err != nil || t == nil {
 		return out, err
 	}
-	set := listing.Once(ctx, b.Set)
+	set := listing.Once(ctx, visibility.Unguarded(b.Set)) // as in estimate, whose sums these must match
 	src := &winnowpb.ScanSource{Table: t.FullName(), Partitions: []*winnowpb.PartitionDir{{Location: t.Location}}, Recursive: true}
 	if t.IsPartitioned() {
 		if limit <= 0 || limit > maxListedPartitions {
@@ -139,7 +140,7 @@ func (b Browser) EstimateSize(ctx context.Context, database, table, folder strin
 func (b Browser) estimate(ctx context.Context, snap *catalog.Snapshot, t *catalog.Table, folder string) (*SizeEstimate, error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	set := listing.Once(ctx, b.Set)
+	set := listing.Once(ctx, visibility.Unguarded(b.Set)) // all users share the estimates
 	w := &folderWalk{t: t, within: catalog.ParsePartitionName(folder), limit: maxWalked, scale: 1}
 	out := &SizeEstimate{Folders: []Folder{}}
 	var starts []int // the first partition of each folder

@@ -72,12 +72,13 @@ func (e *Engines) table(ctx context.Context, x *Engine, q *Query, t *catalog.Tab
 	if t.Temporary {
 		return usable{}, diag.Errorf(diag.Unsupported, "cannot offload the query: %s is a temporary table, which %s does not have", t.Name, x.Name())
 	}
+	asked := t
 	if x.definesFormat(t) { // also the formats of the partitions
-		ctx = catalog.ForNames(ctx)
+		asked = t.ForNames()
 	}
 	var parts []catalog.PartitionSpec
 	if t.IsPartitioned() {
-		rec, _, err := q.Source.Partitions(ctx, t, nil)
+		rec, _, err := q.Source.Partitions(ctx, asked, nil)
 		if err != nil {
 			return usable{}, err
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/winnowdb/winnow/cluster/doctor"
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/inference/sample"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cmd/internal/engineflags"
@@ -51,7 +52,8 @@ func inferCommand() *cobra.Command {
 				o.Format = infer.FormatXLSX
 			}
 			o.Plain = !f.Level().Has(compat.EnrichedPaths)
-			t, err := sample.Cache{}.InferStored(cmd.Context(), e.Set, connectors.ReadPath(args[0]), o)
+			set := visibility.Unguarded(e.Set)
+			t, err := sample.Cache{}.InferStored(cmd.Context(), set, connectors.ReadPath(args[0]), o)
 			if err != nil {
 				return err
 			}
@@ -59,7 +61,7 @@ func inferCommand() *cobra.Command {
 			if name == "" {
 				name = ast.QuoteName(t.Name)
 			}
-			offer, err := doctor.OfferTime(cmd.Context(), e.Set, t, name)
+			offer, err := doctor.OfferTime(cmd.Context(), set, t, name)
 			if err != nil {
 				return err
 			}

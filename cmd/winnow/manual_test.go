@@ -23,6 +23,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
+	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/cmd/internal/shell"
 	"github.com/winnowdb/winnow/connectors/sheet/gsheets/sheetstest"
 	"github.com/winnowdb/winnow/connectors/stores/objectstore/cloudtest"
@@ -128,7 +129,12 @@ type relocatingClient struct {
 }
 
 func (c relocatingClient) Query(ctx context.Context, sql string, args ...any) (client.Rows, error) {
-	rows, err := c.Client.Query(ctx, sql, args...)
+	return c.QueryWith(ctx, coord.Options{}, sql, args...)
+}
+
+// QueryWith implements client.Client.
+func (c relocatingClient) QueryWith(ctx context.Context, o coord.Options, sql string, args ...any) (client.Rows, error) {
+	rows, err := c.Client.QueryWith(ctx, o, sql, args...)
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,6 @@ import (
 
 	"github.com/winnowdb/winnow/catalog/schedule"
 	"github.com/winnowdb/winnow/cluster/client"
-	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/scheduler"
 	"github.com/winnowdb/winnow/cmd/internal/engineflags"
@@ -141,7 +140,8 @@ func reportRunCommand() *cobra.Command {
 				for _, w := range parse.PatternWarnings(string(b)) {
 					fmt.Fprintln(cmd.ErrOrStderr(), w)
 				}
-				return told(sh.Run(filesource.Complete(cmd.Context()), text))
+				sh.RequireAllFiles()
+				return told(sh.Run(cmd.Context(), text))
 			})
 		},
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/engine"
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/inference/sample"
 	"github.com/winnowdb/winnow/cluster/server/auth"
 	"github.com/winnowdb/winnow/cmd/internal/configfile"
@@ -226,7 +227,7 @@ func (f *sqlFlags) connect(ctx context.Context) (*engine.DB, *engine.Conn, error
 	}
 	db.Instance().ReadPipes(stdinData(cmp.Or(f.stdin, io.Reader(os.Stdin)),
 		f.statements && (f.stdioJSON || len(f.execute) == 0 && (f.file == "" || f.file == "-"))))
-	f.set = db.Instance().Set
+	f.set = visibility.Unguarded(db.Instance().Set)
 	f.machine = db.Instance().Machine
 	conn, err := db.Conn(ctx)
 	return db, conn, err

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/inference/sample"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/server"
@@ -61,7 +62,7 @@ func tablesOf(cmd *cobra.Command, e *instance.Engine, paths []string) (tables []
 	ctx, conn := cmd.Context(), e.Connect()
 	conn.SetQuiet()
 	defer func() { err = errors.Join(err, conn.Close(ctx)) }()
-	err = makeTables(ctx, e.Set, nil, paths, cmd.ErrOrStderr(), func(t sample.Named) error {
+	err = makeTables(ctx, visibility.Unguarded(e.Set), nil, paths, cmd.ErrOrStderr(), func(t sample.Named) error {
 		table, err := definitionOf(ctx, conn, t, cmd.ErrOrStderr())
 		if err != nil {
 			fmt.Fprintln(cmd.ErrOrStderr(), "winnow:", describe(err))

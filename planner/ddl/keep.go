@@ -69,7 +69,7 @@ func (e *Env) hasDates(ctx context.Context, t *catalog.Table, removed []catalog.
 	if dated := slices.ContainsFunc(removed, isDated); dated || !t.IsPartitioned() {
 		return dated, nil
 	}
-	all, err := e.Partitions(catalog.ForNames(ctx), t) // a metastore can take minutes, so this comes last
+	all, err := e.Partitions(ctx, t.ForNames()) // a metastore can take minutes, so this comes last
 	return slices.ContainsFunc(all, isDated), err
 }
 

@@ -325,7 +325,7 @@ func (e *Env) wraps(number, cast expr.Expr) (bool, error) {
 func (e *Env) DropPartitions(ctx context.Context, t *catalog.Table, a *ast.DropPartitions) ([]catalog.PartitionSpec, error) {
 	var out []catalog.PartitionSpec
 	for _, s := range a.Specs {
-		found, err := e.Partitions(catalog.ForNames(ctx), t, s)
+		found, err := e.Partitions(ctx, t.ForNames(), s)
 		if err != nil {
 			return nil, err
 		}

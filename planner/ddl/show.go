@@ -49,7 +49,7 @@ func (e *Env) Show(ctx context.Context, st *ast.Show) (*Rows, error) {
 	case ast.ShowCreateDB:
 		return e.showCreateDatabase(st)
 	case ast.ShowPartitions:
-		return e.showPartitions(catalog.ForNames(ctx), st)
+		return e.showPartitions(ctx, st)
 	case ast.ShowMacros:
 		return e.showMacros(st)
 	case ast.ShowLocks, ast.ShowTransactions, ast.ShowCompactions, ast.ShowMaterializedViews:
@@ -280,7 +280,7 @@ func (e *Env) showPartitions(ctx context.Context, st *ast.Show) (*Rows, error) {
 		return nil, diag.At(st.Table.Span(), diag.Type, "table %s is not partitioned", t.FullName())
 	}
 	var parts []catalog.PartitionSpec
-	if parts, err = e.Where(ctx, t, st.Where); err != nil {
+	if parts, err = e.Where(ctx, t.ForNames(), st.Where); err != nil {
 		return nil, err
 	}
 	if st.Partition != nil {

@@ -17,6 +17,8 @@ type FileFilter struct {
 	Partitions catalog.Pruner     // nil: all are kept
 	Misfits    *warning.List      // about invalid partition values that conditions were tested on; may be nil
 	Time       *timecolumn.Column // how partitions and paths relate to the times of rows; nil: that is not known
+	// QuietPartitions is like Partitions, but gives no warnings and notes no misfits. It is for partitions that are not read.
+	QuietPartitions catalog.Pruner
 	// Times reports for each range whether a row with such a time can be wanted; nil: any can. Calls must not overlap.
 	Times func(ctx context.Context, rows []timecolumn.Range) ([]bool, error)
 	// Files holds the only files to read, by the location of their partition, if planning has chosen them.

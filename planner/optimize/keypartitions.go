@@ -44,7 +44,7 @@ func (d *deriver) partitionValues(ctx context.Context, s *logical.Scan, l *lead)
 	}
 	d.env.pin(s, parts, listed.Pruned.Total)
 	use := &keyFilter{env: d.env, scan: s, conds: l.chosen}
-	if parts, err = catalog.Prune(catalog.ForNames(ctx), use.keep, s.Table, parts, len(s.Table.Partition)); err != nil {
+	if parts, err = catalog.Prune(ctx, use.keepQuietly, s.Table, parts, len(s.Table.Partition)); err != nil {
 		return nil, err
 	}
 	rows := &keyRows{fields: set{}.add(l.over...).keep(s.Fields()), count: len(parts)}

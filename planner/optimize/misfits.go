@@ -47,7 +47,7 @@ func Misfits(ctx context.Context, session *funcs.Session, s *logical.Scan) (warn
 // noteMisfits notes the invalid values in keys that a condition tests, unless others exclude their partitions anyway.
 func (k *keyFilter) noteMisfits(ctx context.Context, keys, typed arrow.Record) error {
 	for i, values := range typed.Columns() {
-		if values.NullN() == keys.Column(i).NullN() || catalog.IsForNames(ctx) {
+		if values.NullN() == keys.Column(i).NullN() {
 			continue
 		}
 		tests := func(e expr.Expr) bool {
@@ -56,7 +56,7 @@ func (k *keyFilter) noteMisfits(ctx context.Context, keys, typed arrow.Record) e
 		if !slices.ContainsFunc(k.scan.Filters, tests) {
 			continue
 		}
-		wanted, err := k.satisfy(ctx, slices.DeleteFunc(slices.Clone(k.conds), tests), keys, typed)
+		wanted, err := k.satisfy(ctx, slices.DeleteFunc(slices.Clone(k.conds), tests), keys, typed, false)
 		if err != nil {
 			return err
 		}

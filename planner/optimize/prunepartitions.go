@@ -112,7 +112,7 @@ func (k *keyFilter) unlisted() *logical.Scan {
 	})
 	c.Pruned = &logical.Pruned{Total: -1, Conditions: k.conds, Columns: c.Columns, Unlisted: true}
 	c.Pruned.Filter = logical.FileFilter{Asked: cmp.Or(k.table, c.Table), Partitions: k.keep, Time: k.time}
-	c.Pruned.Filter.Misfits = &k.misfits
+	c.Pruned.Filter.QuietPartitions, c.Pruned.Filter.Misfits = k.keepQuietly, &k.misfits
 	narrowPaths(&c)
 	if k.timed != nil {
 		c.Pruned.Time, c.Pruned.Filter.Times = k.timed[0].time.Name, k.keepTimes
@@ -239,15 +239,26 @@ func (k *keyFilter) holdsForKept(ctx context.Context, cond expr.Expr, keys arrow
 // keep implements catalog.Pruner for the scan: it reports which partitions in keys to keep. It applies only the conditions whose columns are all in
 // keys.
 func (k *keyFilter) keep(ctx context.Context, keys arrow.Record) ([]bool, error) {
+	return k.prune(ctx, keys, false)
+}
+
+// keepQuietly is like keep, but gives no warnings and notes no misfits.
+func (k *keyFilter) keepQuietly(ctx context.Context, keys arrow.Record) ([]bool, error) {
+	return k.prune(ctx, keys, true)
+}
+
+func (k *keyFilter) prune(ctx context.Context, keys arrow.Record, quiet bool) ([]bool, error) {
 	typed, err := k.typed(ctx, keys)
 	if err != nil {
 		return nil, err
 	}
 	defer typed.Release()
-	if err := k.noteMisfits(ctx, keys, typed); err != nil {
-		return nil, err
+	if !quiet {
+		if err := k.noteMisfits(ctx, keys, typed); err != nil {
+			return nil, err
+		}
 	}
-	keep, err := k.satisfy(ctx, k.conds, keys, typed)
+	keep, err := k.satisfy(ctx, k.conds, keys, typed, quiet)
 	if err != nil {
 		return nil, err
 	}
@@ -266,15 +277,17 @@ func (k *keyFilter) typed(ctx context.Context, keys arrow.Record) (arrow.Record,
 }
 
 // satisfy reports which partitions satisfy those of conds whose columns are known, or make them fail.
-func (k *keyFilter) satisfy(ctx context.Context, conds []expr.Expr, keys, typed arrow.Record) ([]bool, error) {
+func (k *keyFilter) satisfy(
+	ctx context.Context, conds []expr.Expr, keys, typed arrow.Record, quiet bool,
+) ([]bool, error) {
 	have, keep := int(typed.NumCols()), slices.Repeat([]bool{true}, int(keys.NumRows()))
 	c := k.context(ctx)
 	c.Warn = func(w warning.Warning) {
-		if w.AffectsResult() && k.env.WarnValues != nil && !catalog.IsForNames(ctx) {
+		if w.AffectsResult() && k.env.WarnValues != nil && !quiet {
 			k.env.WarnValues(w)
 		}
 	}
-	if !catalog.IsForNames(ctx) {
+	if !quiet {
 		c.Doubt = k.misfits.Add
 	}
 	var known []expr.Expr

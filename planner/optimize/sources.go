@@ -138,5 +138,5 @@ func (k *keyFilter) keepRows(ctx context.Context, keys arrow.Record) ([]bool, er
 			conds = append(conds, weaker)
 		}
 	}
-	return k.satisfy(catalog.ForNames(ctx), conds, keys, typed)
+	return k.satisfy(ctx, conds, keys, typed, true)
 }

@@ -22,7 +22,7 @@ func TestSizeReusesPeek(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	stores := &connectors.Set{Stores: map[string]connectors.Store{"": local.New(sys.Host(t.TempDir()))}}
+	stores := visibility.Unguarded(&connectors.Set{Stores: map[string]connectors.Store{"": local.New(sys.Host(t.TempDir()))}})
 	l := estimator.New(stores, func() splits.Config { return splits.Config{Visible: &visibility.Filter{}} })
 	scan := &logical.Scan{Table: &catalog.Table{Location: filepath.ToSlash(dir)}, Recursive: true}
 	write("a")

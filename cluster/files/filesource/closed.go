@@ -17,19 +17,9 @@ import (
 // This file decides about the files and folders that this process may not open. They are entries of the listing, and
 // so pass the same tests as other files. The files that remain and the warnings are both in the keys of cached results.
 
-type completeKey struct{}
-
-// Complete returns a copy of ctx in which paths skip nothing that is closed. It is for results that are kept.
-func Complete(ctx context.Context) context.Context {
-	return context.WithValue(ctx, completeKey{}, true)
-}
-
-// IsComplete reports whether ctx comes from Complete.
-func IsComplete(ctx context.Context) bool { return ctx.Value(completeKey{}) != nil }
-
-// SkipsClosed reports whether a closed place in t, which may be nil, is a warning and not an error.
-func SkipsClosed(ctx context.Context, t *catalog.Table) bool {
-	return t != nil && StandsForPath(t) && !IsComplete(ctx) && !property.Strict.Get(t.Properties())
+// MaySkipClosed reports whether a statement that allows it may skip the closed places in t, which may be nil.
+func MaySkipClosed(t *catalog.Table) bool {
+	return t != nil && StandsForPath(t) && !property.Strict.Get(t.Properties())
 }
 
 // MayName reports whether a selector names the closed place o, or something that may be in it.
@@ -57,7 +47,7 @@ func (w *walk) withoutClosed(ctx context.Context, files []connectors.Object) ([]
 	if w.withClosed || !slices.ContainsFunc(files, connectors.Object.IsClosed) {
 		return files, nil
 	}
-	skips := w.samples || SkipsClosed(ctx, w.Table)
+	skips := w.samples || (w.visible != nil && w.visible.SkipsClosed && MaySkipClosed(w.Table))
 	kept := files[:0]
 	for _, o := range files {
 		// The scan reports a file itself. It may not need it, or run on a worker that may read it.

@@ -56,6 +56,12 @@ type names struct {
 	inParts  bool // a long level may have a rest
 }
 
+// withClosed returns a copy of n whose levels include the places that may not be opened.
+func (n names) withClosed() names {
+	n.store = connectors.WithClosed(n.store)
+	return n
+}
+
 // partSize returns the number of entries after which the listing of b leaves a rest. The first part is small, because
 // many branches are listed ahead. The others are long enough for the store to list them in parallel.
 func (b branch) partSize() int {

@@ -114,6 +114,7 @@ func surveyLevels(
 		return nil, err
 	}
 	n := names{store: store, selector: connectors.NewSelector(sel.Location, sel.Exclude...), most: branchListed}
+	n = n.withClosed()
 	unwanted := func(o connectors.Object) bool {
 		return !isData(o) || connectors.Hidden(path.Base(o.Path)) || !n.selector.Match(o.Path)
 	}
@@ -124,7 +125,7 @@ func surveyLevels(
 		g.SetLimit(listings)
 		for i, b := range branches {
 			g.Go(func() (err error) {
-				levels[i], _, err = n.list(connectors.WithClosed(ctx, true), b)
+				levels[i], _, err = n.list(ctx, b)
 				levels[i].files = thin(slices.DeleteFunc(levels[i].files, unwanted))
 				return err
 			})

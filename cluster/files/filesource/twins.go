@@ -85,7 +85,6 @@ func (w *walk) decided(files []connectors.Object, next string) []connectors.Obje
 
 // forListing returns the context in which the store lists. TAIL wants every change, and an overwrite has its own view.
 func (w *walk) forListing(ctx context.Context) context.Context {
-	ctx = connectors.WithClosed(ctx, true)
 	if w.Following || w.visible == nil || w.set.View != nil {
 		return ctx
 	}

@@ -236,7 +236,7 @@ func (w *walk) everything(ctx context.Context, b branch, each batch) error {
 	if b.prefix == w.top+"/" && !w.isFolder() {
 		location = w.top
 	}
-	listed := w.names.store.List(w.unwanted.Context(w.forListing(ctx)), location)
+	listed := connectors.WithClosed(w.names.store).List(w.unwanted.Context(w.forListing(ctx)), location)
 	return w.visibleAmong(ctx, b.markers, w.watch.Listing(ctx, location, listed), each)
 }
 
@@ -253,7 +253,7 @@ func (w *walk) oneLevel(ctx context.Context, b branch) (*level, error) {
 	if !w.names.paths.Some(b.prefix) {
 		return &level{}, nil
 	}
-	l, whole, err := w.names.list(w.forListing(ctx), b)
+	l, whole, err := w.names.withClosed().list(w.forListing(ctx), b)
 	mayBeFile := whole && len(l.files)+len(l.branches) == 0 && b.prefix == w.top+"/"
 	if err != nil || mayBeFile {
 		return nil, err

@@ -161,7 +161,7 @@ func (t *Table) describe(f *file) {
 func (t *Table) rotatedOut(
 	ctx context.Context, store connectors.Store, dir *winnowpb.PartitionDir, selector *connectors.Selector, listed []*file,
 ) (beside []*file, err error) {
-	lister, ok := store.(connectors.DirLister)
+	lister, ok := connectors.WithClosed(store).(connectors.DirLister)
 	top, inside := connectors.Glob(dir.Location)
 	if _, moves := store.(connectors.Mover); !ok || !moves {
 		return nil, nil
@@ -180,7 +180,7 @@ func (t *Table) rotatedOut(
 	}
 	slices.Sort(folders)
 	for _, folder := range slices.Compact(folders) {
-		for o, err := range lister.ListDir(connectors.WithClosed(ctx, true), folder) {
+		for o, err := range lister.ListDir(ctx, folder) {
 			if err != nil {
 				return nil, fmt.Errorf("list %s: %w", folder, err)
 			}

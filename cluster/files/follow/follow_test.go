@@ -16,6 +16,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/splits"
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/local"
 	"github.com/winnowdb/winnow/connectors/sys"
@@ -38,7 +39,7 @@ type world struct {
 
 func newWorld(t *testing.T, location string, properties map[string]string) *world {
 	w := &world{t: t, dir: t.TempDir(), now: time.Unix(1.7e9, 0)}
-	set := &connectors.Set{Stores: map[string]connectors.Store{"": local.New(sys.Host(t.TempDir()))}}
+	set := visibility.Unguarded(&connectors.Set{Stores: map[string]connectors.Store{"": local.New(sys.Host(t.TempDir()))}})
 	w.table = New(set, func() time.Time { return w.now }, func(x warning.Warning) { w.steps = append(w.steps, x.String()) })
 	t.Cleanup(w.table.Close)
 	w.src = &winnowpb.ScanSource{Table: "t", Partitions: []*winnowpb.PartitionDir{{Location: filepath.Join(w.dir, location)}}}

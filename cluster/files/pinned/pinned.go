@@ -102,7 +102,7 @@ func (f *Folders) ForQueries(set *connectors.Set) *connectors.Set {
 	if f == nil {
 		return set
 	}
-	return &connectors.Set{Stores: set.Stores, Handlers: set.Handlers, View: f.viewOf}
+	return &connectors.Set{Stores: set.Stores, Handlers: set.Handlers, View: f.viewOf, Guard: set.Guard}
 }
 
 // ForReplacing makes folder a target, and returns a store that lists it as queries do.

@@ -15,6 +15,8 @@ type view struct {
 	connectors.Store
 	folders *Folders
 	reads   bool // it lists for a query
+	// wantsClosed applies only outside the targets, because pinned levels decide which files are replaced.
+	wantsClosed bool
 }
 
 // holdingView is the view of a store in which a file can have several names.
@@ -23,13 +25,21 @@ type holdingView struct {
 	connectors.Holder
 }
 
+// WithClosed implements connectors.ClosedLister.
+func (v view) WithClosed() connectors.Store {
+	v.wantsClosed = true
+	return v
+}
+
 // List implements connectors.Store.
 func (v view) List(ctx context.Context, prefix string) iter.Seq2[connectors.Object, error] {
 	if !v.folders.covers(prefix, region.overlaps) {
+		if v.wantsClosed {
+			return connectors.WithClosed(v.Store).List(ctx, prefix)
+		}
 		return v.Store.List(ctx, prefix)
 	}
 	ctx = connectors.Unwanted(nil).Context(ctx) // the pinned levels serve other patterns too
-	ctx = connectors.WithClosed(ctx, false)     // and decide which files are replaced
 	folder := connectors.WithSlash(prefix)
 	files, ok := v.tree(folder, nil)
 	if !ok {
@@ -71,7 +81,7 @@ func (v view) entries(ctx context.Context, folder string) (entries []connectors.
 		if lister, ok := v.Store.(connectors.DirLister); ok {
 			list = lister.ListDir
 		}
-		fresh, err := levelsOf(folder, list(connectors.WithClosed(ctx, false), folder))
+		fresh, err := levelsOf(folder, list(ctx, folder))
 		if err != nil {
 			return nil, err
 		}

@@ -41,7 +41,7 @@ func (s *sortedStore) List(_ context.Context, prefix string) iter.Seq2[connector
 
 func storeOf(paths ...[]string) (*sortedStore, *connectors.Set) {
 	s := &sortedStore{paths: slices.Sorted(slices.Values(slices.Concat(paths...)))}
-	return s, &connectors.Set{Stores: map[string]connectors.Store{"": s}}
+	return s, visibility.Unguarded(&connectors.Set{Stores: map[string]connectors.Store{"": s}})
 }
 
 func numbered(prefix string, n int) (paths []string) {
@@ -156,7 +156,7 @@ func (deniedStore) List(_ context.Context, prefix string) iter.Seq2[connectors.O
 
 // TestListingErrorBeginsWithKind checks the text that programs get from the machine mode of the shell.
 func TestListingErrorBeginsWithKind(t *testing.T) {
-	set := &connectors.Set{Stores: map[string]connectors.Store{"": deniedStore{}}}
+	set := visibility.Unguarded(&connectors.Set{Stores: map[string]connectors.Store{"": deniedStore{}}})
 	_, err := Find(t.Context(), set, sourceOf("p=1"), DefaultConfig)
 	if err == nil || err.Error() != "DENIED: open /t/p=1: permission denied" {
 		t.Errorf("the error is %v", err)

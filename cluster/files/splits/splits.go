@@ -70,7 +70,7 @@ func (c Config) View() *visibility.View {
 // Unconfirmed returns c for a listing that may overlap the writes of other warehouses; see visibility.View.
 func (c Config) Unconfirmed() Config {
 	if f := c.Visible; f != nil {
-		c.Visible = &visibility.Filter{Snapshot: f.Snapshot, Pending: f.Pending}
+		c.Visible = &visibility.Filter{Snapshot: f.Snapshot, Pending: f.Pending, SkipsClosed: f.SkipsClosed}
 	}
 	return c
 }
@@ -156,12 +156,18 @@ func CountFiles(splits ...*winnowpb.Split) (n int) {
 var errEnough = errors.New("the sample is full")
 
 // Missing returns a NOT_FOUND error if location does not exist. A location exists if it has an object or, on stores with real folders, if the folder
-// exists. With the exclusions of the table, it shares the listing of its scan.
-func Missing(ctx context.Context, set *connectors.Set, table, location string, exclude ...string) error {
+// exists. With the exclusions of the table, it shares the listing of its scan. With skipsClosed, a location that
+// may not be opened exists too.
+func Missing(
+	ctx context.Context, set *connectors.Set, table, location string, skipsClosed bool, exclude ...string,
+) error {
 	folder, _ := connectors.Glob(location)
 	store, err := set.Store(folder)
 	if err != nil {
 		return err
+	}
+	if skipsClosed {
+		store = connectors.WithClosed(store)
 	}
 	if checker, ok := store.(connectors.FolderChecker); ok && checker.HasFolder(folder) {
 		return nil

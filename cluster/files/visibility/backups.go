@@ -23,7 +23,7 @@ const CatalogCopy = "catalog.winnow-copy"
 // paths that have the names of a backup.
 func (g *guard) checkBackup(ctx context.Context, set *connectors.Set, path string) error {
 	if name := path[max(0, len(path)-len(CatalogCopy)):]; strings.EqualFold(name, CatalogCopy) {
-		return g.checkCatalogCopy()
+		return g.checkCatalogCopy(ctx)
 	}
 	const data = "/" + BackupData + "/"
 	for _, name := range [...]string{data + BackupFiles, data + BackupCatalog, "/" + BackupManifest} {
@@ -37,8 +37,8 @@ func (g *guard) checkBackup(ctx context.Context, set *connectors.Set, path strin
 }
 
 // checkCatalogCopy returns an error if the user may not use a catalog copy.
-func (g *guard) checkCatalogCopy() error {
-	if admin, err := g.admin(); admin || err != nil {
+func (g *guard) checkCatalogCopy(ctx context.Context) error {
+	if admin, err := g.admin(ctx); admin || err != nil {
 		return err
 	}
 	return diag.Errorf(diag.Denied, "the path contains a catalog copy, which only administrators may read")
@@ -49,7 +49,7 @@ func (g *guard) checkCatalog(ctx context.Context, set *connectors.Set, file stri
 	if _, ok := g.allowed.Load(file); ok {
 		return nil
 	}
-	if admin, err := g.admin(); admin || err != nil {
+	if admin, err := g.admin(ctx); admin || err != nil {
 		return err
 	}
 	store, err := set.Store(file)

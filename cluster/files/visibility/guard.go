@@ -13,29 +13,64 @@ import (
 
 // guard keeps from one statement the files to which no grant or rule applies: backups, and other users' results.
 type guard struct {
-	rights  func() (*privileges.Set, error)
-	allowed sync.Map // the folders that have been checked for backups
+	load    func(context.Context) (*privileges.Set, error) // nil: there is no user, so all files are allowed
+	allowed sync.Map                                       // the folders that have been checked for backups
+
+	mu     sync.Mutex
+	loaded *privileges.Set // nil before the first use
 }
 
-type guardKey struct{}
-
-// Guard returns a context in which CheckFile and Guarded apply these privileges.
-func Guard(ctx context.Context, rights func() (*privileges.Set, error)) context.Context {
-	return context.WithValue(ctx, guardKey{}, &guard{rights: sync.OnceValues(rights)})
+// Guard returns a copy of set in which CheckFile and Guarded apply the privileges of a user. If load is nil, they refuse.
+func Guard(set *connectors.Set, load func(context.Context) (*privileges.Set, error)) *connectors.Set {
+	guarded := *set
+	guarded.Guard = nil
+	if load != nil {
+		guarded.Guard = &guard{load: load}
+	}
+	return &guarded
 }
 
-func (g *guard) admin() (bool, error) {
-	r, err := g.rights()
+// Unguarded returns a copy of set in which they allow all files. It is for callers without a user: an engine without
+// authentication, and commands that run with the permissions of their process.
+func Unguarded(set *connectors.Set) *connectors.Set {
+	unguarded := *set
+	unguarded.Guard = &guard{}
+	return &unguarded
+}
+
+func guardOf(set *connectors.Set) (*guard, error) {
+	g, _ := set.Guard.(*guard)
+	if g == nil {
+		return nil, diag.Errorf(diag.Internal, "the stores have no guard, which visibility.Guard or Unguarded provides")
+	}
+	return g, nil
+}
+
+func (g *guard) rights(ctx context.Context) (*privileges.Set, error) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.loaded == nil {
+		r, err := g.load(ctx) // an error is not kept, since it may be the end of only this listing
+		if err != nil {
+			return nil, err
+		}
+		g.loaded = r
+	}
+	return g.loaded, nil
+}
+
+func (g *guard) admin(ctx context.Context) (bool, error) {
+	r, err := g.rights(ctx)
 	return err == nil && r.Admin(), err
 }
 
 // hidesResult reports whether path is a result that the user may not read as a file of t, which may be nil.
-func (g *guard) hidesResult(t *catalog.Table, path string) (bool, error) {
+func (g *guard) hidesResult(ctx context.Context, t *catalog.Table, path string) (bool, error) {
 	unfinished := isUnfinished(path)
 	if !unfinished && !LikeResult(path) {
 		return false, nil
 	}
-	r, err := g.rights()
+	r, err := g.rights(ctx)
 	if err != nil || r.Admin() || !unfinished && !othersResult(path, r.User()) {
 		return false, err
 	}
@@ -43,13 +78,21 @@ func (g *guard) hidesResult(t *catalog.Table, path string) (bool, error) {
 	return !published, nil
 }
 
-// CheckFile returns an error if path is in a backup, or is a result, that the user of ctx may not read.
+// CheckFile returns an error if path is in a backup, or is a result, that the user of set may not read.
 func CheckFile(ctx context.Context, set *connectors.Set, path string) error {
-	g, guarded := ctx.Value(guardKey{}).(*guard)
-	if !guarded {
+	g, err := guardOf(set)
+	if err != nil {
+		return err
+	}
+	return g.CheckFile(ctx, set, path)
+}
+
+// CheckFile implements connectors.Guard.
+func (g *guard) CheckFile(ctx context.Context, set *connectors.Set, path string) error {
+	if g.load == nil {
 		return nil
 	}
-	hidden, err := g.hidesResult(nil, path)
+	hidden, err := g.hidesResult(ctx, nil, path)
 	if hidden {
 		return diag.Errorf(diag.Denied, "the path is the result of another user's statement")
 	}
@@ -65,8 +108,13 @@ func CheckFile(ctx context.Context, set *connectors.Set, path string) error {
 func Guarded(
 	ctx context.Context, set *connectors.Set, t *catalog.Table, listed iter.Seq2[connectors.Object, error],
 ) iter.Seq2[connectors.Object, error] {
-	g, guarded := ctx.Value(guardKey{}).(*guard)
 	return func(yield func(connectors.Object, error) bool) {
+		g, err := guardOf(set)
+		if err != nil {
+			yield(connectors.Object{}, err)
+			return
+		}
+		guarded := g.load != nil
 		for o, err := range listed {
 			if err == nil && describesResult(o.Path) {
 				continue
@@ -76,7 +124,7 @@ func Guarded(
 				err = g.checkBackup(ctx, set, o.Path)
 			}
 			if guarded && err == nil {
-				hidden, err = g.hidesResult(t, o.Path)
+				hidden, err = g.hidesResult(ctx, t, o.Path)
 			}
 			if !hidden && !yield(o, err) {
 				return

@@ -30,6 +30,8 @@ type Filter struct {
 	// View detects the writes of other warehouses that overlap the listing. It is nil where that does no harm, as in
 	// an estimate, or under a lease, whose claim finds them.
 	View *View
+	// SkipsClosed lets a query by path leave out, with a warning, the files and folders that may not be opened.
+	SkipsClosed bool
 
 	unconfirmed View // in place of a nil View
 

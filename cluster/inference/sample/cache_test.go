@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/connectors/stores/local"
@@ -16,7 +17,7 @@ import (
 
 func TestCacheFollowsFilesAndOptions(t *testing.T) {
 	dir, settled := t.TempDir(), true
-	set := &connectors.Set{Stores: map[string]connectors.Store{"": local.New(sys.Host(dir))}}
+	set := visibility.Unguarded(&connectors.Set{Stores: map[string]connectors.Store{"": local.New(sys.Host(dir))}})
 	disk, err := diskcache.New(t.TempDir(), 1<<20, time.Now)
 	if err != nil {
 		t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/local"
 	"github.com/winnowdb/winnow/connectors/sys"
@@ -108,7 +109,7 @@ func TestKindsOfFiles(t *testing.T) {
 					paths[i] = dir + paths[i]
 				}
 			}
-			set := &connectors.Set{Stores: map[string]connectors.Store{"": local.New(sys.Host(dir))}}
+			set := visibility.Unguarded(&connectors.Set{Stores: map[string]connectors.Store{"": local.New(sys.Host(dir))}})
 			tables, notes, err := Tables(t.Context(), set, paths, warning.Discard)
 			if err != nil {
 				t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/infer"
 )
@@ -52,7 +53,7 @@ func TestRemoteSamplesAreRequestedAtOnce(t *testing.T) {
 				fmt.Fprintf(&text, `{"n":%d,"text":"%s"}`+"\n", i, strings.Repeat("x", 1000))
 			}
 			samplesOf := func(store connectors.Store) []infer.Sample {
-				set := &connectors.Set{Stores: map[string]connectors.Store{"s3": store}}
+				set := visibility.Unguarded(&connectors.Set{Stores: map[string]connectors.Store{"s3": store}})
 				table, err := Cache{}.inferAs(t.Context(), set, "s3://b/logs", infer.Options{}, quick)
 				if err != nil {
 					t.Fatal(err)

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/local"
 	"github.com/winnowdb/winnow/connectors/sys"
@@ -11,7 +12,7 @@ import (
 
 func TestIsColumnar(t *testing.T) {
 	dir := t.TempDir()
-	set := &connectors.Set{Stores: map[string]connectors.Store{"": local.New(sys.Host(dir))}}
+	set := visibility.Unguarded(&connectors.Set{Stores: map[string]connectors.Store{"": local.New(sys.Host(dir))}})
 	const head = "ORC\x0a\x06\x12\x04\x08\x01\x50\x00"
 	for name, data := range map[string]string{"hive/000000_0": head, "mixed/a": head, "mixed/b": "ORCHID bloomed\n"} {
 		if err := set.Put(t.Context(), dir+"/"+name, strings.NewReader(data)); err != nil {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/sheet/xlsx"
 	"github.com/winnowdb/winnow/connectors/stores/local"
@@ -89,7 +90,7 @@ func readFolder(t *testing.T, files map[string][]byte, o infer.Options) (table, 
 		}
 	}
 	m := sys.Host(dir)
-	set := &connectors.Set{Stores: map[string]connectors.Store{"": local.New(m)}}
+	set := visibility.Unguarded(&connectors.Set{Stores: map[string]connectors.Store{"": local.New(m)}})
 	set.Handlers = map[string]connectors.Handler{"xlsx": xlsx.New(set, m)}
 	found, err := Infer(t.Context(), set, dir, o)
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/inference/sample"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/connectors"
@@ -76,7 +77,7 @@ func checkKinds(t *testing.T, rnd *rand.Rand) {
 		}
 	}
 
-	tables, _, err := sample.Tables(t.Context(), e.Set, []string{"s3://b/"}, warning.Discard)
+	tables, _, err := sample.Tables(t.Context(), visibility.Unguarded(e.Set), []string{"s3://b/"}, warning.Discard)
 	if err != nil || len(tables) != len(kinds) {
 		t.Fatalf("tables: %v, %v", tables, err)
 	}

@@ -113,7 +113,11 @@ func TestUnwatchedResultBeyondSpillLimit(t *testing.T) {
 		cfg.Slots, cfg.Memory, cfg.SpillBytes = 1, "2MiB", c.room
 		conn := enginetest.ConnectTo(t, enginetest.Open(t, cfg, instance.Cluster{HeldBytes: 1}))
 		enginetest.SortedRows(t, conn, "set winnow.split.bytes=40000")
-		res, err := conn.Query(coord.Unwatched(t.Context()), strings.Replace(c.sql, "DIR", dir, 1))
+		text, st, err := conn.Parse(t.Context(), strings.Replace(c.sql, "DIR", dir, 1))
+		if err != nil {
+			t.Fatal(err)
+		}
+		res, err := conn.RunWith(t.Context(), coord.Options{Unwatched: true}, text, st)
 		if c.fails && err == nil { // the plan can be the first to lack room, and its error then follows the held rows
 			_, err = enginetest.ReadRows(res)
 			defer res.Close()

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/inference/sample"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
@@ -36,7 +37,7 @@ func TestRandomFilesByPathAtAnyDepth(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			r, dir, conn := rand.New(rand.NewPCG(seed, 4)), filepath.Join(t.TempDir(), "logs"), enginetest.ConnectTo(t, e)
 			times := writeTimes(t, r, dir)
-			opened, _, err := sample.Tables(t.Context(), e.Set, []string{dir}, warning.Discard)
+			opened, _, err := sample.Tables(t.Context(), visibility.Unguarded(e.Set), []string{dir}, warning.Discard)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"github.com/winnowdb/winnow/cluster/doctor"
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/inference/sample"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
@@ -155,11 +156,11 @@ func TestOfferTime(t *testing.T) {
 		for _, day := range []string{"1", "2"} {
 			enginetest.Write(t, a.dir, txtar.File{Name: fmt.Sprintf("%d/dt=2031-05-0%s/a.json", i, day), Data: []byte(strings.ReplaceAll(c.row, "$", day) + "\n")})
 		}
-		found, err := sample.Infer(t.Context(), a.engine.Set, filepath.Join(a.dir, fmt.Sprint(i)), infer.Options{})
+		found, err := sample.Infer(t.Context(), visibility.Unguarded(a.engine.Set), filepath.Join(a.dir, fmt.Sprint(i)), infer.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		offer, err := doctor.OfferTime(t.Context(), a.engine.Set, found, "t")
+		offer, err := doctor.OfferTime(t.Context(), visibility.Unguarded(a.engine.Set), found, "t")
 		if err != nil {
 			t.Fatal(err)
 		}

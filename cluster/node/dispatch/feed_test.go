@@ -100,7 +100,7 @@ func feedAll(t *testing.T, store *pagedStore, src *winnowpb.ScanSource, stalled 
 }
 
 func tryFeed(t *testing.T, store *pagedStore, src *winnowpb.ScanSource, stalled func()) (paths []string, _ *feed, _ error) {
-	set := listing.Once(t.Context(), &connectors.Set{Stores: map[string]connectors.Store{"s3": store}})
+	set := listing.Once(t.Context(), visibility.Unguarded(&connectors.Set{Stores: map[string]connectors.Store{"s3": store}}))
 	view, err := visibility.NewView(t.Context(), set, nil, nil)
 	if err != nil {
 		t.Fatal(err)

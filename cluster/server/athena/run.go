@@ -9,7 +9,6 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/connectors"
@@ -51,8 +50,8 @@ func (j *job) execute(ctx context.Context, out *outcome) error {
 		return j.conn.Refuse(ctx, j.text, err)
 	}
 	out.Waited = j.now().Sub(j.Submitted)
-	ctx = filesource.Complete(ctx) // the reader of a result file sees no warning
-	res, err := j.conn.Run(coord.Unwatched(ctx), j.text, j.statement)
+	o := coord.Options{Complete: true, Unwatched: true} // the reader of a result file sees no warning
+	res, err := j.conn.RunWith(ctx, o, j.text, j.statement)
 	if err != nil {
 		return err
 	}

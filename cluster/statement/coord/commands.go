@@ -17,8 +17,8 @@ func (s *statement) commands() *commands.Statement {
 	withTemporary := *s.conn.coord.trash // it leaves the folders that the temporary tables of the connection read
 	withTemporary.Source = s.Source
 	s.writes = &commands.Statement{
-		Host: commandHost{s}, Set: s.conn.coord.cfg.Set, Source: s.Source, Trash: &withTemporary, Session: s.Session, ID: s.Tracked.ID, NextRun: s.conn.Session.NextRun,
-		Inferred: s.InferenceCache(), Meter: &s.Tracked.Meter,
+		Host: commandHost{s}, Set: s.Set, Source: s.Source, Trash: &withTemporary, Session: s.Session,
+		ID: s.Tracked.ID, NextRun: s.conn.Session.NextRun, Inferred: s.InferenceCache(), Meter: &s.Tracked.Meter,
 	}
 	if run := s.scheduled; run != nil {
 		s.writes.Scheduled = &commands.Scheduled{

@@ -92,7 +92,7 @@ func (n *Conn) Admin(ctx context.Context) (bool, error) {
 
 // CheckExport returns an error unless the user may write a file at path, by the rules for UNLOAD.
 func (n *Conn) CheckExport(ctx context.Context, path string) error {
-	s := n.newStatement(nil, nil)
+	s := n.newStatement(nil, Options{}, nil)
 	return s.checker().Check(s.Context(ctx), &ast.Unload{Path: path, Query: &ast.Query{}})
 }
 
@@ -117,10 +117,10 @@ func (n *Conn) Progress() tracker.Progress {
 
 // Browser returns an doctor.Browser, which examines the files of tables with the user's privileges.
 func (n *Conn) Browser() doctor.Browser {
-	c, s := n.coord, n.newStatement(nil, nil)
+	c, s := n.coord, n.newInspection()
 	s.ChecksFiles = true
 	return doctor.Browser{
-		Set: c.cfg.Set, Source: n.source, User: n.Session.User(), Policy: c.cfg.Rights, Now: c.cfg.Machine.Now, Cache: &c.sizes, Splits: s.SplitsIn, Env: s.Env,
+		Set: s.Set, Source: n.source, User: n.Session.User(), Policy: c.cfg.Rights, Now: c.cfg.Machine.Now, Cache: &c.sizes, Splits: s.SplitsIn, Env: s.Env,
 		Disk: c.cfg.Cache,
 	}
 }

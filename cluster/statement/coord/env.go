@@ -41,7 +41,7 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 	env.Verbatim = s.conn.Session.Verbatim()
 	s.Guesses.Cache = s.InferenceCache()
 	paths := pathtables.Resolver{
-		Set: s.conn.coord.cfg.Set, Source: s.Source, Guesses: &s.Guesses, Env: s.Env, Warn: s.Warn,
+		Set: s.Set, Source: s.Source, Guesses: &s.Guesses, Env: s.Env, Warn: s.Warn, SkipsClosed: s.SkipsClosed(),
 	}
 	env.Form = func(t *catalog.Table) (*catalog.Table, error) { return paths.Form(ctx, t) }
 	env.File = func(t *ast.Table, level compat.Level, warn func(warning.Warning)) (*catalog.Table, *logical.Values, error) {
@@ -66,14 +66,14 @@ func (s *statement) Env(ctx context.Context) (*ddl.Env, error) {
 		return nil, err
 	}
 	cfg := &s.conn.coord.cfg
-	return commands.NewEnv(b, cfg.Set, s.Source, cfg.Warehouse, s.checker().TableCheck(ctx)), nil
+	return commands.NewEnv(b, s.Set, s.Source, cfg.Warehouse, s.checker().TableCheck(ctx)), nil
 }
 
 // checker returns the access.Checker that authorizes the statement.
 func (s *statement) checker() *access.Checker {
 	cfg := &s.conn.coord.cfg
 	return &access.Checker{
-		Rules: cfg.Rules, Host: s, Set: cfg.Set, Source: s.Source, Warehouse: cfg.Warehouse, Session: s.Session, Permit: s.permit,
+		Rules: cfg.Rules, Host: s, Set: s.Set, Source: s.Source, Warehouse: cfg.Warehouse, Session: s.Session, Permit: s.permit,
 		Folders: s.conn.coord.executor.Folders,
 	}
 }

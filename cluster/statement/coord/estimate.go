@@ -20,7 +20,7 @@ func (n *Conn) EstimateScans(ctx context.Context, sql string) ([]estimator.Estim
 	}
 	ctx, done := n.coord.Tracker.WithBudget(ctx)
 	defer done()
-	estimates, err := n.estimateScans(ctx, st, nil, nil)
+	estimates, err := n.estimateScans(ctx, Options{}, st, nil, nil)
 	if errors.Is(err, execution.ErrMustRun) {
 		return nil, nil
 	}
@@ -29,7 +29,9 @@ func (n *Conn) EstimateScans(ctx context.Context, sql string) ([]estimator.Estim
 
 // estimateScans is like EstimateScans, but takes a parsed statement. If the statement reads a table that is partly hidden from the user, it returns no
 // estimates and the error passed as ifHidden, which may be nil.
-func (n *Conn) estimateScans(ctx context.Context, parsed ast.Statement, params []expr.Expr, ifHidden error) ([]estimator.Estimate, error) {
+func (n *Conn) estimateScans(
+	ctx context.Context, o Options, parsed ast.Statement, params []expr.Expr, ifHidden error,
+) ([]estimator.Estimate, error) {
 	switch st := parsed.(type) {
 	case *ast.Query, *ast.Insert:
 	case *ast.CreateTable:
@@ -39,7 +41,7 @@ func (n *Conn) estimateScans(ctx context.Context, parsed ast.Statement, params [
 	default:
 		return nil, nil
 	}
-	s := n.newStatement(nil, params)
+	s := n.newStatement(nil, o, params)
 	if s.AlwaysOffloads() {
 		return nil, nil // winnow reads nothing
 	}
@@ -66,7 +68,7 @@ func (n *Conn) estimateScans(ctx context.Context, parsed ast.Statement, params [
 
 // explainCost runs EXPLAIN (TYPE IO, FORMAT JSON).
 func (s *statement) explainCost(ctx context.Context, st *ast.Explain) (*Result, error) {
-	estimates, err := s.conn.estimateScans(ctx, st.Statement, s.params, planHidden(st))
+	estimates, err := s.conn.estimateScans(ctx, s.innerOptions(), st.Statement, s.params, planHidden(st))
 	if err != nil {
 		return nil, err
 	}

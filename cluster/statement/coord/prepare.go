@@ -42,7 +42,7 @@ func (n *Conn) Prepare(ctx context.Context, sql string, values ...expr.Expr) (Pr
 	}
 	ctx, done := n.coord.Tracker.WithBudget(ctx)
 	defer done()
-	p, err := n.prepare(ctx, text, st, values)
+	p, err := n.prepare(ctx, Options{}, text, st, values)
 	if awaitsValues := len(values) < len(p.Params); awaitsValues && bind.MayDependOnValues(err) {
 		_, isQuery := st.(*ast.Query)
 		p.Unplanned, p.Acts = diag.WithoutSecrets(n.Session.Secrets(text), err), !isQuery
@@ -55,10 +55,12 @@ func (n *Conn) Prepare(ctx context.Context, sql string, values ...expr.Expr) (Pr
 }
 
 // prepare is like Prepare, but takes a parsed statement.
-func (n *Conn) prepare(ctx context.Context, text string, st ast.Statement, values []expr.Expr) (Prepared, error) {
+func (n *Conn) prepare(
+	ctx context.Context, o Options, text string, st ast.Statement, values []expr.Expr,
+) (Prepared, error) {
 	p := unplanned(st)
 	if len(values) > 0 {
-		err := n.describe(ctx, text, st, values, &p)
+		err := n.describe(ctx, o, text, st, values, &p)
 		return p, err
 	}
 	err := bind.WithSamples(st, func(samples []expr.Expr) error {
@@ -68,7 +70,7 @@ func (n *Conn) prepare(ctx context.Context, text string, st ast.Statement, value
 				p.Params[i], p.Uses[i] = sample.Type(), bind.Guessed
 			}
 		}
-		return n.describe(ctx, text, st, samples, &p)
+		return n.describe(ctx, o, text, st, samples, &p)
 	})
 	return p, err
 }
@@ -77,7 +79,7 @@ func (n *Conn) prepare(ctx context.Context, text string, st ast.Statement, value
 func (n *Conn) TryPrepare(ctx context.Context, text string, st ast.Statement) error {
 	ctx, done := n.coord.Tracker.WithBudget(ctx)
 	defer done()
-	_, err := n.prepare(ctx, text, st, nil)
+	_, err := n.prepare(ctx, Options{}, text, st, nil)
 	return err
 }
 
@@ -111,10 +113,12 @@ func refuseStoredParams(st ast.Statement) error {
 }
 
 // describe fills p with the description of st.
-func (n *Conn) describe(ctx context.Context, text string, st ast.Statement, values []expr.Expr, p *Prepared) error {
+func (n *Conn) describe(
+	ctx context.Context, o Options, text string, st ast.Statement, values []expr.Expr, p *Prepared,
+) error {
 	switch st := st.(type) {
 	case *ast.Query, *ast.Insert, *ast.MultiInsert:
-		s := n.newStatement(nil, values)
+		s := n.newStatement(nil, o, values)
 		ctx := s.Context(ctx)
 		env, err := s.bindEnv(ctx)
 		if err != nil {
@@ -136,7 +140,7 @@ func (n *Conn) describe(ctx context.Context, text string, st ast.Statement, valu
 		plan, header, err := bind.ShownQuery(env, q)
 		for ; err != nil; plan, header, err = bind.ShownQuery(env, q) {
 			if errors.Is(err, execution.ErrMustRun) {
-				return p.takeSchema(n.Run(ctx, text, st, values...))
+				return p.takeSchema(n.RunWith(ctx, o, text, st, values...))
 			}
 			if err := s.Guesses.Correct(ctx, err); err != nil {
 				return err
@@ -144,9 +148,9 @@ func (n *Conn) describe(ctx context.Context, text string, st ast.Statement, valu
 		}
 		p.Schema, p.header, p.Acts = execution.Schema(plan), header, false
 	case *ast.Tail:
-		return n.describe(ctx, text, st.Query, values, p)
+		return n.describe(ctx, o, text, st.Query, values, p)
 	case *ast.Show, *ast.Describe:
-		return p.takeSchema(n.Query(ctx, text, values...))
+		return p.takeSchema(n.queryWith(ctx, o, text, values))
 	case *ast.Explain:
 		p.Schema, p.Acts = explainSchema(st.Mode), false
 	case *ast.Set:
@@ -155,7 +159,7 @@ func (n *Conn) describe(ctx context.Context, text string, st ast.Statement, valu
 		}
 	case *ast.Execute:
 		if _, named, err := n.Session.Executed(st); err == nil { // else the error comes when it runs
-			return n.describe(ctx, text, named, make([]expr.Expr, ast.CountParams(named)), p)
+			return n.describe(ctx, o, text, named, make([]expr.Expr, ast.CountParams(named)), p)
 		}
 	case *ast.Msck:
 		if !st.Repair {
@@ -230,7 +234,7 @@ func inLiteral(err error, inner, outer string, literal diag.Span) error {
 
 // Describe implements systables.Host.
 func (s *statement) Describe(ctx context.Context, text string, st ast.Statement) ([]arrow.DataType, bind.Header, error) {
-	p, err := s.conn.prepare(ctx, text, st, nil)
+	p, err := s.conn.prepare(ctx, s.innerOptions(), text, st, nil)
 	if err == nil && p.header.Columns == nil {
 		p.header = bind.HeaderOf(p.Schema.Fields()...)
 	}

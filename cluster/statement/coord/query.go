@@ -16,14 +16,21 @@ import (
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
+// Options says what a front end does with the rows of a statement.
+type Options = execution.Options
+
 // Query runs one statement. params are the values of its ? marks. A statement that is empty or contains only comments returns no rows. Errors are of
 // type *diag.Error, and their spans refer to the text that Session.Substitute returns.
 func (n *Conn) Query(ctx context.Context, sql string, params ...expr.Expr) (res *Result, err error) {
+	return n.queryWith(ctx, Options{}, sql, params)
+}
+
+func (n *Conn) queryWith(ctx context.Context, o Options, sql string, params []expr.Expr) (res *Result, err error) {
 	text, st, err := n.Parse(ctx, sql)
 	if err != nil {
 		return nil, err
 	}
-	res, err = n.Run(ctx, text, st, params...)
+	res, err = n.RunWith(ctx, o, text, st, params...)
 	return res, bind.NameParams(err, st, params)
 }
 
@@ -38,15 +45,22 @@ func (n *Conn) Parse(ctx context.Context, sql string) (text string, st ast.State
 
 // Run is the second half of Query. It runs a statement that Parse has returned.
 func (n *Conn) Run(ctx context.Context, text string, st ast.Statement, params ...expr.Expr) (*Result, error) {
+	return n.RunWith(ctx, Options{}, text, st, params...)
+}
+
+// RunWith is like Run, with options.
+func (n *Conn) RunWith(
+	ctx context.Context, o Options, text string, st ast.Statement, params ...expr.Expr,
+) (*Result, error) {
 	if st == nil {
 		return n.coord.newResult(execution.NoRows(), nil), nil
 	}
-	return n.run(ctx, text, st, params, nil)
+	return n.run(ctx, o, text, st, params, nil)
 }
 
 // Do runs a parsed statement and drops its rows. Its warnings are reported with the next statement.
 func (n *Conn) Do(ctx context.Context, st ast.Statement) error {
-	res, err := n.run(ctx, ast.Print(st), st, nil, nil)
+	res, err := n.run(ctx, Options{}, ast.Print(st), st, nil, nil)
 	if err != nil {
 		return err
 	}
@@ -80,9 +94,11 @@ func (n *Conn) begin(ctx context.Context, sql string) (context.Context, *tracker
 
 // run executes a parsed statement from start to finish. The statement counts as running until its last row is read or the Result is closed. scheduled is
 // nil unless it is a run of a scheduled query.
-func (n *Conn) run(ctx context.Context, text string, st ast.Statement, params []expr.Expr, scheduled *Scheduled) (res *Result, err error) {
+func (n *Conn) run(
+	ctx context.Context, o Options, text string, st ast.Statement, params []expr.Expr, scheduled *Scheduled,
+) (res *Result, err error) {
 	ctx, tracked := n.begin(ctx, text)
-	s := n.newStatement(tracked, params)
+	s := n.newStatement(tracked, o, params)
 	s.scheduled, s.Scheduled = scheduled, scheduled != nil
 	ctx = s.KeepLogs(s.Context(ctx))
 	s.permit = s.checker().NewPermit(ctx)

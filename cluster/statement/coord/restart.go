@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/cluster/statement/execution"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -42,12 +41,6 @@ func (s *statement) withRetries(ctx context.Context, run func() (*Result, error)
 		s.Restart(warnings)
 	}
 }
-
-// Repeatable is execution.Repeatable, for front ends.
-func Repeatable(ctx context.Context) context.Context { return execution.Repeatable(ctx) }
-
-// Unwatched is execution.Unwatched, for front ends.
-func Unwatched(ctx context.Context) context.Context { return execution.Unwatched(ctx) }
 
 // restartOf returns Result.restart for the query q, which is about to be bound. ctx is the context of the statement.
 func (s *statement) restartOf(ctx context.Context, q *ast.Query) restart {

@@ -85,12 +85,12 @@ func (n *Conn) RunScheduled(ctx context.Context, sql string, run *Scheduled) (*R
 	if st == nil {
 		return n.Run(ctx, text, nil)
 	}
-	return n.run(ctx, text, st, nil, run)
+	return n.run(ctx, Options{}, text, st, nil, run)
 }
 
 // Inputs describes the files that a query, or the query of an INSERT, would read now.
 func (n *Conn) Inputs(ctx context.Context, st ast.Statement, planned time.Time) (execution.Inputs, error) {
-	s := n.newStatement(nil, nil)
+	s := n.newInspection()
 	query, err := s.bindQueryOf(ctx, st)
 	if err != nil {
 		return execution.Inputs{}, err
@@ -99,13 +99,13 @@ func (n *Conn) Inputs(ctx context.Context, st ast.Statement, planned time.Time) 
 }
 
 // ScheduleDDL returns the runner that checks the definitions of scheduled queries in this connection.
-func (n *Conn) ScheduleDDL() scheduleddl.Runner { return n.newStatement(nil, nil).scheduleDDL() }
+func (n *Conn) ScheduleDDL() scheduleddl.Runner { return n.newInspection().scheduleDDL() }
 
 // TrySchedule returns the warnings and the error that st would have in this connection. It stores nothing.
 func (n *Conn) TrySchedule(ctx context.Context, st *ast.CreateSchedule) (warning.List, error) {
 	ctx, done := n.coord.Tracker.WithBudget(ctx)
 	defer done()
-	s := n.newStatement(nil, nil)
+	s := n.newStatement(nil, Options{}, nil)
 	ctx = s.Context(ctx)
 	if err := cmp.Or(s.checker().Check(ctx, st), n.Session.CheckWrite(st)); err != nil {
 		return nil, err
@@ -126,7 +126,8 @@ func (s *statement) InSession(ctx context.Context, state sessions.State, f func(
 	conn := s.conn.coord.Connect(s.Session.User)
 	defer conn.Close(context.WithoutCancel(ctx)) // it has no temporary tables
 	conn.Session.Resume(state)
-	inner := conn.newStatement(nil, nil)
+	inner := conn.newInspection()
+	inner.Options = s.innerOptions()
 	env, err := inner.bindEnv(ctx)
 	if err != nil {
 		return err

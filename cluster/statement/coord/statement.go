@@ -30,13 +30,27 @@ type statement struct {
 }
 
 // newStatement returns a statement that begins now. tracked is nil if it is only bound or planned.
-func (n *Conn) newStatement(tracked *tracker.Statement, params []expr.Expr) *statement {
+func (n *Conn) newStatement(tracked *tracker.Statement, o Options, params []expr.Expr) *statement {
 	s := &statement{conn: n, params: params}
 	s.Statement = n.coord.executor.NewStatement(execution.Request{
 		Session: n.Session.ForStatement(), Source: n.source, Tracked: tracked, Policy: n.coord.cfg.Rights, OnScan: s.noteRead,
-		Once: n.Session.Once,
+		Once: n.Session.Once, Options: o,
 	})
 	return s
+}
+
+// newInspection returns a statement that only looks at definitions and files. Strict mode does not apply to closed ones.
+func (n *Conn) newInspection() *statement {
+	s := n.newStatement(nil, Options{}, nil)
+	s.Complete = false
+	return s
+}
+
+// innerOptions returns the options of a statement that s binds or runs for its own purposes.
+func (s *statement) innerOptions() Options {
+	o := s.Options
+	o.Complete = !s.SkipsClosed()
+	return o
 }
 
 // run authorizes st and dispatches it according to its statement type. text is the SQL text from which st was parsed.
@@ -87,7 +101,8 @@ func (s *statement) run(ctx context.Context, text string, st ast.Statement) (*Re
 	case *ast.Source:
 		return nil, diag.At(st.Span(), diag.Unsupported, "SOURCE is a shell command and cannot be run on the server")
 	case *ast.Analyze:
-		return s.commandResult(s.commands().Analyze(execution.ForStoring(ctx), st))
+		s.NeedAllFiles()
+		return s.commandResult(s.commands().Analyze(ctx, st))
 	case *ast.Dfs:
 		return s.commandResult(s.commands().Dfs(ctx, st))
 	case *ast.Refresh:
@@ -98,8 +113,9 @@ func (s *statement) run(ctx context.Context, text string, st ast.Statement) (*Re
 		defer s.PinPartitions()()
 	}
 	s.Stores = true
+	s.NeedAllFiles()
 	s.commands().WarnRedacted(text)
-	return s.commandResult(s.commands().Run(execution.ForStoring(ctx), st))
+	return s.commandResult(s.commands().Run(ctx, st))
 }
 
 // query runs a SELECT.
@@ -122,7 +138,7 @@ func (s *statement) query(ctx context.Context, q *ast.Query) (*Result, error) {
 	if err := s.WillRun(ctx, n); err != nil {
 		return nil, err
 	}
-	ctx = s.ForQuery(ctx, n)
+	s.NeedFilesOf(n)
 	n, p, err := s.Offload(ctx, n)
 	if err != nil {
 		return nil, err

@@ -180,8 +180,7 @@ func (s *Statement) checkFolder(ctx context.Context, t *catalog.Table) error {
 		if mayBeNew := attached && (t.Glue != "" || connectors.InObjectStore(folder)); mayBeNew {
 			return s.warnMissing(ctx, t)
 		}
-		ctx = connectors.WithClosed(ctx, filesource.SkipsClosed(ctx, t))
-		return splits.Missing(ctx, s.stores, t.FullName(), t.Location, filesource.SelectionOf(t).Exclude...)
+		return splits.Missing(ctx, s.stores, t.FullName(), t.Location, s.skipsClosed(t), filesource.SelectionOf(t).Exclude...)
 	}
 	if t.Kind != catalog.Managed || t.Catalog != "" || s.hidden || connectors.Scheme(folder) != "" {
 		return nil
@@ -195,7 +194,7 @@ func (s *Statement) checkFolder(ctx context.Context, t *catalog.Table) error {
 
 // warnMissing warns if the location of t does not exist.
 func (s *Statement) warnMissing(ctx context.Context, t *catalog.Table) error {
-	err := splits.Missing(ctx, s.stores, t.FullName(), t.Location, filesource.SelectionOf(t).Exclude...)
+	err := splits.Missing(ctx, s.stores, t.FullName(), t.Location, false, filesource.SelectionOf(t).Exclude...)
 	if diag.KindOf(err) != diag.NotFound {
 		return err
 	}

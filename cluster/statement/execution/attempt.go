@@ -25,6 +25,8 @@ type attempt struct {
 	Gaps      []Gap        // in the periods that it asks for
 	Counted   []InputCount // the records in those periods
 
+	needsAllFiles bool // skipping a closed file is an error; see NeedAllFiles
+
 	countedKeys []string // the keyOfPeriod of each period that it has tried to count
 
 	snap   *catalog.Snapshot // nil before the first use
@@ -65,6 +67,6 @@ type fileFacts struct {
 	attached []*catalog.Table              // the tables of a metastore that its plans have read
 }
 
-func (e *Executor) newFileFacts() fileFacts {
-	return fileFacts{versions: versions.Pins{Set: e.Set, Attached: e.metastore}, times: map[string]*timecolumn.Column{}}
+func (e *Executor) newFileFacts(set *connectors.Set) fileFacts {
+	return fileFacts{versions: versions.Pins{Set: set, Attached: e.metastore}, times: map[string]*timecolumn.Column{}}
 }

@@ -35,7 +35,7 @@ func (s *Statement) cache() *diskcache.Cache {
 // InferenceCache returns the cache for the tables that the statement infers from now on.
 func (s *Statement) InferenceCache() sample.Cache {
 	now := s.executor.Machine.Now()
-	settled := func(o connectors.Object) bool { return splits.IsSettled(s.executor.Set, o, now) }
+	settled := func(o connectors.Object) bool { return splits.IsSettled(s.Set, o, now) }
 	return sample.Cache{Disk: s.cache(), Settled: settled}
 }
 
@@ -113,7 +113,7 @@ func (s *Statement) list(ctx context.Context, plan resultcache.Digest, p *winnow
 // fillCache makes r store its rows in the result cache once all of them have been read. The given time must precede the listing of the files.
 func (s *Statement) fillCache(r *Output, plan resultcache.Digest, begun time.Time) {
 	running := r.Rows.(*runningRows)
-	r.Rows = &cachingRows{running, resultcache.NewWriter(s.executor.results, s.executor.Set), plan, begun}
+	r.Rows = &cachingRows{running, resultcache.NewWriter(s.executor.results, s.Set), plan, begun}
 }
 
 // cachingRows copies the rows of a running plan for the result cache.

@@ -12,7 +12,6 @@ import (
 	"github.com/winnowdb/winnow/catalog/tableformat"
 	"github.com/winnowdb/winnow/cluster/cache/resultcache"
 	"github.com/winnowdb/winnow/cluster/doctor"
-	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/cluster/files/pinned"
 	"github.com/winnowdb/winnow/cluster/files/rotation"
 	"github.com/winnowdb/winnow/cluster/files/splits"
@@ -108,8 +107,21 @@ func New(c Cluster, trash *trash.Trash, metastore CachedCatalog) *Executor {
 	}
 }
 
+// Options says what the caller does with the rows of a statement.
+type Options struct {
+	// Complete makes it an error to skip a file that may not be opened. It is for rows whose reader sees no warning.
+	Complete bool
+	// Unwatched says that nobody sees a row before the last one. A query by path then holds all rows back if the spill
+	// folder has room, so that it can restart at any misfit.
+	Unwatched bool
+	// Repeatable says that the caller runs the query again after a late misfit. A temporary table then fails as a path
+	// does, instead of losing the value with a warning.
+	Repeatable bool
+}
+
 // Request holds the session, catalog, privileges and callbacks with which the plans of a statement run.
 type Request struct {
+	Options
 	Session   *funcs.Session
 	Source    catalog.Warehouse  // the catalog of the connection
 	Tracked   *tracker.Statement // nil: the statement is only bound or planned
@@ -128,6 +140,7 @@ type Statement struct {
 	Request
 	attempt
 	fileFacts
+	Set         *connectors.Set    // the stores, with the guard of its user
 	ChecksFiles bool               // it looks for damage, so cached copies of metadata do not serve
 	Report      *optimize.Interval // if set, its plans fill Gaps
 	Counting    Counting           // if set with Report, its plans fill Counted
@@ -160,10 +173,28 @@ type Statement struct {
 
 // NewStatement returns a Statement that plans and runs the queries of the request r.
 func (e *Executor) NewStatement(r Request) *Statement {
-	return &Statement{
-		Request: r, attempt: newAttempt(nil), fileFacts: e.newFileFacts(),
+	set := r.guard(e.Set)
+	s := &Statement{
+		Request: r, Set: set, attempt: newAttempt(nil), fileFacts: e.newFileFacts(set),
 		executor: e, supplied: &supplied.Tables{}, judge: &tableformat.Judge{},
 	}
+	s.Complete = s.Complete || s.strict()
+	return s
+}
+
+// guard returns a copy of set whose listings refuse backups and omit other users' results, unless the user is an
+// administrator or there is no authentication.
+func (r Request) guard(set *connectors.Set) *connectors.Set {
+	if r.Policy == nil {
+		return visibility.Unguarded(set)
+	}
+	return visibility.Guard(set, func(ctx context.Context) (*privileges.Set, error) {
+		snap, err := r.Source.Load(ctx) // listings run in goroutines that must not touch the statement's snapshot
+		if err != nil {
+			return nil, err
+		}
+		return r.Policy().Of(r.Session.User, snap), nil
+	})
 }
 
 // BindEnv returns a binder environment with the snapshot and the privileges of the statement. The binder reports warnings and other findings to s
@@ -192,23 +223,9 @@ func (s *Statement) BindEnv(ctx context.Context) (*bind.Env, error) {
 	return env, nil
 }
 
-// Context returns a copy of ctx that carries the statement's settings, for use by stores and storage handlers. Its listings
-// refuse backups and omit other users' results, unless the user is an administrator.
+// Context returns a copy of ctx that carries the statement's settings, for use by stores and storage handlers.
 func (s *Statement) Context(ctx context.Context) context.Context {
 	ctx = settings.NewContext(ctx, s.Session.Settings)
 	ctx = s.supplied.Context(ctx)
-	ctx = tableformat.NewContext(ctx, s.judge)
-	if s.Scheduled || s.strict() {
-		ctx = filesource.Complete(ctx)
-	}
-	if s.Policy == nil {
-		return ctx
-	}
-	return visibility.Guard(ctx, func() (*privileges.Set, error) {
-		snap, err := s.Source.Load(ctx) // listings run in goroutines that must not touch the statement's snapshot
-		if err != nil {
-			return nil, err
-		}
-		return s.Policy().Of(s.Session.User, snap), nil
-	})
+	return tableformat.NewContext(ctx, s.judge)
 }

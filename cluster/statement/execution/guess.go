@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/doctor"
 	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -22,17 +23,23 @@ func (s *Statement) explores(scan *logical.Scan) bool {
 	return !isKept && !s.mustBeExact(scan)
 }
 
-// ForStoring returns the context of a statement whose outcome is stored, so that it skips no closed files.
-func ForStoring(ctx context.Context) context.Context { return filesource.Complete(ctx) }
+// NeedAllFiles makes the current attempt skip no closed files, as a statement whose outcome is stored must.
+func (s *Statement) NeedAllFiles() { s.needsAllFiles = true }
 
-// ForQuery returns the context in which to plan and run n. It skips closed files only if it explores all its paths.
-func (s *Statement) ForQuery(ctx context.Context, n logical.Node) context.Context {
+// NeedFilesOf does so unless the query n explores all its paths.
+func (s *Statement) NeedFilesOf(n logical.Node) {
 	for _, scan := range optimize.Partitions(n) {
 		if filesource.StandsForPath(scan.Table) && !s.explores(scan) {
-			return filesource.Complete(ctx)
+			s.NeedAllFiles()
 		}
 	}
-	return ctx
+}
+
+// SkipsClosed reports whether a path may leave out, with a warning, the files and folders that may not be opened.
+func (s *Statement) SkipsClosed() bool { return !s.Complete && !s.Scheduled && !s.needsAllFiles }
+
+func (s *Statement) skipsClosed(t *catalog.Table) bool {
+	return s.SkipsClosed() && filesource.MaySkipClosed(t)
 }
 
 // mustBeExact reports whether no setting can allow a guess. A user who sees no warnings could not be told of it.

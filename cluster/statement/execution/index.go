@@ -32,7 +32,7 @@ func (s *Statement) indexOf(t *catalog.Table) *sharedindex.Place {
 	files := fmt.Sprint(strings.TrimSuffix(t.Location, "/"), t.Partition, property.Exclude.Get(props),
 		property.Recursive.Get(props), property.Template.Get(props))
 	return &sharedindex.Place{
-		Stores: s.executor.Set, Folder: strings.TrimPrefix(folder, "file://"), Root: root, Files: files,
+		Stores: s.Set, Folder: strings.TrimPrefix(folder, "file://"), Root: root, Files: files,
 		Memory: s.executor.MemoryBytes, Spill: s.executor.Machine.Spill,
 	}
 }

@@ -42,7 +42,7 @@ func (l lazyFiles) Known(ctx context.Context, scan *logical.Scan, wanted timecol
 	if err != nil || !isDeclared {
 		return files, err
 	}
-	late, err := timeindex.OpenLateFiles(ctx, l.s.executor.Set, l.s.executor.trash.Warehouse, scan.Table).Find(wanted, l.s.Warn)
+	late, err := timeindex.OpenLateFiles(ctx, l.s.Set, l.s.executor.trash.Warehouse, scan.Table).Find(wanted, l.s.Warn)
 	return append(files, late...), err
 }
 

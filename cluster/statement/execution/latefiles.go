@@ -24,7 +24,7 @@ func (s *Statement) keepLateFiles(ctx context.Context, t *catalog.Table, records
 	_, err = os.Stat(warehouse)
 	// The default warehouse would appear in the current folder, which may be that of the data.
 	if wouldCreateWarehouse := errors.Is(err, fs.ErrNotExist) && (t.Temporary || t.ByPath); !wouldCreateWarehouse {
-		err = timeindex.OpenLateFiles(ctx, s.executor.Set, warehouse, t).Keep(records, *column)
+		err = timeindex.OpenLateFiles(ctx, s.Set, warehouse, t).Keep(records, *column)
 	}
 	isLate := func(r timeindex.Record) bool { return r.IsLate(column) }
 	if err != nil && !s.HasIndex(t) && slices.ContainsFunc(records, isLate) {

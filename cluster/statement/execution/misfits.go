@@ -12,22 +12,6 @@ import (
 
 // This file decides whether a query by path may return rows before it has read all its files.
 
-type unwatchedKey struct{}
-
-// Unwatched returns a context for statements whose rows nobody sees before the last one. A query by path then holds
-// all of them back if the spill folder has room, so that it can restart at any misfit.
-func Unwatched(ctx context.Context) context.Context {
-	return context.WithValue(ctx, unwatchedKey{}, true)
-}
-
-type repeatableKey struct{}
-
-// Repeatable returns a context for queries that the caller runs again after a late misfit. A temporary table then
-// fails as a path does, instead of losing the value with a warning.
-func Repeatable(ctx context.Context) context.Context {
-	return context.WithValue(ctx, repeatableKey{}, true)
-}
-
 // holdsAll is called before the first rows of the query bound are released. It reports whether they must wait for the
 // end of the plan. The error is for Correct.
 func (r *runningRows) holdsAll(ctx context.Context, bound logical.Node) (bool, error) {
@@ -51,9 +35,9 @@ func (r *runningRows) holdsAll(ctx context.Context, bound logical.Node) (bool, e
 		}
 		hold = hold || mayStop
 	}
-	isUnwatched := s.Scheduled || ctx.Value(unwatchedKey{}) != nil
+	isUnwatched := s.Scheduled || s.Unwatched
 	hold = (hold || isUnwatched) && !s.lacksRoom
-	if mayRestart := hold || ctx.Value(repeatableKey{}) != nil; !mayRestart && streamsOpened(r.plan.Logical, true) {
+	if mayRestart := hold || s.Repeatable; !mayRestart && streamsOpened(r.plan.Logical, true) {
 		return false, s.Guesses.SettleOpened()
 	}
 	return hold, nil

@@ -70,7 +70,7 @@ type endpointStore interface {
 }
 
 func (s *Statement) hasOwnEndpoint(location string) (bool, error) {
-	if store, ok := s.executor.Set.Stores[connectors.Scheme(location)].(endpointStore); ok {
+	if store, ok := s.Set.Stores[connectors.Scheme(location)].(endpointStore); ok {
 		return store.HasOwnEndpoint(location)
 	}
 	return false, nil

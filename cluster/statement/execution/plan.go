@@ -10,7 +10,6 @@ import (
 	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/cluster/doctor"
 	"github.com/winnowdb/winnow/cluster/files/estimator"
-	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/wire"
@@ -49,12 +48,12 @@ func (s *Statement) planWith(
 	var whole logical.Node
 	if !s.isPart {
 		whole = n
-		view, err := visibility.NewView(ctx, s.executor.Set, s.snap, s.view)
+		view, err := visibility.NewView(ctx, s.Set, s.snap, s.view)
 		if err != nil {
 			return nil, err
 		}
 		s.view = view
-		s.stores = s.folders.ForQueries(listing.Once(ctx, s.executor.Set))
+		s.stores = s.folders.ForQueries(listing.Once(ctx, s.Set))
 		s.planMemory.Close()
 		s.planMemory = budget.FromContext(ctx).Part(0)
 	}
@@ -100,7 +99,7 @@ func (s *Statement) planWith(
 func (s *Statement) partitionSource() discover.Source {
 	warehouse := neededPartitions{cmp.Or[catalog.Warehouse](s.pinned, s.Source), s}
 	return discover.Source{
-		Warehouse: warehouse, Set: s.stores, Now: s.executor.Machine.Now, Warn: s.Warn, SkipsClosed: filesource.SkipsClosed,
+		Warehouse: warehouse, Set: s.stores, Now: s.executor.Machine.Now, Warn: s.Warn, SkipsClosed: s.skipsClosed,
 	}
 }
 
@@ -154,7 +153,7 @@ func (s *Statement) SplitsIn(snap *catalog.Snapshot) splits.Config {
 		cfg.TargetBytes = bytes
 		cfg.Balanced = false
 	}
-	cfg.Visible = &visibility.Filter{Snapshot: snap}
+	cfg.Visible = &visibility.Filter{Snapshot: snap, SkipsClosed: s.SkipsClosed()}
 	if s.folders != nil {
 		cfg.Visible.Pending = &s.folders.Pending
 	}
@@ -166,7 +165,7 @@ func (s *Statement) SplitsIn(snap *catalog.Snapshot) splits.Config {
 
 // Inspect returns an doctor.Table for t, which holds everything that is needed to read the table's files.
 func (s *Statement) Inspect(t *catalog.Table) doctor.Table {
-	return doctor.Table{Table: t, Set: s.executor.Set, Source: s.Source, Splits: s.SplitsIn(s.snap), Disk: s.cache()}
+	return doctor.Table{Table: t, Set: s.Set, Source: s.Source, Splits: s.SplitsIn(s.snap), Disk: s.cache()}
 }
 
 // FilesOf returns the data files of t from the listings of the latest plan. So they are the files that its scans read,

@@ -53,7 +53,7 @@ func (s *Statement) ForgetFiles(ctx context.Context) error {
 	for _, t := range s.attached {
 		s.executor.metastore.Refresh(t)
 	}
-	s.fileFacts = s.executor.newFileFacts()
+	s.fileFacts = s.executor.newFileFacts(s.Set)
 	return nil
 }
 

@@ -71,7 +71,7 @@ func (s *Statement) Execute(ctx context.Context, n logical.Node, each func(arrow
 func (s *Statement) ExecuteSplits(
 	ctx context.Context, n logical.Node, given []*winnowpb.Split, each func(arrow.Record),
 ) error {
-	s.continues, s.stores = true, s.executor.Set
+	s.continues, s.stores = true, s.Set
 	plan, err := fragment.Cut(n, fragment.Config{Meter: effort.New(ctx, nil), Session: s.Session, Partitions: 1})
 	if err != nil {
 		return err
@@ -190,7 +190,7 @@ func (s *Statement) queryConfig(p *planner.Planned, set *connectors.Set, listed 
 		QueryID: s.Tracked.NextPlanID(), MemoryBytes: s.executor.MemoryBytes, Memory: s.Tracked.Memory, AllowTransform: s.executor.AllowTransform,
 		BatchRows: s.executor.BatchRows, Splits: s.Splits().For(optimize.Partitions(p.Logical)...), Listed: listed,
 		Set: set, Machine: s.executor.Machine, Members: s.executor.Members, Runner: s.executor.Runner, Remote: s.executor.Remote,
-		Targets: s.executor.Set, WriterBytes: p.WriterBytes, Strict: s.strict(),
+		Targets: s.Set, WriterBytes: p.WriterBytes, Strict: s.strict(),
 		NoWorkers: s.executor.NoWorkers, MaxAttempts: uint32(min(settings.Attempts.Get(s.Session.Settings), math.MaxUint32)),
 		MaxScanBytes: settings.MaxScanBytes.Get(s.Session.Settings), ScannedBefore: p.Read.GetBytesDecoded(),
 		Read:  s.Tracked.CountRead,

@@ -95,7 +95,7 @@ func (s *Statement) Tail(ctx context.Context, spec Tail) (*Output, error) {
 	}
 	s.delivered = true // it deals with changed files itself
 	t.hidden = s.hidden
-	t.publish(dispatch.New(t.planned.Plan, s.queryConfig(t.planned, s.executor.Set, nil)))
+	t.publish(dispatch.New(t.planned.Plan, s.queryConfig(t.planned, s.Set, nil)))
 	ctx, r.cancel = context.WithCancelCause(ctx)
 	out := &Output{Rows: t, Schema: r.schema, Running: true, Plan: t.planned} // before a round plans again
 	go func() {
@@ -163,7 +163,7 @@ func (t *tail) list(ctx context.Context) error {
 			nth[src.Table]++
 			key := fmt.Sprint(nth[src.Table], " ", src.Table)
 			if t.tables[key] == nil {
-				t.tables[key] = &tailScan{Table: follow.New(t.s.executor.Set, t.s.executor.Machine.Now, t.metrics.warn)}
+				t.tables[key] = &tailScan{Table: follow.New(t.s.Set, t.s.executor.Machine.Now, t.metrics.warn)}
 			}
 			scan := t.tables[key]
 			scan.id, scan.spec = src.ScanId, nodes[src.ScanId]

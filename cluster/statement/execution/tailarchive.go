@@ -32,7 +32,7 @@ func (t *tail) findArchives(ctx context.Context, n logical.Node) error {
 	}
 	for _, scan := range optimize.Partitions(n) {
 		// After an error all files are listed, which reports it if it concerns them.
-		dates, _ := doctor.SurveyDates(ctx, t.s.executor.Set, scan.Table, scan.Recursive)
+		dates, _ := doctor.SurveyDates(ctx, t.s.Set, scan.Table, scan.Recursive)
 		if dates == nil || (dates.Complete && dates.Undated > 0) { // rotated files beside the current one
 			continue
 		}

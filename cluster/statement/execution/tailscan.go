@@ -36,9 +36,9 @@ func (t *tail) scan(ctx context.Context, scan *tailScan, ranges []*winnowpb.File
 	listed[scan.id].Splits = []*winnowpb.Split{{ScanId: scan.id, Files: ranges}}
 	if scan.plan.Divides != nil && !scan.zoneChecked && !t.s.hidden {
 		scan.zoneChecked = true
-		doctor.CheckZone(ctx, t.s.executor.Set, scan.plan, listed[scan.id].Splits, t.s.Session.Zone, t.metrics.warn)
+		doctor.CheckZone(ctx, t.s.Set, scan.plan, listed[scan.id].Splits, t.s.Session.Zone, t.metrics.warn)
 	}
-	cfg := t.s.queryConfig(t.planned, t.s.executor.Set, listed)
+	cfg := t.s.queryConfig(t.planned, t.s.Set, listed)
 	cfg.Cache, cfg.Fragments = nil, false
 	cfg.MayRunHere = ranges[0].Excerpt == nil
 	q := dispatch.New(t.planned.Plan, cfg)

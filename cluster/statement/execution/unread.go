@@ -54,7 +54,7 @@ func (s *Statement) warnUnregistered(ctx context.Context, scan *logical.Scan) {
 	for _, p := range scan.Pruned.Partitions {
 		read = append(read, p.Values)
 	}
-	found, err := discover.Probe(catalog.ForNames(ctx), s.stores, t, scan.Pruned.Filter.Partitions, read, limit)
+	found, err := discover.Probe(ctx, s.stores, t, scan.Pruned.Filter.QuietPartitions, read, limit)
 	if err != nil {
 		return
 	}

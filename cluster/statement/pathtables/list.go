@@ -92,7 +92,7 @@ func (r Resolver) listFiles(ctx context.Context, location string, text bool) (*l
 	if len(v.Rows) == 0 {
 		return nil, diag.Errorf(diag.NotFound, "there is no file at %s", location)
 	}
-	return v, r.skipClosed(ctx, closed)
+	return v, r.skipClosed(closed)
 }
 
 // Reserve charges the statement for literals that it is about to put into its plan: for their number, and for the bytes

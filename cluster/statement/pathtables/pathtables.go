@@ -31,6 +31,8 @@ type Resolver struct {
 	// Env returns the environment in which an inferred definition is checked.
 	Env  func(context.Context) (*ddl.Env, error)
 	Warn warning.Func
+	// SkipsClosed is set if the statement may leave out the files and folders that may not be opened.
+	SkipsClosed bool
 }
 
 // EmptyError is the cause of the error for a path without files.
@@ -59,7 +61,7 @@ func (r Resolver) Resolve(ctx context.Context, from *ast.Table, level compat.Lev
 		return nil, nil, err
 	}
 	t, err := r.Guesses.Table(ctx, r.Set, location, o, func(found *sample.Table) (*catalog.Table, error) {
-		if err := r.skipClosed(ctx, found.Notes); err != nil {
+		if err := r.skipClosed(found.Notes); err != nil {
 			return nil, err
 		}
 		found.Report(location, false, r.Warn) // until there is a plan; see Guesses.Revise
@@ -80,8 +82,8 @@ func (r Resolver) Resolve(ctx context.Context, from *ast.Table, level compat.Lev
 }
 
 // skipClosed warns of the closed places among findings that no scan repeats, or fails if their rows must not be missing.
-func (r Resolver) skipClosed(ctx context.Context, findings warning.List) error {
-	if filesource.IsComplete(ctx) {
+func (r Resolver) skipClosed(findings warning.List) error {
+	if !r.SkipsClosed {
 		return warning.ClosedRefusal(findings)
 	}
 	for _, w := range findings.WithCode(warning.ClosedFiles) {
@@ -107,7 +109,7 @@ func (r Resolver) define(ctx context.Context, found *sample.Table) (*catalog.Tab
 // Form returns t, or for a temporary table that was inferred, the definition that fits the statement and the files.
 func (r Resolver) Form(ctx context.Context, t *catalog.Table) (*catalog.Table, error) {
 	closed := sample.ClosedBeside(t)
-	if len(closed) > 0 && !filesource.SkipsClosed(ctx, t) {
+	if skips := r.SkipsClosed && filesource.MaySkipClosed(t); len(closed) > 0 && !skips {
 		return nil, warning.ClosedRefusal(closed)
 	}
 	for _, w := range closed {

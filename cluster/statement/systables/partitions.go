@@ -21,12 +21,12 @@ import (
 
 // openPartitions is the opener of "t$partitions": one row per partition and one column per partition key.
 func (s *scan) openPartitions(ctx context.Context, t *catalog.Table) (supplied.Batches, error) {
-	asked := *t
+	asked := t.ForNames()
 	asked.AskedExisting = true
 	if t.Catalog != "" {
 		asked.Asked = s.wanted.Conditions
 	}
-	keys, err := s.partitions(catalog.ForNames(ctx), &asked)
+	keys, err := s.partitions(ctx, asked)
 	if err != nil {
 		return nil, err
 	}

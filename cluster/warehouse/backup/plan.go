@@ -209,7 +209,8 @@ func (p *plan) addFile(o connectors.Object, rel string) {
 // visible returns the files at or below location that are visible in the snapshot.
 func (p *plan) visible(ctx context.Context, location string) ([]connectors.Object, error) {
 	filter := &visibility.Filter{Snapshot: p.snap, Backup: true}
-	all, err := filter.List(ctx, p.set, nil, location, warning.Discard) // the warnings are about files that are not visible
+	// The warnings are about files that are not visible.
+	all, err := filter.List(ctx, visibility.Unguarded(p.set), nil, location, warning.Discard)
 	return slices.DeleteFunc(all, func(o connectors.Object) bool {
 		names := strings.Split(strings.TrimPrefix(o.Path, location), "/")
 		return slices.ContainsFunc(names, transient) || slices.Contains(names, "..")

@@ -184,7 +184,7 @@ func (s *Statement) registeredPartitions(ctx context.Context, t *catalog.Table) 
 	if !t.IsPartitioned() || registered(t).PathPartitioned() {
 		return nil, nil
 	}
-	return s.env.Partitions(catalog.ForNames(ctx), t)
+	return s.env.Partitions(ctx, t.ForNames())
 }
 
 // neighbours returns the tables of t's database that are stored in or below a location. An attached catalog has no

@@ -114,7 +114,7 @@ func (t *transaction) pendExport(ctx context.Context, folder string) (fresh bool
 	if err != nil {
 		return false, err
 	}
-	if !moves(store) || diag.KindOf(splits.Missing(ctx, t.s.Set, "", folder)) != diag.NotFound {
+	if !moves(store) || diag.KindOf(splits.Missing(ctx, t.s.Set, "", folder, false)) != diag.NotFound {
 		return false, t.pend(ctx, nil, folder)
 	}
 	if !t.s.Trash.InWarehouse(folder) {

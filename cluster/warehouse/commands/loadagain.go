@@ -39,7 +39,7 @@ func (s *Statement) foldersRead(ctx context.Context, t *catalog.Table) (folders 
 	if !t.IsPartitioned() || t.PathPartitioned() {
 		return []string{tableFolder(t)}
 	}
-	parts, err := s.env.Partitions(catalog.ForNames(ctx), t)
+	parts, err := s.env.Partitions(ctx, t.ForNames())
 	if err != nil {
 		return nil
 	}

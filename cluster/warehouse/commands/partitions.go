@@ -36,7 +36,7 @@ func (s *Statement) alterPartitions(ctx context.Context, st *ast.AlterTable) err
 	case *ast.RenamePartition:
 		return s.renamePartition(ctx, t, st, a)
 	case *ast.SetLocation:
-		old, err := s.env.One(catalog.ForNames(ctx), t, st.Partition)
+		old, err := s.env.One(ctx, t.ForNames(), st.Partition)
 		if err != nil {
 			return err
 		}

@@ -29,7 +29,7 @@ func (s *Statement) repair(ctx context.Context, st *ast.Msck) (Outcome, error) {
 	}
 	var have []catalog.PartitionSpec
 	if !t.Found {
-		if have, err = s.env.Partitions(catalog.ForNames(ctx), t, specs...); err != nil {
+		if have, err = s.env.Partitions(ctx, t.ForNames(), specs...); err != nil {
 			return Outcome{}, err
 		}
 	}
@@ -95,7 +95,7 @@ func (s *Statement) repair(ctx context.Context, st *ast.Msck) (Outcome, error) {
 		drop := catalog.DropPartitions{Database: t.Database, Name: t.Name}
 		for _, p := range gone {
 			if p.Location != t.PartitionLocation(p.Values) { // it may be stored outside the listed folders
-				if err := splits.Missing(ctx, s.Set, t.FullName(), p.Location); err == nil {
+				if err := splits.Missing(ctx, s.Set, t.FullName(), p.Location, false); err == nil {
 					continue
 				} else if diag.KindOf(err) != diag.NotFound {
 					return Outcome{}, err

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -35,7 +36,7 @@ type Process struct {
 // Process returns a new process without faults.
 func (w *World) Process(name string) *Process {
 	p := &Process{Name: name, world: w, seed: w.Rand.Uint64(), faults: map[int]func(){}}
-	p.Set = &connectors.Set{Stores: map[string]connectors.Store{"s3": p}}
+	p.Set = visibility.Unguarded(&connectors.Set{Stores: map[string]connectors.Store{"s3": p}})
 	return p
 }
 

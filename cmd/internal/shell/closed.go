@@ -2,13 +2,11 @@ package shell
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/cluster/client"
-	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -21,15 +19,10 @@ func isClosed(err error) bool { return diag.ReasonOf(err) == diag.Reason(warning
 // exports reports whether results go to a file of ours, whose reader sees no warning.
 func (s *Shell) exports() bool { return s.opts.CloseOut != nil || s.opts.Workbook != nil }
 
-// forOutput returns the context in which the engine of this process refuses an incomplete export.
-func (s *Shell) forOutput(ctx context.Context) context.Context {
-	if s.exports() {
-		return filesource.Complete(ctx)
-	}
-	return ctx
-}
+// RequireAllFiles makes the engine of this process refuse to skip closed files from now on, as it does for an export.
+func (s *Shell) RequireAllFiles() { s.needsAllFiles = true }
 
-// checkExport does so after the last row, for a server, which does not know where the rows go.
+// checkExport refuses an incomplete export after the last row, for a server, which does not know where the rows go.
 func (s *Shell) checkExport(rows client.Rows) error {
 	if !s.exports() {
 		return nil

@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/inference/sample"
 	"github.com/winnowdb/winnow/cluster/logsearch"
+	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/compat"
@@ -73,11 +74,16 @@ func (s *Shell) KeepFormerNames(ctx context.Context, tables []sample.Named) erro
 
 // Query implements client.Client.
 func (c *formerNames) Query(ctx context.Context, sql string, args ...any) (client.Rows, error) {
+	return c.QueryWith(ctx, coord.Options{}, sql, args...)
+}
+
+// QueryWith implements client.Client.
+func (c *formerNames) QueryWith(ctx context.Context, o coord.Options, sql string, args ...any) (client.Rows, error) {
 	if err := c.makeRoom(ctx, sql); err != nil {
 		return nil, err
 	}
 	for {
-		rows, err := c.Client.Query(ctx, sql, args...)
+		rows, err := c.Client.QueryWith(ctx, o, sql, args...)
 		name := missingTable(err)
 		if _, known := c.pending[name]; !known {
 			return rows, err

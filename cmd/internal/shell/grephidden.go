@@ -54,8 +54,7 @@ func (src *logTables) hiddenBelow(ctx context.Context, folder string) (found []s
 	if err != nil {
 		return nil, err
 	}
-	ctx = connectors.WithClosed(ctx, true)
-	for o, err := range store.List(src.unwantedBelow(folder).Context(ctx), folder) {
+	for o, err := range connectors.WithClosed(store).List(src.unwantedBelow(folder).Context(ctx), folder) {
 		if err != nil {
 			return nil, err
 		}

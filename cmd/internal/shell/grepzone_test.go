@@ -10,6 +10,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"github.com/winnowdb/winnow/cluster/client"
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/local"
@@ -38,7 +39,7 @@ func TestGrepInZoneOfHost(t *testing.T) {
 		var out, warnings strings.Builder
 		s, err := New(Options{
 			Client: client.Embedded{Conn: enginetest.Connect(t, dir)}, Out: &out, Err: &warnings, NoSummary: true,
-			Stores: &connectors.Set{Stores: map[string]connectors.Store{"": local.New(sys.Host(dir))}},
+			Stores: visibility.Unguarded(&connectors.Set{Stores: map[string]connectors.Store{"": local.New(sys.Host(dir))}}),
 		})
 		g, flags := Grep{HostZone: c.host}, pflag.NewFlagSet("grep", pflag.ContinueOnError)
 		g.Register(flags)

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"github.com/winnowdb/winnow/cluster/client"
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/local"
@@ -76,7 +77,7 @@ func grepFolder(t *testing.T, dir, args string) string {
 	var out strings.Builder
 	s, err := New(Options{
 		Client: client.Embedded{Conn: enginetest.Connect(t, dir)}, Out: &out, Err: &out, NoSummary: true,
-		Stores: &connectors.Set{Stores: map[string]connectors.Store{"": store}},
+		Stores: visibility.Unguarded(&connectors.Set{Stores: map[string]connectors.Store{"": store}}),
 	})
 	if err == nil {
 		err = s.grep(t.Context(), args+" '"+dir+"/t'")

@@ -9,6 +9,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
+	"github.com/winnowdb/winnow/cluster/statement/coord"
 )
 
 // oldServer knows no $time.
@@ -21,7 +22,12 @@ func (c oldServer) State() client.State {
 }
 
 func (c oldServer) Query(ctx context.Context, sql string, args ...any) (client.Rows, error) {
-	return c.Client.Query(ctx, strings.ReplaceAll(sql, "$time", "$unknown"), args...)
+	return c.QueryWith(ctx, coord.Options{}, sql, args...)
+}
+
+// QueryWith implements client.Client.
+func (c oldServer) QueryWith(ctx context.Context, o coord.Options, sql string, args ...any) (client.Rows, error) {
+	return c.Client.QueryWith(ctx, o, strings.ReplaceAll(sql, "$time", "$unknown"), args...)
 }
 
 func TestGrepOnOldServer(t *testing.T) {

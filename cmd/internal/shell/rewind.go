@@ -2,7 +2,6 @@ package shell
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"io"
 	"os"
@@ -14,7 +13,7 @@ import (
 // withRewind calls run. If that fails because a query by path has returned rows before a misfit, and those went to the
 // file of --output, it takes them back and calls run again. Holding them back at once would write each export twice.
 // It also takes back an export that lacks closed files.
-func (s *Shell) withRewind(ctx context.Context, run func(context.Context) error) error {
+func (s *Shell) withRewind(run func(coord.Options) error) error {
 	rewind := func() error { return nil } // a workbook keeps nothing of a failed statement
 	if file, ok := s.opts.CloseOut.(*os.File); ok && isFile(file) {
 		if err := s.out.Flush(); err != nil {
@@ -30,9 +29,9 @@ func (s *Shell) withRewind(ctx context.Context, run func(context.Context) error)
 			return errors.Join(err, file.Truncate(start))
 		}
 	} else if s.opts.Workbook == nil {
-		return run(ctx)
+		return run(coord.Options{})
 	}
-	err := run(coord.Repeatable(ctx))
+	err := run(coord.Options{Repeatable: true})
 	if isClosed(err) {
 		return cmp.Or(rewind(), err)
 	}
@@ -43,5 +42,5 @@ func (s *Shell) withRewind(ctx context.Context, run func(context.Context) error)
 	if err := rewind(); err != nil {
 		return err
 	}
-	return run(coord.Unwatched(ctx)) // a server holds the rows back because it has stored the misfit
+	return run(coord.Options{Unwatched: true}) // a server holds the rows back because it has stored the misfit
 }

@@ -76,6 +76,8 @@ type Shell struct {
 	hive     *hiveState                      // nil unless Options.Hive is set
 	place    place                           // position of the running statement in its file
 
+	needsAllFiles bool // skipping a closed file is an error; see RequireAllFiles
+
 	person editor     // nil: a script
 	last   string     // the last statement, which \g, \watch and \e reuse
 	draft  string     // what the next prompt begins with
@@ -181,8 +183,9 @@ type printer func(ctx context.Context, rows client.Rows, bar *progress) error
 func (s *Shell) statement(ctx context.Context, sql string, show printer, args ...any) error {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	defer stop()
-	answer := func(ctx context.Context) error { return s.answer(ctx, sql, show, args...) }
-	err := s.supervised(ctx, sql, func(ctx context.Context) error { return s.withRewind(ctx, answer) })
+	err := s.supervised(ctx, sql, func(ctx context.Context) error {
+		return s.withRewind(func(o coord.Options) error { return s.answer(ctx, o, sql, show, args...) })
+	})
 	if err != nil && !errors.Is(err, syscall.EPIPE) && !errors.Is(err, errInterrupted) {
 		s.show(sql, err)
 	}
@@ -217,10 +220,11 @@ func (s *Shell) supervised(ctx context.Context, sql string, run func(context.Con
 	return err
 }
 
-func (s *Shell) answer(ctx context.Context, sql string, show printer, args ...any) (err error) {
+func (s *Shell) answer(ctx context.Context, o coord.Options, sql string, show printer, args ...any) (err error) {
 	bar := s.startProgress(ctx) // a query by path, or a write, does its work before Query returns
 	defer bar.stop()
-	rows, err := s.opts.Client.Query(s.forOutput(ctx), sql, args...)
+	o.Complete = s.needsAllFiles || s.exports()
+	rows, err := s.opts.Client.QueryWith(ctx, o, sql, args...)
 	if err != nil {
 		return err
 	}

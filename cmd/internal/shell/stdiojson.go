@@ -74,7 +74,7 @@ func (s *Shell) appendAnswer(ctx context.Context, dst []byte, request []byte) []
 
 // appendResult runs sql and appends its rows.
 func appendResult(ctx context.Context, dst []byte, c client.Client, sql string) (_ []byte, err error) {
-	rows, err := c.Query(coord.Unwatched(ctx), sql)
+	rows, err := c.QueryWith(ctx, coord.Options{Unwatched: true}, sql)
 	if err != nil {
 		return dst, err
 	}

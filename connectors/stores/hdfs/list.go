@@ -19,6 +19,10 @@ import (
 
 // List yields the files below prefix, or the file that prefix names; see connectors.Store.
 func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Object, error] {
+	return s.list(ctx, prefix, false)
+}
+
+func (s *Store) list(ctx context.Context, prefix string, wantsClosed bool) iter.Seq2[connectors.Object, error] {
 	return func(yield func(connectors.Object, error) bool) {
 		c, name, _, err := s.locate(prefix)
 		if err != nil {
@@ -34,7 +38,7 @@ func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Ob
 		case err != nil:
 			yield(connectors.Object{}, c.explain(err, prefix))
 		case info.IsDir():
-			c.walk(ctx, name, connectors.WithSlash(prefix), yield)
+			c.walk(ctx, name, connectors.WithSlash(prefix), wantsClosed, yield)
 		case isFile(info) && !strings.HasSuffix(prefix, "/"):
 			yield(object(prefix, info), nil)
 		}
@@ -43,12 +47,14 @@ func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Ob
 
 // walk yields the files below the folder dir. location is the full URL of dir, and is the prefix of the yielded paths. It returns false if the caller
 // stops the iteration.
-func (c *cluster) walk(ctx context.Context, dir, location string, yield func(connectors.Object, error) bool) bool {
+func (c *cluster) walk(
+	ctx context.Context, dir, location string, wantsClosed bool, yield func(connectors.Object, error) bool,
+) bool {
 	for info, err := range c.readDirVisible(ctx, dir) {
 		if errors.Is(err, fs.ErrNotExist) {
 			return true
 		}
-		if errors.Is(err, fs.ErrPermission) && connectors.WantsClosed(ctx) {
+		if errors.Is(err, fs.ErrPermission) && wantsClosed {
 			return yield(connectors.Object{Path: location, Access: connectors.Unlisted}, nil)
 		}
 		if err != nil {
@@ -62,7 +68,7 @@ func (c *cluster) walk(ctx context.Context, dir, location string, yield func(con
 		name := info.Name()
 		switch {
 		case info.IsDir() && !connectors.IsUnwanted(ctx, location+name+"/"):
-			if !c.walk(ctx, path.Join(dir, name), location+name+"/", yield) {
+			if !c.walk(ctx, path.Join(dir, name), location+name+"/", wantsClosed, yield) {
 				return false
 			}
 		case isFile(info):
@@ -76,6 +82,10 @@ func (c *cluster) walk(ctx context.Context, dir, location string, yield func(con
 
 // ListDir yields the direct children of dir; see connectors.DirLister.
 func (s *Store) ListDir(ctx context.Context, dir string) iter.Seq2[connectors.Object, error] {
+	return s.listDir(ctx, dir, false)
+}
+
+func (s *Store) listDir(ctx context.Context, dir string, wantsClosed bool) iter.Seq2[connectors.Object, error] {
 	return func(yield func(connectors.Object, error) bool) {
 		c, name, _, err := s.locate(dir)
 		if err != nil {
@@ -85,7 +95,7 @@ func (s *Store) ListDir(ctx context.Context, dir string) iter.Seq2[connectors.Ob
 		location := connectors.WithSlash(dir)
 		for info, err := range c.readDirVisible(ctx, name) {
 			if err != nil {
-				if errors.Is(err, fs.ErrPermission) && connectors.WantsClosed(ctx) {
+				if errors.Is(err, fs.ErrPermission) && wantsClosed {
 					yield(connectors.Object{Path: location, Access: connectors.Unlisted}, nil)
 				} else if !errors.Is(err, fs.ErrNotExist) {
 					yield(connectors.Object{}, c.explain(err, dir))
@@ -105,6 +115,22 @@ func (s *Store) ListDir(ctx context.Context, dir string) iter.Seq2[connectors.Ob
 			}
 		}
 	}
+}
+
+// withClosed is the view of a Store whose listings include the places that may not be opened.
+type withClosed struct{ *Store }
+
+// WithClosed implements connectors.ClosedLister.
+func (s *Store) WithClosed() connectors.Store { return withClosed{s} }
+
+// List implements connectors.Store.
+func (v withClosed) List(ctx context.Context, prefix string) iter.Seq2[connectors.Object, error] {
+	return v.list(ctx, prefix, true)
+}
+
+// ListDir implements connectors.DirLister.
+func (v withClosed) ListDir(ctx context.Context, dir string) iter.Seq2[connectors.Object, error] {
+	return v.listDir(ctx, dir, true)
 }
 
 // stat returns information about name. The error is fs.ErrNotExist if it does not exist, including when a parent in its path is a file.

@@ -28,7 +28,7 @@ func Once(ctx context.Context, set *connectors.Set) *connectors.Set {
 			stores[scheme] = newStore(ctx, p)
 		}
 	}
-	return &connectors.Set{Stores: stores, Handlers: set.Handlers}
+	return &connectors.Set{Stores: stores, Handlers: set.Handlers, Guard: set.Guard}
 }
 
 // Store wraps a Pager and caches its listings. Several statements can share the cached listings.

@@ -94,5 +94,5 @@ func Window(ctx context.Context, set *connectors.Set) *connectors.Set {
 			stores[scheme] = w
 		}
 	}
-	return &connectors.Set{Stores: stores, Handlers: set.Handlers, View: set.View}
+	return &connectors.Set{Stores: stores, Handlers: set.Handlers, View: set.View, Guard: set.Guard}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"iter"
 	"os"
 	"slices"
 
@@ -54,9 +55,25 @@ func (s *Store) listed(path string, v version) connectors.Object {
 	return o
 }
 
+// withClosed is the view of a Store whose listings include the places that may not be opened.
+type withClosed struct{ *Store }
+
+// WithClosed implements connectors.ClosedLister.
+func (s *Store) WithClosed() connectors.Store { return withClosed{s} }
+
+// List implements connectors.Store.
+func (v withClosed) List(ctx context.Context, prefix string) iter.Seq2[connectors.Object, error] {
+	return v.list(ctx, prefix, true)
+}
+
+// ListDir implements connectors.DirLister.
+func (v withClosed) ListDir(ctx context.Context, dir string) iter.Seq2[connectors.Object, error] {
+	return v.listDir(ctx, dir, true)
+}
+
 // passes reports whether a listing goes on after err, with an entry from unlisted.
-func passes(ctx context.Context, err error) bool {
-	return errors.Is(err, fs.ErrPermission) && connectors.WantsClosed(ctx)
+func (w *walk) passes(err error) bool {
+	return errors.Is(err, fs.ErrPermission) && w.wantsClosed
 }
 
 func unlisted(path string) connectors.Object {
@@ -64,8 +81,8 @@ func unlisted(path string) connectors.Object {
 }
 
 // failAt is like fail, for an error in opening path.
-func (w *walk) failAt(ctx context.Context, path string, err error) bool {
-	if passes(ctx, err) {
+func (w *walk) failAt(path string, err error) bool {
+	if w.passes(err) {
 		return w.yield(unlisted(path), nil)
 	}
 	return w.fail(err)

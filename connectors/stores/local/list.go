@@ -22,6 +22,10 @@ import (
 // symbolic links unless they form a cycle, and skips dangling links, FIFOs, sockets and devices. If prefix itself is a FIFO or standard input, see
 // Pipes.
 func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Object, error] {
+	return s.list(ctx, prefix, false)
+}
+
+func (s *Store) list(ctx context.Context, prefix string, wantsClosed bool) iter.Seq2[connectors.Object, error] {
 	return func(yield func(connectors.Object, error) bool) {
 		if err := s.enter(ctx); err != nil {
 			yield(connectors.Object{}, err)
@@ -36,7 +40,7 @@ func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Ob
 			yield(s.pipe(ctx, strings.TrimSuffix(prefix, "/"), file))
 			return
 		}
-		w := walk{store: s, top: file, below: true, yield: yield}
+		w := walk{store: s, top: file, below: true, wantsClosed: wantsClosed, yield: yield}
 		dir, err := openFolder(file)
 		if err == nil {
 			defer dir.close()
@@ -60,7 +64,7 @@ func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Ob
 		if noFile == nil && info.IsDir() {
 			failed = connectors.WithSlash(prefix)
 		}
-		w.failAt(ctx, failed, err)
+		w.failAt(failed, err)
 	}
 }
 
@@ -72,6 +76,8 @@ type walk struct {
 	// above are the folders from top down to the present one. top is added only if it contains a subfolder.
 	above []fs.FileInfo
 	yield func(connectors.Object, error) bool
+
+	wantsClosed bool // a place that may not be opened is an entry, and not an error
 }
 
 // fail ends the listing with err, unless err only means that a file or folder has vanished. It reports whether the listing continues.
@@ -90,7 +96,7 @@ func (w *walk) folder(ctx context.Context, dir folder, path string) bool {
 	}
 	names, err := w.names(ctx, dir)
 	if err != nil {
-		return w.failAt(ctx, path, err)
+		return w.failAt(path, err)
 	}
 	if w.store.takesSnapshots(ctx) {
 		if entries, err := w.snapshot(ctx, dir, path, names); err != nil {
@@ -109,7 +115,7 @@ func (w *walk) folder(ctx context.Context, dir folder, path string) bool {
 		case !strings.HasSuffix(name, "/"):
 			// Size and time are read now, so that a long listing has the newest version of each file, and one that ends early is cheap.
 			if v, err := dir.version(name); err != nil {
-				goesOn = w.failAt(ctx, path+name, err)
+				goesOn = w.failAt(path+name, err)
 			} else if v.regular {
 				goesOn = w.yield(w.store.listed(path+name, v), nil)
 			}
@@ -155,14 +161,14 @@ func (w *walk) descend(ctx context.Context, file, path string) bool {
 	}
 	info, err := os.Stat(file)
 	if err != nil {
-		return w.failAt(ctx, path, err)
+		return w.failAt(path, err)
 	}
 	if slices.ContainsFunc(w.above, func(a fs.FileInfo) bool { return os.SameFile(a, info) }) {
 		return true
 	}
 	dir, err := openFolder(file)
 	if err != nil {
-		return w.failAt(ctx, path, err)
+		return w.failAt(path, err)
 	}
 	defer dir.close()
 	w.above = append(w.above, info)
@@ -179,7 +185,7 @@ func (w *walk) names(ctx context.Context, dir folder) (names []string, err error
 		if typ&fs.ModeSymlink != 0 {
 			link := connectors.WithSlash(dir.name) + name
 			info, err := os.Stat(link)
-			if passes(ctx, err) {
+			if w.passes(err) {
 				names = append(names, name)
 				return nil
 			}
@@ -204,6 +210,10 @@ func (w *walk) names(ctx context.Context, dir folder) (names []string, err error
 
 // ListDir yields the direct children of dir; see connectors.DirLister.
 func (s *Store) ListDir(ctx context.Context, dir string) iter.Seq2[connectors.Object, error] {
+	return s.listDir(ctx, dir, false)
+}
+
+func (s *Store) listDir(ctx context.Context, dir string, wantsClosed bool) iter.Seq2[connectors.Object, error] {
 	return func(yield func(connectors.Object, error) bool) {
 		if err := s.enter(ctx); err != nil {
 			yield(connectors.Object{}, err)
@@ -214,10 +224,10 @@ func (s *Store) ListDir(ctx context.Context, dir string) iter.Seq2[connectors.Ob
 			yield(connectors.Object{}, err)
 			return
 		}
-		w := walk{store: s, top: connectors.WithSlash(file), yield: yield}
+		w := walk{store: s, top: connectors.WithSlash(file), wantsClosed: wantsClosed, yield: yield}
 		listed, err := openFolder(w.top)
 		if err != nil {
-			w.failAt(ctx, connectors.WithSlash(dir), err)
+			w.failAt(connectors.WithSlash(dir), err)
 			return
 		}
 		defer listed.close()

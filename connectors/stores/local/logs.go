@@ -75,7 +75,7 @@ func (w *walk) look(ctx context.Context, dir folder, prefix string, names, logs 
 		}
 		_, isLog := slices.BinarySearch(logs, name)
 		v, err := dir.version(name)
-		if passes(ctx, err) {
+		if w.passes(err) {
 			l.entries = append(l.entries, unlisted(prefix+name))
 			continue
 		}
