@@ -24,7 +24,7 @@ const (
 	Sample    Purpose = "sample"    // reads parts of files to infer, check or estimate something
 	Scan      Purpose = "scan"      // reads files for their rows
 	Abandoned Purpose = "abandoned" // read files for rows that were then dropped; see Meter.Abandon
-	Other     Purpose = "other"     // reads anything else, such as markers or the metadata of an Iceberg table
+	Other     Purpose = "other"     // reads anything else, such as markers or the metadata of a table
 	Write     Purpose = "write"     // creates, copies, moves or removes a file
 )
 
