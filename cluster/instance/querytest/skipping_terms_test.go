@@ -50,6 +50,8 @@ func TestTypedFormsUseTheIndex(t *testing.T) {
 		"trace in (" + strings.Repeat("'absent', ", 300) + "'$ID')",
 		"name = 'José2'", "upper(name) = 'JOSÉ2'", "why = 'Größe\t998872'", "lower(why) = 'größe\t998872'",
 		"'$ID' in (msg, trace)", "70000002 in (n, element_at(parts, 1).k)", "coalesce(trace, lower(msg)) = '$ID'",
+		"regexp_like(msg, 'x$UUID[a-z] for [0-9]+')", "regexp_like(msg, '(?i)(wrote|read) x($UUID)y( for)? [0-9.]{7,}')",
+		"regexp_like(name, '^Jos(é|e)2[ :]*$')",
 		"coalesce(msg, '') like '%$UUID%'", "coalesce(n, 0) = 70000002", "if(n > 5, trace, 'none') = '$ID'",
 	}
 	for _, c := range []struct {

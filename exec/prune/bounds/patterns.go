@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/text/javaregex"
 	"github.com/winnowdb/winnow/exec/text/words"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 )
@@ -53,9 +54,8 @@ func soughtByPattern(e *expr.Call) (sought words.Sought) {
 	case "search":
 		p, sought.AnyOrder = words.Pattern{{Text: text, Start: words.Bounded, End: words.Bounded}}, true
 	default:
-		sought.AnyOf = regexpPatterns(text, words.Open, words.Open)
-		if foldedIota().MatchString(text) {
-			sought.Steps = words.Cased
+		if re, err := javaregex.Compile(text, 0); err == nil { // else the function reports it
+			sought.AnyOf = re.WordPatterns()
 		}
 	}
 	if sought.AnyOf == nil {

@@ -71,6 +71,16 @@ func (s set) has(r rune) bool {
 	return found || i%2 == 1
 }
 
+// overlaps reports whether s and t have a character in common.
+func (s set) overlaps(t set) bool {
+	for span := range slices.Chunk(s, 2) {
+		if next, _ := slices.BinarySearch(t, span[0]); next%2 == 1 || (next < len(t) && t[next] <= span[1]) {
+			return true
+		}
+	}
+	return false
+}
+
 // single returns the character in s if s contains exactly one.
 func (s set) single() (rune, bool) {
 	if len(s) == 2 && s[0] == s[1] {

@@ -7,7 +7,7 @@ import (
 
 // This file describes what a condition seeks. lookup.go turns that into terms.
 
-// Regular expressions for the edges of a whole word. Package bounds recognizes literals between them.
+// Regular expressions for the edges of a whole word.
 const (
 	Class  = `\p{L}\p{Nd}_`
 	Before = `(?:^|[^` + Class + `])`
