@@ -110,7 +110,7 @@ type Rule struct {
 func Rules() []Rule { return append(conditionRules(), laterRules()...) }
 
 // DerivingRules returns the names of the rules that give scans conditions which the author of a query may not expect.
-func DerivingRules() []string { return []string{"pushfurther", "unshare", "keys"} }
+func DerivingRules() []string { return []string{"pushfurther", "unshare", "keys", "union"} }
 
 // conditionRules bring the conditions to the scans.
 func conditionRules() []Rule {
@@ -153,6 +153,7 @@ func laterRules() []Rule {
 		{Name: "groupkeys", Doc: "compute constant keys, and those that follow from others, after grouping", Apply: deriveGroupKeys},
 		{Name: "rollup", Doc: "compute each grouping set from the groups of a set with more keys", Apply: mergeGroupingSets},
 		{Name: "patterns", Doc: "search a value once for several patterns, or for several groups of one", Apply: mergePatterns},
+		{Name: "union", Doc: "share one scan among the branches of a union that read the same files", Apply: shareUnionScans},
 		{Name: "arguments", Doc: "evaluate string functions before the rows of a DISTINCT aggregate are sent to other tasks, and the order of strings before a join", Apply: projectArguments},
 		{Name: "limit", Doc: "read no more than a limit needs", Apply: pushLimit},
 		{Name: "topn", Doc: "keep only the first rows when sorting for ORDER BY with LIMIT", Apply: topN},

@@ -93,14 +93,19 @@ func (d detours) keep(_ context.Context, rows []timecolumn.Range) ([]bool, error
 	return keep, nil
 }
 
-// keepAny returns the keepFunc that wants what any of the given ones wants.
-func keepAny(list ...keepFunc) keepFunc {
-	return func(ctx context.Context, rows []timecolumn.Range) ([]bool, error) {
-		keep := make([]bool, len(rows))
+// keepAny returns the keepFunc or catalog.Pruner that wants what any of the given ones wants. A nil one wants all.
+func keepAny[F ~func(context.Context, T) ([]bool, error), T any](list ...F) F {
+	if slices.ContainsFunc(list, func(one F) bool { return one == nil }) {
+		return nil
+	}
+	return func(ctx context.Context, items T) (keep []bool, _ error) {
 		for _, one := range list {
-			verdicts, err := one(ctx, rows)
+			verdicts, err := one(ctx, items)
 			if err != nil {
 				return nil, err
+			}
+			if keep == nil {
+				keep = make([]bool, len(verdicts))
 			}
 			for i := range keep {
 				keep[i] = keep[i] || verdicts[i]

@@ -27,7 +27,14 @@ func Cacheable(s *winnowpb.Stage) bool {
 	if s.Tasks != 0 || s.Limited || slices.ContainsFunc(s.Scans, func(src *winnowpb.ScanSource) bool { return src.SampleBytes > 0 }) {
 		return false
 	}
-	return onlyFiles(s.Root) && reduces(s.Root) && resultcache.Repeatable(s.Root)
+	seemsSmall := reduces(s.Root) || isSharedSearch(s)
+	return seemsSmall && onlyFiles(s.Root) && resultcache.Repeatable(s.Root)
+}
+
+// isSharedSearch reports whether s finds the rows for the branches of a union, whose aggregates are in later stages.
+func isSharedSearch(s *winnowpb.Stage) bool {
+	isShared := s.Output.GetKind() == winnowpb.Output_HASH && len(s.Output.GetKeys()) == 0
+	return isShared && len(s.Root.GetScan().GetFilters()) > 0
 }
 
 // onlyFiles reports whether n reads its files completely and depends on no other input but broadcasts.

@@ -57,6 +57,9 @@ func (s *Statement) planWith(
 		s.planMemory.Close()
 		s.planMemory = budget.FromContext(ctx).Part(0)
 	}
+	if s.archives != nil { // TAIL keeps the positions and the last rows of each scan
+		off = append(off, "union")
+	}
 	s.files = estimator.New(s.stores, s.Splits)
 	slots, workers := s.slots(), s.executor.Members.Workers()
 	cfg := planner.Config{
