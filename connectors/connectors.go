@@ -212,6 +212,12 @@ type Pager interface {
 	ListPages(ctx context.Context, folder, after string) iter.Seq2[Page, error]
 }
 
+// FolderKeyLister is a Store in which an empty folder is an object whose key ends in "/".
+type FolderKeyLister interface {
+	// ListWithFolders is like List for a folder, which ends in "/". It also yields the keys of folders.
+	ListWithFolders(ctx context.Context, folder string) iter.Seq2[Object, error]
+}
+
 // Gatherer is a Store that can list many folders with fewer requests than one per folder.
 type Gatherer interface {
 	// Gather starts listing folders for which List will be called soon.

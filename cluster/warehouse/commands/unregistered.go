@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/stores/listing"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -42,12 +44,34 @@ func (t *transaction) adoptPartitions(ctx context.Context, table *catalog.Table)
 	for i := range earlier {
 		earlier[i].Adopted = true
 	}
-	if err := t.s.adoptFormats(ctx, table, earlier); err != nil {
+	if err := t.s.adoptEarlierFormats(ctx, table, earlier); err != nil {
 		return err
 	}
 	t.found.ofRuns = true
 	t.change(catalog.AddPartitions{Database: table.Database, Name: table.Name, Partitions: earlier, Found: true})
 	return nil
+}
+
+// probedFormats is the number of earlier partitions whose files are read to find their format, unless they differ.
+const probedFormats = 9
+
+// adoptEarlierFormats is adoptFormats for the partitions of earlier runs. A job rarely changes its format, so those
+// between two probed partitions of one format get that too.
+func (s *Statement) adoptEarlierFormats(ctx context.Context, t *catalog.Table, parts []catalog.PartitionSpec) error {
+	gap := len(parts)/(probedFormats-1) + 1
+	var between func(first, last int) error
+	between = func(first, last int) error {
+		if last-first <= 1 || last-first <= gap && parts[first].Own == parts[last].Own {
+			for i := first + 1; i < last; i++ {
+				parts[i].Own = parts[first].Own
+			}
+			return nil
+		}
+		middle := (first + last) / 2
+		return cmp.Or(s.adoptFormats(ctx, t, parts[middle:middle+1]), between(first, middle), between(middle, last))
+	}
+	last := len(parts) - 1
+	return cmp.Or(s.adoptFormats(ctx, t, parts[:1]), s.adoptFormats(ctx, t, parts[last:]), between(0, last))
 }
 
 // withoutAdopted filters the changes with which partitions keep their format when their table gets that of c.New. An
@@ -108,7 +132,7 @@ func (t *transaction) withEarlierPartitions(ctx context.Context, table *catalog.
 func (s *Statement) earlierPartitions(
 	ctx context.Context, table *catalog.Table, known []catalog.PartitionSpec,
 ) ([]catalog.PartitionSpec, error) {
-	found, err := discover.Walk(ctx, s.Set, table, nil)
+	found, err := discover.Walk(ctx, listing.Once(ctx, s.Set), table, nil) // it lists many small folders in one request
 	if err != nil {
 		return nil, err
 	}

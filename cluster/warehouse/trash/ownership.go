@@ -3,8 +3,10 @@ package trash
 import (
 	"context"
 	"errors"
+	"maps"
 	"path"
 	"slices"
+	"strings"
 	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
@@ -109,6 +111,9 @@ func (t *Trash) foreign(ctx context.Context, folder string, files map[string]con
 	if err != nil {
 		return true, err
 	}
+	if err := t.dropWithoutRecord(ctx, record.Folder, subfolders); err != nil {
+		return true, err
+	}
 	var nested atomic.Bool
 	reads, ctx := errgroup.WithContext(ctx)
 	reads.SetLimit(foldersAtOnce)
@@ -123,6 +128,30 @@ func (t *Trash) foreign(ctx context.Context, folder string, files map[string]con
 	}
 	err = reads.Wait()
 	return nested.Load(), err
+}
+
+// dropWithoutRecord removes from subfolders the partitions that cannot be the folder of another table, so that their
+// records need not be read one by one. In an object store, one listing of folder shows which of them have a record.
+func (t *Trash) dropWithoutRecord(ctx context.Context, folder string, subfolders map[string]bool) error {
+	store, err := t.Set.Store(folder)
+	lister, ok := store.(connectors.FolderKeyLister)
+	if !ok || len(subfolders) == 0 {
+		return err
+	}
+	hasRecord := map[string]bool{}
+	for o, err := range lister.ListWithFolders(ctx, folder+"/") {
+		if err != nil {
+			return err
+		}
+		if owned, _, isEntry := strings.Cut(o.Path, "/"+ownership.Folder+"/"); isEntry {
+			hasRecord[owned] = true
+		}
+	}
+	maps.DeleteFunc(subfolders, func(name string, _ bool) bool {
+		isPartition := strings.Contains(path.Base(name), "=")
+		return isPartition && !hasRecord[folder+"/"+name]
+	})
+	return nil
 }
 
 // writtenByOthers returns the relative folders below which other warehouses have written some of the files.

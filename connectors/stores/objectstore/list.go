@@ -74,6 +74,15 @@ func (s *Reader) List(ctx context.Context, prefix string) iter.Seq2[connectors.O
 	}
 }
 
+// ListWithFolders implements connectors.FolderKeyLister.
+func (s *Reader) ListWithFolders(ctx context.Context, folder string) iter.Seq2[connectors.Object, error] {
+	b, key, base, err := s.locate(folder)
+	if err != nil {
+		return func(yield func(connectors.Object, error) bool) { yield(connectors.Object{}, err) }
+	}
+	return b.WithMarkers(ctx, base, key)
+}
+
 // refusesListing reports whether err can be the answer to listing a file as a folder. A public object, or a signature
 // for one, comes without the right to list, and a hierarchical account may reject the prefix.
 func refusesListing(err error) bool {
