@@ -124,7 +124,7 @@ func (tr *Tree) all(ctx context.Context) (*Found, error) {
 func (tr *Tree) gather(ctx context.Context, level []Node) {
 	var folders []string
 	for _, n := range level {
-		if !n.Partition && n.Projected == nil {
+		if !n.Partition && (n.Projected == nil || tr.whole) {
 			folders = append(folders, n.Location)
 		}
 	}

@@ -4,11 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/discover"
+	"github.com/winnowdb/winnow/connectors/stores/listing"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -44,6 +47,11 @@ func (s *Statement) delete(ctx context.Context, st *ast.Delete) (Outcome, error)
 	if err != nil {
 		return Outcome{}, err
 	}
+	stores := listing.Once(ctx, s.Set) // it lists many small folders in one request
+	if t.PathPartitioned() {
+		env = new(*env)
+		env.Source = discover.Source{Warehouse: s.Source, Set: stores, Now: func() time.Time { return s.Session.Now }}
+	}
 	all, parts, plan, err := s.deleted(ctx, env, t, st)
 	if err != nil {
 		return Outcome{}, err
@@ -70,7 +78,7 @@ func (s *Statement) delete(ctx context.Context, st *ast.Delete) (Outcome, error)
 	if t.IsPartitioned() && !t.PathPartitioned() && len(parts) > 0 {
 		tx.change(drop)
 	}
-	if err := tx.warnUnread(ctx, env, st, t, all, parts); err != nil {
+	if err := tx.warnUnread(ctx, env, stores, st, t, all, parts); err != nil {
 		return Outcome{}, err
 	}
 	if err := tx.commit(ctx); err != nil || !t.IsPartitioned() {
