@@ -100,16 +100,22 @@ type Execution struct {
 	Definition uint32  `json:",omitempty"` // a checksum of the statement that it has run, before variables were replaced
 }
 
-// Input is how many records a table had for a run: all those of the period that the run asked for, whichever of them
-// met its other conditions.
+// Input is how much data a table had for a run: all records of the period that the run asked for, whichever of them
+// met its other conditions. It has up to two measures, Records and Bytes.
 type Input struct {
 	Table   string `json:",omitempty"` // "" for a path or a hidden table
 	Records int64
+	// Uncounted is set if Records is not known, because counting would have read files that the run did not need.
+	Uncounted bool `json:",omitempty"`
+	// Bytes has the size of the period's files for each format and compression. It is empty if no file is known to
+	// belong to the period.
+	Bytes map[string]int64 `json:",omitempty"`
+
 	Days    int  `json:",omitempty"` // the length of the period; 0: not known, or less than a day
 	AnyHour bool `json:",omitempty"` // the time of day of the run does not matter: it asked for past days, or no period
 	Open    bool `json:",omitempty"` // the period may go on after the planned time, so that a late run finds more
 	Endless bool `json:",omitempty"` // it even goes on for days
-	Hidden  bool `json:",omitempty"` // the user of the run may not learn Records
+	Hidden  bool `json:",omitempty"` // the user of the run may not learn Records and Bytes
 
 	Key string `json:"-"` // the same for inputs of one run that are the same records
 }

@@ -27,12 +27,15 @@ const (
 	evenDays = 14
 	// keptRuns is how many earlier runs are searched, for a schedule that runs at most once a day.
 	keptRuns = 100
+	// recordBytes is the largest size that is assumed of a record, to tell how much the bytes of rare events vary by chance.
+	recordBytes = 1 << 10
 )
 
 // shortfall is a table in which a run has found far fewer records than usual.
 type shortfall struct {
 	schedule.Input
 	Usual int64
+	Size  int64 `json:",omitempty"` // if it is set, it and Usual are bytes
 }
 
 func (s shortfall) warning() warning.Warning {
@@ -41,9 +44,12 @@ func (s shortfall) warning() warning.Warning {
 		place = "the table " + s.Table
 	}
 	text := "this run found far fewer records than usual in " + place
+	amount := counted(s.Records, "record")
+	if s.Size > 0 {
+		amount = counted(s.Size, "byte")
+	}
 	if !s.Hidden {
-		text = "this run found " + counted(s.Records, "record") + " in " + place +
-			", where comparable earlier runs found about " + number(s.Usual)
+		text = "this run found " + amount + " in " + place + ", where comparable earlier runs found about " + number(s.Usual)
 	}
 	return warning.Warning{Code: warning.LittleInput, Class: warning.RowsMissing, Table: s.Table, Text: text}
 }
@@ -110,24 +116,68 @@ func shortfalls(q *schedule.Query, e *schedule.Execution, earlier []*schedule.Ex
 		if input.Endless && isLate(e) {
 			continue
 		}
-		alike, anyWeekday := amounts(q, e, earlier, i)
-		if usual, short := fallsShort(float64(input.Records), alike, anyWeekday); short {
-			found = append(found, shortfall{Input: input, Usual: int64(math.Round(usual))})
+		if s, short := weigh(q, e, earlier, i); short {
+			found = append(found, s)
 		}
 	}
 	return found
 }
 
-// amounts returns the records of input i on earlier days, the latest first. The runs of anyWeekday differ from e in
-// nothing that explains a smaller amount, except the day of the week. Those of alike do not differ in that either.
+// weigh reports whether input i of e falls short. It compares records, unless more comparable runs have bytes.
+//
+// Compression and conversion change the size of the same records. So bytes are compared only between runs whose files
+// have the same formats, and those of each format must fall short: while files are being compressed, one grows.
+func weigh(q *schedule.Query, e *schedule.Execution, earlier []*schedule.Execution, i int) (_ shortfall, short bool) {
+	input := e.Inputs[i]
+	counts, allCounts := amounts(q, e, earlier, i, func(other schedule.Input) (int64, bool) {
+		return other.Records, !input.Uncounted && !other.Uncounted
+	})
+	byBytes := shortfall{Input: input}
+	for format, bytes := range input.Bytes {
+		sizes, allSizes := amounts(q, e, earlier, i, func(other schedule.Input) (int64, bool) {
+			return other.Bytes[format], maps.EqualFunc(input.Bytes, other.Bytes, func(_, _ int64) bool { return true })
+		})
+		if len(sizes) <= len(counts) {
+			break
+		}
+		usual, short := fallsShort(float64(bytes), min(float64(bytes), recordSize(allSizes)), sizes, allSizes)
+		if !short {
+			return shortfall{}, false
+		}
+		byBytes.Size, byBytes.Usual = byBytes.Size+bytes, byBytes.Usual+int64(math.Round(usual))
+	}
+	if byBytes.Size > 0 {
+		return byBytes, true
+	}
+	usual, short := fallsShort(float64(input.Records), 1, counts, allCounts)
+	return shortfall{Input: input, Usual: int64(math.Round(usual))}, short
+}
+
+// recordSize estimates the bytes of a record from the bytes of earlier days. A table that varies little must have small
+// records, because the variance of a random number of records is their total size times the size of one.
+func recordSize(sizes []float64) float64 {
+	if len(sizes) < schedule.ComparedRuns {
+		return recordBytes
+	}
+	return min(recordBytes, spread(sizes)*spread(sizes)/median(sizes))
+}
+
+// amounts returns the measure of input i on the earlier days that have it, the latest first. The runs of anyWeekday
+// differ from e in nothing that explains a smaller amount, except the day of the week. Those of alike do not differ in
+// that either.
 func amounts(
 	q *schedule.Query, e *schedule.Execution, earlier []*schedule.Execution, i int,
+	measure func(schedule.Input) (amount int64, known bool),
 ) (alike, anyWeekday []float64) {
 	// Without variables, the period depends on when the run begins, as with current_date.
 	followsClock := !schedule.HasVariables(q.Statement)
 	input, least := e.Inputs[i], map[int]int64{} // by the number of days before e
 	for _, p := range earlier {
 		other := p.Inputs[i]
+		amount, known := measure(other)
+		if !known {
+			continue
+		}
 		isLonger := input.Days > 0 && isMuchLonger(other.Days, input.Days) // "this month" begins again
 		// A report of "today so far" finds more in the evening, and more in a backfill.
 		otherHour := (timeOfDay(p)-timeOfDay(e)).Abs() > time.Hour && !(input.AnyHour && other.AnyHour)
@@ -136,8 +186,8 @@ func amounts(
 			continue
 		}
 		before := int(e.Clock.Truncate(day).Sub(p.Clock.Truncate(day)) / day)
-		if records, ok := least[before]; !ok || other.Records < records {
-			least[before] = other.Records
+		if smallest, ok := least[before]; !ok || amount < smallest {
+			least[before] = amount
 		}
 	}
 	days := cmp.Or(input.Days, int(e.Clock.Sub(e.Previous)/day))
@@ -156,8 +206,9 @@ func timeOfDay(e *schedule.Execution) time.Duration { return e.Clock.Sub(e.Clock
 
 func isLate(e *schedule.Execution) bool { return e.Started.Sub(e.Planned) > time.Hour }
 
-// fallsShort reports whether an amount is far below the usual one, which it returns. See amounts for the other arguments.
-func fallsShort(amount float64, alike, anyWeekday []float64) (usual float64, short bool) {
+// fallsShort reports whether an amount is far below the usual one, which it returns. record is the amount of one
+// record. See amounts for the other arguments.
+func fallsShort(amount, record float64, alike, anyWeekday []float64) (usual float64, short bool) {
 	if len(alike) == 0 {
 		return 0, false
 	}
@@ -169,6 +220,6 @@ func fallsShort(amount float64, alike, anyWeekday []float64) (usual float64, sho
 	unconfirmed := len(alike) == 1 && amount >= median(anyWeekday)/2
 	// Rare events vary by about the square root of their number. A table that always has the same size does not.
 	isConstant := len(anyWeekday) >= schedule.ComparedRuns && spread(anyWeekday) == 0
-	byChance := usual-amount <= 3*math.Sqrt(usual) && !isConstant
+	byChance := usual-amount <= 3*math.Sqrt(usual*record) && !isConstant
 	return usual, far && amount < usual && !unconfirmed && !byChance
 }

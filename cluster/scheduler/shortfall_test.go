@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -62,6 +63,54 @@ func isWeekend(t time.Time) bool { return t.Weekday() == time.Saturday || t.Week
 // TestTwentyYearsOfDailyReports loses three quarters of the logs on 2 % of the days, from the first day on. Four
 // holidays a year are as quiet as a weekend, and 1 % of the days have a flood of logs.
 func TestTwentyYearsOfDailyReports(t *testing.T) {
+	for _, m := range measures {
+		t.Run(m.name, func(t *testing.T) { simulateYears(t, m.of) })
+	}
+}
+
+// measureFunc returns what a run records on day n.
+type measureFunc func(r *rand.Rand, n int, records float64) schedule.Input
+
+// sized returns the bytes of 24 hourly files. Their records differ in length from day to day.
+func sized(r *rand.Rand, format string, records float64) map[string]int64 {
+	bytes := 200 * records * math.Exp(0.05*r.NormFloat64())
+	switch format {
+	case "json.gz": // small files compress less
+		bytes = 24*100 + math.Pow(bytes, 0.97)/6
+	case "parquet":
+		bytes = 24*600 + bytes/20
+	}
+	return map[string]int64{format: int64(bytes)}
+}
+
+var measures = []struct {
+	name string
+	of   measureFunc
+}{
+	{"records", func(_ *rand.Rand, _ int, records float64) schedule.Input {
+		return schedule.Input{Records: int64(records)}
+	}},
+	{"bytes", func(r *rand.Rand, _ int, records float64) schedule.Input {
+		return schedule.Input{Uncounted: true, Bytes: sized(r, "json", records)}
+	}},
+	{"compressed bytes", func(r *rand.Rand, _ int, records float64) schedule.Input {
+		return schedule.Input{Uncounted: true, Bytes: sized(r, "json.gz", records)}
+	}},
+	{"records on half of the days", func(r *rand.Rand, _ int, records float64) schedule.Input {
+		if r.IntN(2) == 0 {
+			return schedule.Input{Records: int64(records), Bytes: sized(r, "json.gz", records)}
+		}
+		return schedule.Input{Uncounted: true, Bytes: sized(r, "json.gz", records)}
+	}},
+	{"records, then bytes in three formats", func(r *rand.Rand, n int, records float64) schedule.Input {
+		if format := []string{"", "json", "json.gz", "parquet"}[n/(5*365)]; format != "" {
+			return schedule.Input{Uncounted: true, Bytes: sized(r, format, records)}
+		}
+		return schedule.Input{Records: int64(records)}
+	}},
+}
+
+func simulateYears(t *testing.T, measure measureFunc) {
 	holidays := []string{"01-01", "05-01", "12-25", "12-26"}
 	for seed, c := range []struct {
 		name                   string
@@ -90,7 +139,9 @@ func TestTwentyYearsOfDailyReports(t *testing.T) {
 				if isLost {
 					records /= 4
 				}
-				return schedule.Input{Records: int64(records), Days: 1, AnyHour: true}
+				input := measure(r, n, records)
+				input.Days, input.AnyHour = 1, true
+				return input
 			})
 			days[isLost]++
 			if isMarked {
@@ -120,6 +171,11 @@ func TestWhichRunsFallShort(t *testing.T) {
 		}
 		return 1000
 	}
+	bytes := func(plain, gzipped int64) input {
+		sizes := map[string]int64{"json": plain, "json.gz": gzipped}
+		maps.DeleteFunc(sizes, func(_ string, n int64) bool { return n == 0 })
+		return input{Uncounted: true, Bytes: sizes}
+	}
 	for _, c := range []struct {
 		name, cron string
 		runs       int
@@ -130,6 +186,32 @@ func TestWhichRunsFallShort(t *testing.T) {
 		{"second week", daily, 20, func(n int, _ *run) input { return input{Records: choose(n == 7, 10)} }, []int{7}},
 		{"flood in the first week", daily, 30, func(n int, _ *run) input { return input{Records: choose(n == 2, 9000)} }, nil},
 		{"rare events", daily, 70, func(n int, _ *run) input { return input{Records: int64(n % 5)} }, nil},
+		{"rare events in bytes", daily, 70, func(n int, _ *run) input { return bytes(900*int64(1+n%5), 0) }, nil},
+		{"small files", daily, 10, func(n int, _ *run) input { return bytes(choose(n == 7, 40), 0) }, []int{7}},
+		{"no measure", daily, 30, func(n int, _ *run) input {
+			return input{Records: choose(n%3 == 0, 0), Uncounted: n%3 == 0}
+		}, nil},
+		{"bytes after records", daily, 30, func(n int, _ *run) input {
+			if n < 14 {
+				return input{Records: 1e9}
+			}
+			return bytes(1000*choose(n == 22, 100), 0)
+		}, []int{22}},
+		{"files get compressed", daily, 30, func(n int, _ *run) input {
+			if n < 14 {
+				return bytes(1e7, 0)
+			}
+			return bytes(0, 1000*choose(n == 22, 100))
+		}, []int{22}},
+		{"compression catches up", daily, 30, func(n int, _ *run) input {
+			switch n {
+			case 15:
+				return bytes(1e6, 23e5)
+			case 23:
+				return bytes(3e6, 3e5)
+			}
+			return bytes(12e6, 12e5)
+		}, []int{23}},
 		{"small table is emptied", daily, 10, func(n int, _ *run) input { return input{Records: int64(3 - n/9*3)} }, []int{9}},
 		{"lasting drop, then a loss", "0 7 * * 1", 20, func(n int, _ *run) input {
 			if n == 12 {

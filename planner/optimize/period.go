@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/layout"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -18,14 +19,17 @@ import (
 
 // This file separates the conditions that choose the period of a report from those that search within it.
 //
-// The metrics of a query do not tell how many records its period has: caches and statistics spare it files, and rotated
-// files hold other days too. Nor do the sizes of files, which shrink when they are compressed. So each period gets a
-// query of its own, whose answer no cache can change.
+// The metrics of a query often do not tell how many records its period has: caches and statistics spare it files, and
+// rotated files hold other days too. So each period gets a query of its own, whose answer no cache can change.
 
 // Period is the part of a table that a scan asks for, whatever it then looks for in the rows.
 type Period struct {
 	Scan  *logical.Scan // has the conditions that choose the period, and those on partitions and paths
 	Count logical.Node  // returns the number of records of Scan
+	// IsWholeFiles is set if the period consists of all rows of the files that Count lists.
+	IsWholeFiles bool
+	// Has reports whether one of those files is known to have mostly rows of the period.
+	Has func(context.Context, timecolumn.File) (bool, error)
 	// IsTimeless is set if neither a condition nor the path names a time, as for a lookup table.
 	IsTimeless bool
 	// Days is the length of the period. It is 0 if that is not known, and 0 or 1 for a few hours.
@@ -53,6 +57,9 @@ func Periods(ctx context.Context, env *Env, n logical.Node, archive Archive, run
 		}
 		// Rows that the user may not see are no input, and their number is a secret.
 		periods[i].Scan.Filters = append(periods[i].Scan.Filters, allowed[s.ID]...)
+		if len(allowed[s.ID]) > 0 {
+			periods[i].IsWholeFiles, periods[i].Has = false, hasAll(false)
+		}
 	}
 	return periods, nil
 }
@@ -103,6 +110,13 @@ func (g *gapSearch) periodOf(ctx context.Context, s *logical.Scan, conds []expr.
 	scan.Filters = kept
 	count := logical.AggCall{Name: "count", Out: logical.Field{ID: g.env.NewID(), Name: "records", T: datatype.BigInt}}
 	p := Period{Scan: &scan, Count: &logical.Aggregate{Input: &scan, Calls: []logical.AggCall{count}}}
+	p.IsWholeFiles = allOf(kept, func(cond expr.Expr) bool { return choosesSource(&scan, cond) })
+	p.Has = hasAll(p.IsWholeFiles)
+	if !p.IsWholeFiles {
+		if err := g.placeFiles(ctx, &p, times); err != nil {
+			return p, err
+		}
+	}
 
 	if k.choosesPeriod(kept, times) {
 		err := g.measure(ctx, &p, k, times)
@@ -113,6 +127,55 @@ func (g *gapSearch) periodOf(ctx context.Context, s *logical.Scan, conds []expr.
 	p.IsTimeless = days == nil
 	p.IsOpen = !p.IsTimeless && !p.IsPastDays
 	return p, nil
+}
+
+func hasAll(has bool) func(context.Context, timecolumn.File) (bool, error) {
+	return func(context.Context, timecolumn.File) (bool, error) { return has, nil }
+}
+
+// placeFiles sets p.Has, if the paths of files tell the times of their rows. A file belongs to the period if the first
+// or the second half of its time does. So a day in another zone has one daily file, but an hour has none.
+func (g *gapSearch) placeFiles(ctx context.Context, p *Period, times []*timecolumn.Column) error {
+	k := &keyFilter{env: g.env, scan: p.Scan}
+	if err := k.keepTimeKeys(ctx); err != nil {
+		return err
+	}
+	if _, err := g.useExactTime(ctx, k); err != nil {
+		return err
+	}
+	dates := k.fileDates()
+	if k.time == nil {
+		k.useValuesOf(times)
+	}
+	if dates == nil || k.timed == nil {
+		return nil
+	}
+	minute := func(from time.Time) timecolumn.Range {
+		return k.time.RowsIn(layout.Period{From: from, To: from.Add(time.Minute)})
+	}
+	p.Has = func(ctx context.Context, f timecolumn.File) (bool, error) {
+		r := dates.RowsAt(f.Values, f.Path, len(f.Path))
+		if !r.Known() {
+			return false, nil
+		}
+		first, middle, last := minute(r.From), minute(r.From.Add(r.To.Sub(r.From)/2)), minute(r.To.Add(-time.Minute))
+		meets, err := k.meetConditions(ctx, []timecolumn.Range{first, middle, last})
+		if err != nil {
+			return false, err
+		}
+		return meets[1] && (meets[0] || meets[2]), nil
+	}
+	return nil
+}
+
+// useValuesOf lets k test ranges of times against its conditions on the given columns.
+func (k *keyFilter) useValuesOf(times []*timecolumn.Column) {
+	for _, standIn := range times {
+		if column := timecolumn.OfValues(k.scan.Table, standIn.Name); column != nil {
+			column.Slack = noSlack
+			k.useTime(column)
+		}
+	}
 }
 
 func (g *gapSearch) setDays(p *Period, days []day) {
@@ -195,12 +258,7 @@ func (g *gapSearch) measure(ctx context.Context, p *Period, k *keyFilter, times 
 			return err
 		}
 	}
-	for _, standIn := range times {
-		if column := timecolumn.OfValues(k.scan.Table, standIn.Name); column != nil {
-			column.Slack = noSlack
-			k.useTime(column)
-		}
-	}
+	k.useValuesOf(times)
 	days, err := k.askedDays(ctx, arrow.Date32FromTime(g.run.To)+1, example)
 	if err != nil {
 		return err

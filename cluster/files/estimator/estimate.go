@@ -52,7 +52,7 @@ func (l *Lister) Estimates(ctx context.Context, p *planner.Planned, skip skippin
 	var out []Estimate
 	for _, stage := range p.Plan.Stages {
 		for _, src := range stage.Scans {
-			r, err := l.count(ctx, skip, now, stage, src)
+			r, err := l.count(ctx, skip, now, stage, src, func(*winnowpb.Node, []*winnowpb.FileRange) error { return nil })
 			if err != nil {
 				return nil, err
 			}
@@ -70,9 +70,24 @@ func (l *Lister) Estimates(ctx context.Context, p *planner.Planned, skip skippin
 	return out, nil
 }
 
+// EachRead is given the file ranges of one split that the scan node n would read.
+type EachRead func(n *winnowpb.Node, files []*winnowpb.FileRange) error
+
+// Reads is like Estimates, but passes on the file ranges that would be read.
+func (l *Lister) Reads(ctx context.Context, p *planner.Planned, skip skipping.Config, now time.Time, each EachRead) error {
+	for _, stage := range p.Plan.Stages {
+		for _, src := range stage.Scans {
+			if _, err := l.count(ctx, skip, now, stage, src, each); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 // count returns the files and bytes that the scan of src would read and skip.
 func (l *Lister) count(
-	ctx context.Context, skip skipping.Config, now time.Time, stage *winnowpb.Stage, src *winnowpb.ScanSource,
+	ctx context.Context, skip skipping.Config, now time.Time, stage *winnowpb.Stage, src *winnowpb.ScanSource, each EachRead,
 ) (r Estimate, _ error) {
 	n := wire.ScanNode(stage, src)
 	scan, err := skipping.New(ctx, skip, stage, src, n)
@@ -82,7 +97,8 @@ func (l *Lister) count(
 	var skipped skipping.Skipped
 	ahead := scan.Lookahead(func(split *winnowpb.Split) error {
 		r.Files, r.Bytes = r.Files+splits.CountFiles(split), r.Bytes+splits.StoredBytes(split)
-		return cmp.Or(scan.Estimate(split, &skipped), ctx.Err())
+		read, err := scan.Estimate(split, &skipped)
+		return cmp.Or(err, each(n, read), ctx.Err())
 	})
 	if src.SampleBytes > 0 { // the estimate is for the table that is sampled
 		src = proto.CloneOf(src)

@@ -395,19 +395,19 @@ func (s *Scan) marked(f *winnowpb.FileRange, summarize, filterText bool) *winnow
 const mostEstimateBytes = 64 << 20
 
 // Estimate adds to skipped how much of a split Apply would skip, without storing anything. To stay fast on a large
-// table, it stops reading Bloom filters after mostEstimateBytes, so Apply may skip more than estimated.
-func (s *Scan) Estimate(split *winnowpb.Split, skipped *Skipped) error {
+// table, it stops reading Bloom filters after mostEstimateBytes, so Apply may skip more than estimated. It returns the
+// file ranges that remain.
+func (s *Scan) Estimate(split *winnowpb.Split, skipped *Skipped) (read []*winnowpb.FileRange, _ error) {
 	if len(s.filters) == 0 && s.first == nil && s.counts == nil {
-		return nil
+		return split.Files, nil
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	z, counted, err := s.decide(split, s.filterBytes > mostEstimateBytes, &Skipped{})
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer z.close()
-	var read []*winnowpb.FileRange
 	for i, f := range z.files {
 		if z.excluded[i] || counted[i] {
 			skipped.add(f)
@@ -416,5 +416,5 @@ func (s *Scan) Estimate(split *winnowpb.Split, skipped *Skipped) error {
 		}
 	}
 	skipped.countAsRead(read)
-	return nil
+	return read, nil
 }

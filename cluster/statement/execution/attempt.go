@@ -23,7 +23,7 @@ type attempt struct {
 	// LocalOnly names an input that no other engine has: a file, or a table such as sys.queries. The binder sets it.
 	LocalOnly string
 	Gaps      []Gap        // in the periods that it asks for
-	Counted   []InputCount // the records in those periods
+	Counted   []InputCount // the amounts of data in those periods
 
 	needsAllFiles bool // skipping a closed file is an error; see NeedAllFiles
 
@@ -45,6 +45,7 @@ type attempt struct {
 	continues   bool // the statement goes on after its plan has run
 	preliminary bool // the rows of the plan are needed to make another one
 	isPart      bool // this is a copy of the statement that runs a part of its plan first, with the same listings
+	isAside     bool // that part runs after the statement's own plan, which stays the one in its record
 }
 
 func newAttempt(warnings warning.List) attempt {

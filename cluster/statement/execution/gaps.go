@@ -55,9 +55,20 @@ func (s *Statement) nameForReaders(t *catalog.Table) string {
 // periodFiles implements optimize.Archive. It gives no warnings, because the query has those that concern it.
 type periodFiles struct{ s *Statement }
 
-// Dating implements optimize.Archive.
+// Dating implements optimize.Archive. It reads the sample of a table once.
 func (p periodFiles) Dating(ctx context.Context, scan *logical.Scan) (*timecolumn.Column, error) {
-	return doctor.Dating(ctx, p.s.stores, scan.Table, scan.Recursive)
+	key := "dating " + definitionKey(scan.Table)
+	if _, ok := p.s.times[key]; !ok {
+		column, err := doctor.Dating(ctx, p.s.stores, scan.Table, scan.Recursive)
+		if err != nil {
+			return nil, err
+		}
+		p.s.times[key] = column
+	}
+	if column := p.s.times[key]; column != nil {
+		return new(*column), nil // callers change its slack
+	}
+	return nil, nil
 }
 
 // List implements optimize.Archive.

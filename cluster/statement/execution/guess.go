@@ -66,10 +66,14 @@ func (l lazyFiles) InferTime(ctx context.Context, scan *logical.Scan, byStatisti
 		needsPaths := settings.MaxPartitions.Get(s.Session.Settings) > 0 || settings.PruneNullTimes.Get(s.Session.Settings)
 		guesser.UnlessKnown = byStatistics && !needsPaths
 	}
-	key := fmt.Sprint(t.FullName(), t.Location, t.Format.Reader(), t.Properties(), t.Columns, t.Partition, byStatistics)
+	key := fmt.Sprint(definitionKey(t), byStatistics)
 	if _, ok := s.times[key]; !ok {
 		// After an error all files are read, and the query reports it if it concerns them.
 		s.times[key], _ = guesser.Guess(ctx, t, scan.Recursive)
 	}
 	return s.times[key], context.Cause(ctx)
+}
+
+func definitionKey(t *catalog.Table) string {
+	return fmt.Sprint(t.FullName(), t.Location, t.Format.Reader(), t.Properties(), t.Columns, t.Partition)
 }

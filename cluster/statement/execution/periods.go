@@ -5,10 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/apache/arrow/go/v15/arrow"
-	"github.com/apache/arrow/go/v15/arrow/array"
-
 	"github.com/winnowdb/winnow/catalog/schedule"
+	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -17,30 +15,55 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// This file counts the input of a report: the records in the period that it asks of each table.
+// This file finds the inputs of a report: the period that it asks of each table. They are measured after the query,
+// which leaves its metrics and fills the cache.
 
-// InputCount is the number of records in one period of a table.
+// InputCount is the amount of data in one period of a table.
 type InputCount = schedule.Input
 
 // Counting is called around the work of counting, and gives it a context.
 type Counting func(ctx context.Context, count func(context.Context))
 
-// lookupBytes is the size up to which a table is counted although the report asks it for no period. Of a larger one the
-// query may read very little, because of a LIMIT, a join or an index.
+// lookupBytes is the size up to which a table is an input although the report asks it for no period. A count may also
+// read this much more of local files than the query has.
 const lookupBytes = 16 << 20
 
-// countInputs adds the periods of n to s.Counted, if s is asked to. n is the bound form of the latest plan, whose
-// listings it shares. A failure is only a warning.
-func (s *Statement) countInputs(ctx context.Context, n logical.Node) {
-	if s.Report == nil || s.Counting == nil || s.isPart {
-		return
+func (s *Statement) measuresInputs() bool { return s.Report != nil && s.Counting != nil && !s.isPart }
+
+// withInputs makes out add the periods of n to s.Counted at its end, if s is asked to. n is the bound form of the
+// latest plan, whose listings the counts share. A failure is only a warning.
+func (s *Statement) withInputs(ctx context.Context, n logical.Node, out *Output) *Output {
+	if !s.measuresInputs() {
+		return out
 	}
-	s.Counting(ctx, func(ctx context.Context) {
-		s.Tracked.Deadlines.Aside(ctx, func(ctx context.Context) { s.countPeriods(ctx, n) })
-	})
+	rows, readsToEnd := out.Rows, countsAllRecords(out.Plan.Plan)
+	measure := func() {
+		s.Counting(ctx, func(ctx context.Context) {
+			read := rows.Progress().Stats
+			s.Tracked.Deadlines.Aside(ctx, func(ctx context.Context) { s.measurePeriods(ctx, n, read, readsToEnd) })
+		})
+	}
+	if running, ok := rows.(interface{ afterLastRow(func()) }); ok {
+		running.afterLastRow(measure)
+	} else { // they come from the result cache
+		measure()
+	}
+	return out
 }
 
-func (s *Statement) countPeriods(ctx context.Context, n logical.Node) {
+// countsAllRecords reports whether the metrics of p have all records of the files that it reads. A LIMIT can end a
+// scan within a file, and scans of columnar files leave out row groups.
+func countsAllRecords(p *winnowpb.Plan) bool {
+	for _, n := range wire.ScanNodes(p.Stages...) {
+		if n.Limit > 0 || !readsText(n) {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(p.Stages, (*winnowpb.Stage).GetLimited)
+}
+
+// measurePeriods fills s.Counted. read has the metrics of the query n, for whose plan countsAllRecords gave readsToEnd.
+func (s *Statement) measurePeriods(ctx context.Context, n logical.Node, read *winnowpb.Stats, readsToEnd bool) {
 	periods, err := planner.Periods(ctx, n, s.Session, periodFiles{s}, *s.Report)
 	if err != nil {
 		s.warnUncounted(err)
@@ -48,19 +71,19 @@ func (s *Statement) countPeriods(ctx context.Context, n logical.Node) {
 	for _, p := range periods {
 		key := keyOfPeriod(p)
 		isPrecounted := slices.ContainsFunc(s.Precounted, func(c InputCount) bool { return c.Key == key })
-		if isPrecounted || slices.Contains(s.countedKeys, key) || !s.isWorthCounting(ctx, p) {
+		if isPrecounted || slices.Contains(s.countedKeys, key) || !s.isInput(ctx, p) {
 			continue
 		}
 		s.countedKeys = append(s.countedKeys, key)
-		records, err := s.count(ctx, p.Count)
-		if err != nil {
-			s.warnUncounted(err)
-			continue
-		}
-		s.Counted = append(s.Counted, InputCount{
-			Table: s.nameForReaders(p.Scan.Table), Records: records, Days: p.Days,
+		input := InputCount{
+			Table: s.nameForReaders(p.Scan.Table), Uncounted: true, Days: p.Days,
 			AnyHour: p.IsPastDays || p.IsTimeless, Open: p.IsOpen, Endless: p.IsEndless, Hidden: s.hidden, Key: key,
-		})
+		}
+		m := periodMeter{Period: p, read: read, trustsRead: readsToEnd && len(optimize.Partitions(n)) == 1}
+		if err := m.measure(ctx, s, &input); err != nil {
+			s.warnUncounted(err)
+		}
+		s.Counted = append(s.Counted, input)
 	}
 }
 
@@ -73,7 +96,7 @@ func keyOfPeriod(p optimize.Period) string {
 	return key
 }
 
-func (s *Statement) isWorthCounting(ctx context.Context, p optimize.Period) bool {
+func (s *Statement) isInput(ctx context.Context, p optimize.Period) bool {
 	t := p.Scan.Table
 	if !p.IsTimeless {
 		return true
@@ -83,26 +106,6 @@ func (s *Statement) isWorthCounting(ctx context.Context, p optimize.Period) bool
 	}
 	size, known := s.files.Size(ctx, p.Scan)
 	return known && size <= lookupBytes
-}
-
-// count runs a plan that returns one number. The statement gets neither its metrics nor its warnings about the rows.
-func (s *Statement) count(ctx context.Context, n logical.Node) (records int64, _ error) {
-	part := *s
-	part.isPart, part.continues, part.Warnings, part.Stats = true, true, nil, &winnowpb.Stats{}
-	part.OnScan, part.Once = func(*logical.Scan) {}, func(string) bool { return false }
-	defer s.Tracked.Rows.Store(s.Tracked.Rows.Load()) // the client does not get this row
-	p, err := part.PlanAndAdmit(ctx, n)
-	if err != nil {
-		return 0, err
-	}
-	out, err := part.runCached(ctx, p)
-	if err != nil {
-		return 0, err
-	}
-	err = part.complete(ctx, out, func(rec arrow.Record) { records = rec.Column(0).(*array.Int64).Value(0) })
-	// Only the first query that reads a file reports its late rows.
-	s.Warnings.AddNew(part.Stats.WarningList().WithCode(warning.LateRows)...)
-	return records, err
 }
 
 func (s *Statement) warnUncounted(err error) {

@@ -136,9 +136,6 @@ func (s *Statement) PlanAndAdmit(ctx context.Context, n logical.Node) (*planner.
 	if kind := diag.KindOf(err); err != nil && parts.failed != nil && (kind == diag.Denied || kind == diag.Limit) {
 		return nil, parts.failed // it is the reason why too many partitions would be read
 	}
-	if err == nil {
-		s.countInputs(ctx, n)
-	}
 	return p, err
 }
 

@@ -32,8 +32,8 @@ func (s *Statement) Query(ctx context.Context, n logical.Node, p *planner.Planne
 	s.continues = false // a plan that saved the rows may have run before
 	if p == nil || p.Narrowed() {
 		p, err = s.PlanAndAdmit(ctx, n)
-	} else if err = s.admit(ctx, p); err == nil {
-		s.countInputs(ctx, n)
+	} else {
+		err = s.admit(ctx, p)
 	}
 	if err != nil {
 		return nil, err
@@ -47,7 +47,7 @@ func (s *Statement) Query(ctx context.Context, n logical.Node, p *planner.Planne
 			return nil, err
 		}
 	}
-	return out, nil
+	return s.withInputs(ctx, n, out), nil
 }
 
 // heldRows is implemented by the rows of a running plan.
@@ -155,14 +155,16 @@ func (s *Statement) execute(ctx context.Context, n logical.Node) (*Output, error
 	if err != nil {
 		return nil, err
 	}
-	return s.start(ctx, p, listed), nil
+	return s.withInputs(ctx, n, s.start(ctx, p, listed)), nil
 }
 
 // start runs p. listed contains the scans whose files are already listed.
 func (s *Statement) start(ctx context.Context, p *planner.Planned, listed map[uint32]*splits.Listing) *Output {
 	r := &runningRows{s: s, plan: p, schema: Schema(p.Logical), rows: make(chan batch, buffered), ended: make(chan error, 1)}
 	r.times, r.before = s.watchTimes(p), s.warningsWith(nil)
-	s.Tracked.SetWarnings(r.before)
+	if !s.isAside {
+		s.Tracked.SetWarnings(r.before)
+	}
 	r.continues, r.remote = s.continues, s.remote
 	cfg := s.queryConfig(p, s.stores, listed)
 	cfg.Times = r.times.recorders
@@ -175,6 +177,9 @@ func (s *Statement) start(ctx context.Context, p *planner.Planned, listed map[ui
 // newQuery returns a dispatch.Query that runs p.
 func (s *Statement) newQuery(p *planner.Planned, cfg dispatch.Config) *dispatch.Query {
 	q := dispatch.New(p.Plan, cfg)
+	if s.isAside {
+		return q
+	}
 	remote := s.remote
 	s.Tracked.SetPlan(&tracker.Plan{
 		Planned: p, Query: q, Engine: remote.Identity, Preliminary: s.preliminary || s.isPart,

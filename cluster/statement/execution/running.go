@@ -51,6 +51,8 @@ type runningRows struct {
 	mayStream bool
 	// explain completes the error of a plan whose held rows were released. It is nil if none were held.
 	explain func(error) error
+	// finish is called after the last row, before the statement ends. It may be nil.
+	finish func()
 	// These are copies, because a restart changes the statement while Progress may be called.
 	continues bool
 	remote    *offload.RemoteQuery
@@ -77,7 +79,8 @@ func (r *runningRows) run(ctx context.Context) {
 	if r.remote != nil { // The bytes that another engine has read count towards the quota. Exceeding it refuses only the next query.
 		r.s.Tracked.CountRead(r.remote.Count(r.query.Load().Progress()).Stats.BytesRead)
 	}
-	if !r.continues && !isMisfit(err) { // after a misfit the statement runs again, or ends immediately
+	goesOn := r.continues || err == nil && r.s.measuresInputs()
+	if !goesOn && !isMisfit(err) { // after a misfit the statement runs again, or ends immediately
 		r.s.Tracked.ReleaseSlot()
 		if outcome(err) != nil && r.s.Tracked.Expired() { // its client may never fetch the error
 			r.s.Tracked.End(err)
@@ -291,6 +294,11 @@ func (r *runningRows) Next(ctx context.Context) (arrow.Record, error) {
 			return r.deliver(rec.Record), nil
 		}
 		err := r.wait()
+		if err == nil && r.finish != nil {
+			earlier := len(r.s.Warnings)
+			r.finish()
+			r.finish, r.before = nil, slices.Concat(r.before, r.s.Tracked.RedactWarnings(r.s.Warnings[earlier:]))
+		}
 		if r.s.MayRestart(err) {
 			r.cancel(err)
 		} else {
@@ -302,6 +310,9 @@ func (r *runningRows) Next(ctx context.Context) (arrow.Record, error) {
 		return nil, context.Cause(ctx)
 	}
 }
+
+// afterLastRow makes r call f when the plan has succeeded and its rows have been read. f may add warnings.
+func (r *runningRows) afterLastRow(f func()) { r.finish = f }
 
 // deliver releases rec and returns it with the schema of the result.
 func (r *runningRows) deliver(rec arrow.Record) arrow.Record {

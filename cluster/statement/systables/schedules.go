@@ -21,7 +21,8 @@ func scheduleTables() []definition {
 			perSchedule((*scan).addSchedule)},
 		{"scheduled_executions", `scheduled_execution_id:bigint schedule_name run_id state planned_time:timestamp
 			start_time:timestamp end_time:timestamp error_message attempts:int rows_written:bigint rows_read:bigint
-			bad_rows:bigint warnings incomplete:boolean notification input_records:bigint`, perSchedule((*scan).addExecutions)},
+			bad_rows:bigint warnings incomplete:boolean notification input_records:bigint input_bytes:bigint
+			input_measure`, perSchedule((*scan).addExecutions)},
 	}
 }
 
@@ -72,23 +73,43 @@ func (s *scan) addExecutions(out *batcher, state schedule.State, q *schedule.Que
 	}
 	slices.Reverse(open)
 	for _, e := range append(open, ended...) {
+		records, bytes, measure := inputColumns(e)
 		out.add(int64(e.ID), e.Name, e.Run, string(e.Status), s.shown(e.Planned), s.shown(e.Started), s.shown(e.Ended), optional(redact.Text(e.Reason)),
 			int32(e.Attempts), e.Rows, e.Read, e.Bad, optional(redact.Text(strings.Join(e.AllWarnings(), "\n"))),
-			e.Incomplete, optional(e.Notification()), inputRecords(e))
+			e.Incomplete, optional(e.Notification()), records, bytes, measure)
 	}
 	return nil
 }
 
-// inputRecords returns the sum of the inputs of e, or nil if they were not counted or are hidden.
-func inputRecords(e *schedule.Execution) any {
-	if len(e.Inputs) == 0 || slices.ContainsFunc(e.Inputs, func(input schedule.Input) bool { return input.Hidden }) {
-		return nil
+// inputColumns returns the sums of the inputs of e, and the weakest of their measures. A sum is nil if an input
+// lacks it or is hidden.
+func inputColumns(e *schedule.Execution) (records, bytes, measure any) {
+	if len(e.Inputs) == 0 {
+		return nil, nil, nil
 	}
-	var sum int64
+	var recordSum, byteSum int64
+	counted, sized, measured, shown := true, true, true, true
 	for _, input := range e.Inputs {
-		sum += input.Records
+		recordSum += input.Records
+		for _, n := range input.Bytes {
+			byteSum += n
+		}
+		counted, sized = counted && !input.Uncounted, sized && len(input.Bytes) > 0
+		measured, shown = measured && (!input.Uncounted || len(input.Bytes) > 0), shown && !input.Hidden
 	}
-	return sum
+	if counted && shown {
+		records = recordSum
+	}
+	if sized && shown {
+		bytes = byteSum
+	}
+	switch {
+	case counted:
+		return records, bytes, "records"
+	case measured:
+		return records, bytes, "bytes"
+	}
+	return records, bytes, "none"
 }
 
 // shown returns t in the session's time zone, in whole seconds.

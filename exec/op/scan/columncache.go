@@ -76,8 +76,8 @@ func newColumnCache(
 	return c
 }
 
-// HasCachedColumns reports whether the scan node n would find all its columns of f in store.
-func HasCachedColumns(store *diskcache.Cache, n *winnowpb.Node, f *winnowpb.FileRange) bool {
+// HasCachedColumns reports whether the scan node n would find all its columns of the files in store.
+func HasCachedColumns(store *diskcache.Cache, n *winnowpb.Node, files ...*winnowpb.FileRange) bool {
 	schema, err := op.SchemaOf(n.Schema)
 	if err != nil {
 		return false // the scan returns this error, and the next
@@ -87,8 +87,7 @@ func HasCachedColumns(store *diskcache.Cache, n *winnowpb.Node, f *winnowpb.File
 		return false
 	}
 	c := newColumnCache(store, n.GetScan(), columns.need, nil, IdentityOf)
-	defer c.close()
-	return c.has(f)
+	return len(c.missing(files)) == 0
 }
 
 // NoticesKeys reports whether a scan checks its records for keys that have no column in the table. Such a scan cannot use cache entries written by scans
