@@ -29,7 +29,7 @@ type periodMeter struct {
 	read       *winnowpb.Stats // the metrics of the query
 	trustsRead bool            // read has all records of the files that the query has read, and it reads no other table
 
-	files, bytes int64 // of the files that Count lists
+	files, bytes int64 // the number and size of the files that Count lists
 }
 
 // measure sets the measures of input that are known. s gets neither the metrics of a count nor its warnings about rows.
