@@ -56,12 +56,12 @@ random_tests() {
     VerdictsAgreeWithRows JSONCorrectsItself AbsorbEqualsAppending BlocksReturn CompactKeeps KeepOfTexts OpenChecksDamaged
     TypesRoundTrip DeclaredTraits BlocksKeep SelectionsOfCodes AvoidsNulls WarmColumns CSVChunksEqualRecords
     RegexChunksEqualRecords DamagedPagesGive JSONChunkOfRandomItems JSONKernelsOnRandomText SortMergeAndEncode
-    TextHasTheTerms)
+    TextHasTheTerms MatchesHaveTheWords)
   local costly=(BackupsDuringWrites WriteLaw KindsInRandomTrees PlainOperators ValuesComeBack
     Aggregates CorrelatedSubqueries GuardedExpressions RowPatterns AggregateOverJoin ExactlyOnce ListingOrders
     FilesAreThoseThatThePatternNames PathPrefixesChangeNoResult ArchivesAreExact WordsChangeNoOtherRows DeclaredOrders
     ChangingArchives SharedIndexHistories WordFiltersKeepRows RequestOrders BlocksHaveTheRows JoinSearch RandomCounts
-    SupplementsKeepRows TermsKeepRows)
+    SupplementsKeepRows TermsKeepRows RandomUnions)
   scaled "$(amount 4 75)" "${cheap[@]}"
   scaled "$(amount 4 15)" "${costly[@]}"
   [ -z "$WINNOW_LONG" ] || scaled 15 DamageIsReported
