@@ -43,9 +43,11 @@ func TestEarlierPartitionsKeepTheirFormats(t *testing.T) {
 	shared := t.TempDir()
 	jobAt(t, shared).do(create + "insert into t select 1, k from (select explode(sequence(10, 22)) k) s")
 	jobAt(t, shared).do(columnar + create + "insert into t select 1, k from (select explode(sequence(23, 49)) k) s")
+	jobAt(t, shared).do(create + "insert into t values (1, 50)") // a lone text partition among columnar ones
+	jobAt(t, shared).do(columnar + create + "insert into t select 1, k from (select explode(sequence(51, 98)) k) s")
 	job := jobAt(t, shared)
 	job.do(columnar + create + "select 1")
-	job.has("(select sum(a) a from t) s", "40")
+	job.has("(select sum(a) a from t) s", "89")
 }
 
 // The nested table has the same name, so the stamps of its files do not tell it from a partition.

@@ -79,7 +79,7 @@ func (r *runningRows) run(ctx context.Context) {
 	if r.remote != nil { // The bytes that another engine has read count towards the quota. Exceeding it refuses only the next query.
 		r.s.Tracked.CountRead(r.remote.Count(r.query.Load().Progress()).Stats.BytesRead)
 	}
-	goesOn := r.continues || err == nil && r.s.measuresInputs()
+	goesOn := r.continues || (err == nil && r.s.measuresInputs())
 	if !goesOn && !isMisfit(err) { // after a misfit the statement runs again, or ends immediately
 		r.s.Tracked.ReleaseSlot()
 		if outcome(err) != nil && r.s.Tracked.Expired() { // its client may never fetch the error

@@ -1,8 +1,8 @@
 package commands
 
 import (
-	"cmp"
 	"context"
+	"path"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -37,14 +37,14 @@ func (t *transaction) adoptPartitions(ctx context.Context, table *catalog.Table)
 	if seenAll := len(first) < probedFiles; seenAll && !slices.ContainsFunc(first, t.isEarlierWrite) {
 		return nil
 	}
-	earlier, err := t.s.earlierPartitions(ctx, table, nil)
+	earlier, written, err := t.s.earlierPartitions(ctx, table, nil)
 	if len(earlier) == 0 || err != nil {
 		return unlessBeyondCredentials(err)
 	}
 	for i := range earlier {
 		earlier[i].Adopted = true
 	}
-	if err := t.s.adoptEarlierFormats(ctx, table, earlier); err != nil {
+	if err := t.s.adoptEarlierFormats(ctx, table, earlier, written); err != nil {
 		return err
 	}
 	t.found.ofRuns = true
@@ -52,26 +52,23 @@ func (t *transaction) adoptPartitions(ctx context.Context, table *catalog.Table)
 	return nil
 }
 
-// probedFormats is the number of earlier partitions whose files are read to find their format, unless they differ.
-const probedFormats = 9
-
-// adoptEarlierFormats is adoptFormats for the partitions of earlier runs. A job rarely changes its format, so those
-// between two probed partitions of one format get that too.
-func (s *Statement) adoptEarlierFormats(ctx context.Context, t *catalog.Table, parts []catalog.PartitionSpec) error {
-	gap := len(parts)/(probedFormats-1) + 1
-	var between func(first, last int) error
-	between = func(first, last int) error {
-		if last-first <= 1 || last-first <= gap && parts[first].Own == parts[last].Own {
-			for i := first + 1; i < last; i++ {
-				parts[i].Own = parts[first].Own
+// adoptEarlierFormats is adoptFormats for the partitions of earlier runs. written has a file of those runs for each
+// folder. winnow names a file after its format, so one partition is probed for each extension.
+func (s *Statement) adoptEarlierFormats(
+	ctx context.Context, t *catalog.Table, parts []catalog.PartitionSpec, written map[string]string,
+) error {
+	byExtension := map[string]catalog.Own{}
+	for i, p := range parts {
+		extension := path.Ext(written[folderOf(p)])
+		if _, probed := byExtension[extension]; !probed {
+			if err := s.adoptFormats(ctx, t, parts[i:i+1]); err != nil {
+				return err
 			}
-			return nil
+			byExtension[extension] = parts[i].Own
 		}
-		middle := (first + last) / 2
-		return cmp.Or(s.adoptFormats(ctx, t, parts[middle:middle+1]), between(first, middle), between(middle, last))
+		parts[i].Own = byExtension[extension]
 	}
-	last := len(parts) - 1
-	return cmp.Or(s.adoptFormats(ctx, t, parts[:1]), s.adoptFormats(ctx, t, parts[last:]), between(0, last))
+	return nil
 }
 
 // withoutAdopted filters the changes with which partitions keep their format when their table gets that of c.New. An
@@ -122,46 +119,48 @@ func (t *transaction) withEarlierPartitions(ctx context.Context, table *catalog.
 	if err := t.join(ctx, table, tableFolder(table)); err != nil {
 		return s.env, unlessBeyondCredentials(err)
 	}
-	earlier, err := s.earlierPartitions(ctx, table, all)
+	earlier, _, err := s.earlierPartitions(ctx, table, all)
 	env := *s.env
 	env.Source = givenPartitions{s.env.Source, append(all, earlier...)}
 	return &env, unlessBeyondCredentials(err)
 }
 
 // earlierPartitions returns the partitions besides the known ones in which other warehouses have written for the table.
+// written has one of their files for each folder.
 func (s *Statement) earlierPartitions(
 	ctx context.Context, table *catalog.Table, known []catalog.PartitionSpec,
-) ([]catalog.PartitionSpec, error) {
+) (_ []catalog.PartitionSpec, written map[string]string, _ error) {
 	found, err := discover.Walk(ctx, listing.Once(ctx, s.Set), table, nil) // it lists many small folders in one request
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	unknown, _ := difference(known, found.Partitions)
 	if len(unknown) == 0 {
-		return nil, nil
+		return nil, nil, nil
 	}
 	files, err := s.filesQuietly(ctx, table)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if continues, err := s.continuesRuns(ctx, table, files); !continues || err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	written := map[string]bool{}
+	written = map[string]string{}
 	for _, f := range files {
 		if !ownership.ForManaged(f.Path) {
 			continue
 		}
 		if unrelated, err := s.ofUnrelated(f.Path); err != nil {
-			return nil, err
+			return nil, nil, err
 		} else if unrelated {
-			written[connectors.Parent(f.Path)] = true
+			written[connectors.Parent(f.Path)] = f.Path
 		}
 	}
 	for _, p := range known {
 		delete(written, folderOf(p))
 	}
-	return slices.DeleteFunc(unknown, func(p catalog.PartitionSpec) bool { return !written[folderOf(p)] }), nil
+	isUnwritten := func(p catalog.PartitionSpec) bool { return written[folderOf(p)] == "" }
+	return slices.DeleteFunc(unknown, isUnwritten), written, nil
 }
 
 // givenPartitions is a catalog with a fixed list of partitions.
