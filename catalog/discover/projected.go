@@ -164,6 +164,7 @@ func (tr *Tree) existing(children []Node, entries []connectors.Object) (found []
 	for _, c := range children {
 		name, before := path.Base(c.Location), len(found)
 		if have[name] {
+			_, c.Folder = slices.BinarySearchFunc(entries, connectors.WithSlash(c.Location), byPath)
 			found = append(found, c)
 		}
 		if plain, varies := tr.projection.Unescaped(c.Location); varies >= 0 {
@@ -188,13 +189,14 @@ func (tr *Tree) existing(children []Node, entries []connectors.Object) (found []
 	return found
 }
 
+func byPath(o connectors.Object, path string) int { return strings.Compare(o.Path, path) }
+
 // warnOfSlashes warns if a child is there with the slashes of its value unescaped. It is not read, because it lies in
 // the folder of another value, where an overwrite would not find it.
 func (tr *Tree) warnOfSlashes(ctx context.Context, parent string, children []Node, entries []connectors.Object) {
 	if tr.warn == nil {
 		return
 	}
-	byPath := func(o connectors.Object, path string) int { return strings.Compare(o.Path, path) }
 	for _, c := range children {
 		name, _ := tr.projection.Unescaped(c.Location)
 		first, _, hasSlash := strings.Cut(name, "/")

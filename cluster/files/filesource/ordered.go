@@ -20,7 +20,7 @@ import (
 // newest is set, and else by the earliest. Files without a date come first, since their rows can have any time.
 //
 // It lists a folder only when no file that it knows of can come before those in the folder. This works because the
-// times of a file lie within those of its folder.
+// times of a file lie within those of its folder. A long search changes to listings in bulk; see listInBulkIfDue.
 func (s *Source) ByTime(ctx context.Context, tree *discover.Tree, newest bool) iter.Seq2[logical.File, error] {
 	return (&search{Source: s, tree: tree, time: s.Filter.Time, newest: newest}).run(ctx)
 }
@@ -43,6 +43,9 @@ type search struct {
 	time   *timecolumn.Column // nil: the search is for partitions, not files
 	newest bool
 	open   []*place // a heap
+
+	rest   *extent // of the folders that were open after spareListings; nil before that
+	inBulk bool    // see listInBulkIfDue
 }
 
 // place is a file or partition that a search has found, or a folder that it has yet to list.
@@ -63,6 +66,10 @@ func (s *search) run(ctx context.Context) iter.Seq2[logical.File, error] {
 				if !yield(heap.Pop(s).(*place).File, nil) {
 					return
 				}
+				continue
+			}
+			var changed bool
+			if changed, err = s.listInBulkIfDue(ctx, listed); changed {
 				continue
 			}
 			next := s.take(listed)
@@ -178,11 +185,16 @@ func (s *search) addLevel(ctx context.Context, in *place, l *level) error {
 		rows := s.time.RowsAt(in.Partition.Values, o.Path, len(o.Path))
 		heap.Push(s, &place{File: logical.File{Object: o, Partition: in.Partition, Rows: rows}})
 	}
+	var below []*place
 	for _, b := range l.branches {
 		p := &place{File: in.File, walk: in.walk, branch: b}
 		path, n := b.dated()
 		p.Path, p.Rows = b.prefix, s.time.RowsAt(in.Partition.Values, path, n)
 		heap.Push(s, p)
+		below = append(below, p)
+	}
+	if s.inBulk {
+		return s.gather(ctx, below)
 	}
 	return nil
 }

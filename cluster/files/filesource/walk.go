@@ -38,7 +38,7 @@ func (s folders) Expect(ctx context.Context, locations []string) error {
 	if _, ok := store.(connectors.Gatherer); !ok {
 		return err
 	}
-	folders := map[connectors.Gatherer][]string{}
+	folders := gathering{}
 	for _, location := range locations {
 		if connectors.Scheme(location) != connectors.Scheme(locations[0]) {
 			continue
@@ -47,16 +47,30 @@ func (s folders) Expect(ctx context.Context, locations []string) error {
 		if err != nil {
 			return err
 		}
-		if narrows, err := w.narrows(ctx, w.root()); err != nil {
+		if err := folders.add(ctx, w, w.root()); err != nil {
 			return err
-		} else if many, ok := w.names.store.(connectors.Gatherer); ok && !narrows {
-			folders[many] = append(folders[many], w.top)
 		}
 	}
-	for many, tops := range folders {
-		many.Gather(tops)
-	}
+	folders.start()
 	return nil
+}
+
+// gathering holds the folders that each store can list together.
+type gathering map[connectors.Gatherer][]string
+
+// add adds a branch of w, unless it is better listed by itself.
+func (g gathering) add(ctx context.Context, w *walk, b branch) error {
+	narrows, err := w.narrows(ctx, b)
+	if many, ok := w.names.store.(connectors.Gatherer); ok && !narrows {
+		g[many] = append(g[many], b.prefix)
+	}
+	return err
+}
+
+func (g gathering) start() {
+	for many, folders := range g {
+		many.Gather(folders)
+	}
 }
 
 // walk lists one partition.

@@ -16,8 +16,8 @@ import (
 // fewer.
 const listings = 256
 
-// pageSize is the usual number of objects in a full page.
-const pageSize = 1000
+// PageSize is the usual number of objects in a full page.
+const PageSize = 1000
 
 // Gather starts listing folders in the background, in anticipation of List calls for them. If one page of a listing covers several of the folders, they
 // are listed together, in a single listing that begins at the first of them. Other folders are listed one by one.
@@ -61,9 +61,16 @@ func (s *Store) GatherDirs(ctx context.Context, folders []string) {
 	if len(wanted) == 0 {
 		return
 	}
-	size, _ := s.perPage(wanted[0])
+	size, sampled := s.perPage(wanted[0])
+	if !sampled && len(wanted) > 1 {
+		parent := common(wanted[0], wanted[len(wanted)-1])
+		if page, err := s.first(ctx, parent, wanted[0]); err == nil {
+			s.setSample(parent, page)
+			size, _ = s.perPage(wanted[0])
+		}
+	}
 	var g errgroup.Group
-	g.SetLimit(KeptFiles / pageSize)
+	g.SetLimit(KeptFiles / PageSize)
 	for len(wanted) > 0 && !s.isFull() {
 		n := 1
 		for n < min(size, len(wanted)) && precedes(wanted[n-1], wanted[n]) {
@@ -140,7 +147,7 @@ func (s *Store) gather(r run) {
 	}
 	for done < len(r.folders) && !s.isFull() {
 		const leastRuns = 16
-		fitting := max(leastRuns, int(s.room.Load())/objects)
+		fitting := max(leastRuns, int(s.roomLeft())/objects)
 		end := min(done+fitting*size, len(r.folders))
 		s.listRuns(r.cut(done, end), size)
 		done = end

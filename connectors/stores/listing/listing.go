@@ -37,6 +37,7 @@ type Store struct {
 	ctx    context.Context
 	memory *budget.Budget
 	room   *atomic.Int64 // for further objects
+	spare  *atomic.Int64 // the room that Enlarge adds
 
 	mu     sync.Mutex
 	trees  map[string]*tree     // by folder, with its slash
@@ -54,7 +55,7 @@ type Store struct {
 func newStore(ctx context.Context, p connectors.Pager) *Store {
 	s := &Store{
 		Pager: p, ctx: ctx, memory: budget.FromContext(ctx), markers: &sync.Map{},
-		room: &atomic.Int64{}, partial: map[string]*Store{},
+		room: &atomic.Int64{}, spare: &atomic.Int64{}, partial: map[string]*Store{},
 		trees: map[string]*tree{}, lists: map[string]*sequence{}, levels: map[string]subfolders{},
 	}
 	s.room.Store(KeptFiles)
@@ -271,9 +272,7 @@ func (s *Store) level(ctx context.Context, dir string) ([]connectors.Object, err
 			s.trees[dir] = t
 			return entries(page.Objects, dir), nil
 		} else if answered := err == nil || errors.Is(err, errors.ErrUnsupported); answered && !sampled {
-			s.mu.Lock()
-			s.sample, s.of = page, dir
-			s.mu.Unlock()
+			s.setSample(dir, page)
 		}
 		if sampled {
 			go listLevel()
@@ -309,6 +308,12 @@ func (s *Store) first(ctx context.Context, folder, after string) (connectors.Pag
 		return page, err
 	}
 	return connectors.Page{Last: true}, nil
+}
+
+func (s *Store) setSample(dir string, page connectors.Page) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.sample, s.of = page, dir
 }
 
 // perPage estimates how many folders of the same depth as dir fit in one page, with everything below them. It counts them in s.sample, the first page

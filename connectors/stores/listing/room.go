@@ -17,7 +17,24 @@ const KeptFiles = 100_000
 // errFull ends a cached listing for which there is no room. Its readers go on by themselves.
 var errFull = errors.New("the cache of listings is full")
 
-func (s *Store) isFull() bool { return s.room.Load() <= 0 }
+func (s *Store) isFull() bool { return s.roomLeft() <= 0 }
+
+// roomLeft returns the number of further objects that the cache takes.
+func (s *Store) roomLeft() int64 {
+	if spare := s.spare.Load(); spare > 0 && !s.memory.Short() {
+		return s.room.Load() + spare
+	}
+	return s.room.Load()
+}
+
+// Enlarge makes room in the cache of the store of folder for a reader that cannot stream its files. The cache then
+// grows until the process is short of memory.
+func Enlarge(set *connectors.Set, folder string) {
+	const mostFiles = 20 * KeptFiles
+	if s, ok := set.Stores[connectors.Scheme(folder)].(*Store); ok {
+		s.spare.Store(mostFiles - KeptFiles)
+	}
+}
 
 // keep counts objects that are cached until s.ctx ends, or returns errFull.
 func (s *Store) keep(objects ...connectors.Object) error {

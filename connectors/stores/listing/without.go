@@ -9,7 +9,7 @@ func (s *Store) Without(key string, unwanted connectors.Unwanted) *Store {
 	defer s.mu.Unlock()
 	if s.partial[key] == nil {
 		p := newStore(unwanted.Context(s.ctx), s.Pager)
-		p.complete, p.room, p.markers = s, s.room, s.markers
+		p.complete, p.room, p.spare, p.markers = s, s.room, s.spare, s.markers
 		if s.lists == nil {
 			p.lists = nil
 		}

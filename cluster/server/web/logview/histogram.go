@@ -71,10 +71,16 @@ func (v *survey) planHistogram(ctx context.Context, plan *Plan) (err error) {
 	return nil
 }
 
+// mostRelisted is the number of files in an object store that are listed again only to find the range of a histogram.
+const mostRelisted = 10_000
+
 // closeRangeIfCheap takes the missing bounds from all records, so that the histogram also shows periods without
-// matches. It does so only if that reads few bytes and downloads no file.
+// matches. It does so only if that lists few files, reads few bytes and downloads no file.
 func (v *survey) closeRangeIfCheap(ctx context.Context) error {
 	if v.src.table != nil && v.src.table.IsPartitioned() { // the estimate would list all partitions
+		return nil
+	}
+	if v.cost.listsMoreThan(mostRelisted) {
 		return nil
 	}
 	all, err := v.src.selection(criteria{Search: logsearch.Search{Since: v.from, Until: v.to}}, nil)

@@ -94,15 +94,20 @@ func (p Planner) row(ctx context.Context, sql string) ([]*string, error) {
 // cost is an estimate of what a query reads. It is zero if the user may not see that.
 type cost struct {
 	bytes, skippedBytes int64
-	files               int
+	files, skippedFiles int
 	isRemote            bool
 }
+
+// listsMoreThan reports whether the query lists more than that many files in an object store. Each statement and each
+// estimate repeats those requests, even if a cache has the result.
+func (c cost) listsMoreThan(files int) bool { return c.isRemote && c.files+c.skippedFiles > files }
 
 func (p Planner) costOf(ctx context.Context, sql string) (c cost, err error) {
 	reads, err := p.Conn.EstimateScans(ctx, sql)
 	for _, read := range reads {
 		c.bytes += read.Bytes
 		c.files += read.Files
+		c.skippedFiles += read.SkippedFiles
 		c.skippedBytes += read.SkippedBytes
 		c.isRemote = c.isRemote || read.Requests > 0
 	}

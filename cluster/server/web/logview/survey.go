@@ -1,7 +1,6 @@
 package logview
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -19,10 +18,14 @@ import (
 //   - Otherwise it counts the matches by file, and limits the query of the records to the files that the list shows.
 //     Only those are read twice. One query for both would decode all fields of every match: for a million matches,
 //     max_by takes twice the CPU time, and a shared CTE four times the memory.
+//
+// For an archive in an object store it always takes the second way, in which the browser need not list all files again.
 
 const (
 	// fewFiles is the number of files of which a list of records is likely to need all.
 	fewFiles = 8
+	// archiveFiles is the number of files in an object store beyond which a second listing is avoided.
+	archiveFiles = 32
 	// secondsPart is the part of Planner.Small up to which an open time range is counted by seconds, and not minutes.
 	secondsPart = 16
 )
@@ -87,6 +90,12 @@ func (v *survey) run(ctx context.Context, plan *Plan) (bool, error) {
 
 // expectsFew guesses whether the list can show all matches: a term looks like an ID, or few files have the words.
 func (v *survey) expectsFew(ctx context.Context) (bool, error) {
+	if v.src.time == "" || v.src.place == nil { // the query of the records cannot be limited to some files
+		return true, nil
+	}
+	if v.cost.listsMoreThan(archiveFiles) {
+		return false, nil
+	}
 	clauses := append(slices.Clone(v.match.clauses), clause{{value: v.match.Pattern.Text}})
 	isCommon := func(t term) bool {
 		hasDigit := strings.ContainsAny(t.value, "0123456789")
@@ -98,9 +107,8 @@ func (v *survey) expectsFew(ctx context.Context) (bool, error) {
 			clauses = append(clauses, clause{{field: f.Column, value: *f.Value, not: f.Not}})
 		}
 	}
-	cannotLimitFiles := v.src.time == "" || v.src.place == nil || v.cost.files <= fewFiles
 	termsSkipMost := v.isOfAllTime() && v.cost.skippedBytes > v.cost.bytes
-	if cannotLimitFiles || termsSkipMost || slices.ContainsFunc(clauses, hasOnlyIDs) {
+	if v.cost.files <= fewFiles || termsSkipMost || slices.ContainsFunc(clauses, hasOnlyIDs) {
 		return true, nil
 	}
 	var words []clause
@@ -236,7 +244,10 @@ func (v *survey) inFiles(files fileSet) string {
 	for _, path := range slices.Sorted(maps.Keys(files.paths)) {
 		paths = append(paths, v.src.logs[0].Quote(path))
 	}
-	condition := "`$path` in (" + cmp.Or(strings.Join(paths, ", "), "''") + ")"
+	condition := "`$path` in (" + strings.Join(paths, ", ") + ")"
+	if paths == nil {
+		condition = "false"
+	}
 	hasWhere := len(v.filters) > 0
 	if v.src.table != nil {
 		hasWhere = v.selected != "from "+v.src.logs[0].From
