@@ -33,13 +33,6 @@ type Tail struct {
 	Draining func() bool
 }
 
-// The pause between two polling rounds of a TAIL is tailIdleFactor times the duration of the file listing, limited by the minimum and maximum pauses
-// below.
-const (
-	tailIdleFactor                           = 20
-	tailPause, tailRemotePause, tailMaxPause = 100 * time.Millisecond, time.Second, time.Minute
-)
-
 // tail is a running TAIL statement. Apart from its metrics, the tail and its Statement are used only by the goroutine that produces the rows.
 type tail struct {
 	*runningRows
@@ -203,34 +196,20 @@ func (t *tail) run(ctx context.Context) error {
 			return err
 		}
 	}
-	var listing time.Duration // how long the last one took
-	for pause := tailPause; t.Follow; {
+	var pace tailPace
+	for t.Follow {
 		for _, scan := range t.scans {
 			if err := t.poll(ctx, scan); err != nil {
 				return err
 			}
-			if scan.Remote() {
-				pause = max(pause, tailRemotePause)
-			}
+			pace.follows(scan)
 		}
-		t.s.Release()
-		resume := t.s.Tracked.Memory.Rest()
-		select {
-		case <-time.After(pause):
-			resume()
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-		if t.Draining() {
-			return diag.Errorf(diag.Unavailable, "the server is shutting down")
-		}
-		began := time.Now()
-		if err := t.nextRound(ctx); err != nil {
+		if err := t.rest(ctx, pace.pause()); err != nil {
 			return err
 		}
-		before := listing // one slow listing may be due to a process that was stopped
-		listing = time.Since(began)
-		pause = min(max(tailPause, tailIdleFactor*min(listing, before)), tailMaxPause)
+		if err := pace.measure(ctx, t.nextRound); err != nil {
+			return err
+		}
 	}
 	return nil
 }
