@@ -42,6 +42,9 @@ func (c *chooser) endFiles(ctx context.Context, key expr.Expr, wants []want) (*l
 			return nil, err
 		}
 		files, ends = append(files, some...), append(ends, keep)
+		if len(some) == 0 { // no file has a row, so the other end has none either
+			break
+		}
 	}
 	s := c.overFiles(files)
 	s.Pruned.Time, s.Pruned.Filter.Times = columns[at].Name, keepAny(ends...)
@@ -115,7 +118,7 @@ func (c *chooser) filesAtEnd(
 }
 
 // firstFiles takes files until they have the rows of w. It returns those that are needed, and the last sort key that
-// each probe has found. There are no such keys if the files run out, and no files if the probes cannot decide.
+// each probe has found. There are no such keys if the files run out, and files is nil if the probes cannot decide.
 func (c *chooser) firstFiles(
 	ctx context.Context, all *queue[logical.File], w want,
 ) (files []logical.File, worst []expr.Expr, err error) {
@@ -123,7 +126,8 @@ func (c *chooser) firstFiles(
 	if err != nil || slices.ContainsFunc(files, hasOwnFormat) {
 		return nil, nil, err
 	}
-	for size, timed := 2, int64(0); timed < w.rows; size *= 4 {
+	files = append([]logical.File{}, files...)
+	for size, timed := 2, int64(0); timed < w.rows; {
 		batch, err := all.take(size)
 		if len(batch) == 0 || err != nil {
 			return files, nil, err
@@ -135,6 +139,7 @@ func (c *chooser) firstFiles(
 		if found == nil || (w.keys[0].NullsFirst && found.timed < found.rows) { // other files will have NULLs too
 			return nil, nil, err
 		}
+		size = c.nextSize(size, found)
 		if found.timed > 0 {
 			timed += found.timed
 			worst = append(worst, found.worst)

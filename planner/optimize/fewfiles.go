@@ -146,7 +146,7 @@ func (c *chooser) firstPartitions(ctx context.Context, w want) (*logical.Scan, e
 		return nil, err
 	}
 	out := c.over(nil)
-	for size := 1; w.rows > 0; size *= 4 {
+	for size := 1; w.rows > 0; {
 		batch, err := all.take(size)
 		if len(batch) == 0 || err != nil {
 			return out, err
@@ -156,6 +156,7 @@ func (c *chooser) firstPartitions(ctx context.Context, w want) (*logical.Scan, e
 		if found == nil {
 			return nil, err
 		}
+		size = c.nextSize(size, found)
 		w.rows -= found.rows
 		for _, p := range s.Pruned.Partitions {
 			if found.origins[p.Name] {
@@ -164,6 +165,14 @@ func (c *chooser) firstPartitions(ctx context.Context, w want) (*logical.Scan, e
 		}
 	}
 	return out, nil
+}
+
+// nextSize returns the size of the batch that follows one in which a probe has found too little.
+func (c *chooser) nextSize(size int, found *probed) int {
+	if found.rows == 0 && c.seeksWords() && c.env.Files.HasIndex(c.scan.Table) {
+		return 16 * size // each probe pays for a lookup in the index, but nothing for the files without the words
+	}
+	return 4 * size
 }
 
 // over returns the scan of some partitions.

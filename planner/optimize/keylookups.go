@@ -52,7 +52,12 @@ func (l *link) looksUp() bool {
 // isSearch reports whether an index looks up words for s. Its rows are then likely to be few, like those of the
 // subquery in: trace in (select trace from logs where ip = '10.1.2.3').
 func (d *deriver) isSearch(s *logical.Scan) bool {
-	isOfPartitions := (&keyFilter{scan: s}).takes
-	seeksWords := func(cond expr.Expr) bool { return !isOfPartitions(cond) && statisticsFor(cond)&bounds.Words != 0 }
-	return d.hasIndex(s) && slices.ContainsFunc(s.Filters, seeksWords)
+	return d.hasIndex(s) && (&keyFilter{scan: s}).seeksWords()
+}
+
+// seeksWords reports whether the words of a file can decide a condition of the scan.
+func (k *keyFilter) seeksWords() bool {
+	return slices.ContainsFunc(k.scan.Filters, func(cond expr.Expr) bool {
+		return !k.takes(cond) && statisticsFor(cond)&bounds.Words != 0
+	})
 }

@@ -24,9 +24,10 @@
 //   - A file waits until the listing has passed the names that its twins can have (see walk.decided).
 //
 // There are two more ways to go through a tree. Source.ByTime keeps folders and files in one heap, and lists a folder
-// only when it comes to the top, so a query for the newest rows stops early. Survey is for inference: beyond wholeTree
-// files, it lists a few branches of each shape, at a cost that does not grow with the age of an archive. If planning or
-// the table's metadata has already named the files, nothing is listed (see known).
+// only when it comes to the top, so a query for the newest rows stops early. If it does not, the rest is listed in bulk
+// (see search.listInBulkIfDue). Survey is for inference: beyond wholeTree files, it lists a few branches of each shape,
+// at a cost that does not grow with the age of an archive. If planning or the table's metadata has already named the
+// files, nothing is listed (see known).
 //
 // # Accepted risks
 //

@@ -2,6 +2,8 @@ package execution
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"io"
 	"maps"
@@ -10,6 +12,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/cluster/cache/resultcache"
+	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/cluster/inference/sample"
 	"github.com/winnowdb/winnow/cluster/node/dispatch"
@@ -20,6 +23,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner"
+	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -59,6 +63,9 @@ func (s *Statement) runCached(ctx context.Context, p *planner.Planned) (*Output,
 	if err != nil {
 		return nil, err
 	}
+	if s.isPart {
+		plan = withBatchSizes(plan, p)
+	}
 	if all := s.list(ctx, plan, p.Plan, listed); all != nil {
 		if a := s.executor.results.Get(plan, resultcache.FilesDigest(all)); a != nil {
 			return cachedOutput(p, a)
@@ -69,6 +76,17 @@ func (s *Statement) runCached(ctx context.Context, p *planner.Planned) (*Output,
 	r := s.start(ctx, p, listed)
 	s.fillCache(r, plan, s.Tracked.Started) // planning may have listed already
 	return r, nil
+}
+
+// withBatchSizes adds to a digest how many files planning has chosen for each scan of p. The probes of a table without
+// partitions differ only in their files, and the cache has one result for each digest.
+func withBatchSizes(plan resultcache.Digest, p *planner.Planned) resultcache.Digest {
+	key := plan[:]
+	for _, scan := range optimize.Partitions(p.Logical) {
+		files := filesource.RequestOf(scan).Filter.Files[scan.Table.Location]
+		key = binary.AppendUvarint(key, uint64(len(files)))
+	}
+	return sha256.Sum256(key)
 }
 
 // cachedOutput returns an Output for plan p that serves its rows from a cached result.

@@ -1,5 +1,5 @@
 // Package listing caches the folder listings of one statement. Each folder is listed only once, either by itself or together with others in one
-// request. That holds for the first KeptFiles objects; further folders are listed each time, as fast as they are read.
+// request. That holds for the first KeptFiles objects (see also Enlarge); further folders are listed each time, as fast as they are read.
 //
 // Read Once first.
 package listing
