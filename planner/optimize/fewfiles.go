@@ -35,6 +35,9 @@ func chooseFiles(ctx context.Context, env *Env, n logical.Node) (logical.Node, e
 		if s == nil || (key == nil && !s.Table.PathPartitioned()) {
 			return n, nil
 		}
+		if namesFiles(s, wants[0].rows) { // each may be needed, and a probe would list and read them twice
+			return n, nil
+		}
 		k, err := newKeyFilter(ctx, env, s, outerConditions(input)[s.ID], true)
 		if err != nil {
 			return nil, err

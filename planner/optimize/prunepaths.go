@@ -24,6 +24,18 @@ func narrowPaths(s *logical.Scan) {
 	s.Pruned.Filter.Asked = &asked
 }
 
+// namesFiles reports whether a filter of s has a list of whole paths, and no more than most.
+func namesFiles(s *logical.Scan, most int64) bool {
+	return slices.ContainsFunc(s.Filters, func(cond expr.Expr) bool {
+		call, ok := cond.(*expr.Call)
+		if !ok || !slices.Contains([]string{"=", "in"}, dialect.PlainName(call.Name)) {
+			return false
+		}
+		paths := comparedWithPath(s, call)
+		return paths != nil && int64(len(paths)) <= most
+	})
+}
+
 // prefixesOfAll returns the prefixes of the condition that seems the narrowest, or nil.
 func prefixesOfAll(s *logical.Scan, conds []expr.Expr) (best []string) {
 	longest := 0

@@ -93,6 +93,18 @@ func TestSearchWithLimitCostsLikeCount(t *testing.T) {
 	}
 }
 
+func TestNamedFilesAreNotProbed(t *testing.T) {
+	tr := searchedArchives()["hourly partitions"].create(t)
+	var paths []string
+	for n := range 50 {
+		paths = append(paths, start.Add(time.Duration(n)*time.Hour).Format("'ROOT/"+hive+"'"))
+	}
+	sql := "select id from t where `$path` in (" + strings.Join(paths, ", ") + ") order by ts desc nulls last limit 100"
+	if downloads, _ := tr.requestsOf(func() { tr.run(sql) }); downloads != len(paths) {
+		t.Errorf("%d downloads for %d files", downloads, len(paths))
+	}
+}
+
 func TestLogsViewCostsLikeCount(t *testing.T) {
 	for _, name := range []string{"hourly partitions", "projected accounts"} {
 		t.Run(name, func(t *testing.T) {
