@@ -17,7 +17,10 @@ type searchedArchive struct {
 	partitions, props string
 }
 
-const archivedFiles = 400
+const (
+	archivedFiles = 400
+	mostMatches   = 3 // of a search; their files are read twice
+)
 
 func searchedArchives() map[string]searchedArchive {
 	return map[string]searchedArchive{
@@ -69,7 +72,7 @@ func (tr *tree) wantCostOfCount() func(name string, task func()) {
 	return func(name string, task func()) {
 		tr.Helper()
 		downloads, listings := tr.requestsOf(task)
-		if downloads > archivedFiles+2 || listings > 2*counting+100 {
+		if downloads > archivedFiles+mostMatches || listings > 2*counting+100 {
 			tr.Errorf("%s: %d downloads and %d listings, where a count lists %d times", name, downloads, listings, counting)
 		}
 	}
