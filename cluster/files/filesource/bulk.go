@@ -28,7 +28,10 @@ const (
 // listInBulkIfDue is called when the search needs another folder. It reports whether the open folders have changed.
 func (s *search) listInBulkIfDue(ctx context.Context, listed int) (changed bool, _ error) {
 	next := s.open[0].Path
-	if s.inBulk || listed < spareListings || s.Following || !connectors.InObjectStore(next) {
+	if s.Following || !connectors.InObjectStore(next) { // TAIL needs few folders, and other stores have no bulk listing
+		return false, nil
+	}
+	if s.inBulk || listed < spareListings {
 		return false, nil
 	}
 	if s.rest == nil {

@@ -25,8 +25,8 @@ const (
 type tailPace struct {
 	inObjectStore, hasRemoteFiles, hasArchive bool
 
-	requests         int64         // of the last listing
-	took, tookBefore time.Duration // the last listing, and the one before it
+	requests         int64         // the requests of the last listing
+	took, tookBefore time.Duration // the durations of the last listing and of the one before it
 }
 
 func (p *tailPace) follows(scan *tailScan) {
