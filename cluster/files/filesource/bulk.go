@@ -9,6 +9,7 @@ import (
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/listing"
+	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -42,10 +43,16 @@ func (s *search) listInBulkIfDue(ctx context.Context, listed int) (changed bool,
 	}
 	s.inBulk = true
 	listing.Enlarge(s.set, next)
+	var denied []*place // they fail the search only if it reaches them
 	for level := s.takeHighest(); len(level) > 0; level = s.takeHighest() {
-		if err := s.listLevel(ctx, level); err != nil {
+		unlisted, err := s.listLevel(ctx, level)
+		if err != nil {
 			return true, err
 		}
+		denied = append(denied, unlisted...)
+	}
+	for _, p := range denied {
+		heap.Push(s, p)
 	}
 	return true, s.gather(ctx, s.open)
 }
@@ -62,8 +69,9 @@ func (s *search) takeHighest() []*place {
 	return level
 }
 
-// listLevel lists folders of one depth above partitions. Small ones share requests.
-func (s *search) listLevel(ctx context.Context, level []*place) error {
+// listLevel lists folders of one depth above partitions. Small ones share requests. It returns the folders that it has
+// not listed because the store has denied one of them.
+func (s *search) listLevel(ctx context.Context, level []*place) (unlisted []*place, _ error) {
 	store, _ := s.set.Lister(level[0].Path) // the listing reports the error
 	if many, ok := store.(connectors.DirGatherer); ok {
 		var folders []string
@@ -73,11 +81,13 @@ func (s *search) listLevel(ctx context.Context, level []*place) error {
 		many.GatherDirs(ctx, folders)
 	}
 	for some := range slices.Chunk(level, listings) {
-		if err := s.list(ctx, some); err != nil {
-			return err
+		if err := s.list(ctx, some); diag.KindOf(err) == diag.Denied {
+			unlisted = append(unlisted, some...)
+		} else if err != nil {
+			return nil, err
 		}
 	}
-	return nil
+	return unlisted, nil
 }
 
 // gather announces those of the folders in partitions that a scan would list with everything below them.

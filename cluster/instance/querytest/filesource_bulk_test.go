@@ -2,11 +2,13 @@ package querytest
 
 import (
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/winnowdb/winnow/cluster/server/web/logview"
+	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
 )
 
 // searchedArchive describes a table of archivedFiles files in S3, each in a folder of its own and with one row.
@@ -56,6 +58,23 @@ func (a searchedArchive) create(t *testing.T) *tree {
 	tr.run("create external table t (ts timestamp, id string, n int) " + a.partitions +
 		" stored as jsonfile location 'ROOT' tblproperties ('winnow.time.column'='ts'" + a.props + ")")
 	return tr
+}
+
+// TestLongSearchPassesADeniedOldFolder finds its row after so many folders that the rest is listed in bulk.
+func TestLongSearchPassesADeniedOldFolder(t *testing.T) {
+	tr := searchedArchives()["hourly partitions"].create(t)
+	firstDay := "logs/" + start.Format(hive[:strings.Index(hive, "hour=")])
+	tr.bucket.Before(func(w http.ResponseWriter, r *http.Request) bool {
+		isDenied := r.URL.Query().Get("prefix") == firstDay
+		if isDenied {
+			s3test.Fail(w, http.StatusForbidden, "AccessDenied")
+		}
+		return isDenied
+	})
+	tr.bucket.PageSize = 10 // so that no listing of a month includes that day
+	if got, _ := tr.run("select n from t where id = 'req0250' order by ts desc nulls last limit 1"); got != "250" {
+		t.Errorf("got %q", got)
+	}
 }
 
 // requestsOf returns how often f downloads a file, and how many other requests it makes.
