@@ -119,9 +119,6 @@ func (f *branchFinder) add(s *logical.Scan, b unionBranch) {
 	if hasChosenFiles || s.Limit > 0 || s.ColocateBy != nil {
 		return
 	}
-	if s.Strict { // a shared scan decodes values that no branch reads, and a bad one would fail the query
-		return
-	}
 	rows, times := &rowFilter{keys: &keyFilter{scan: s}}, eventColumns(s)
 	if p.Filter.Time != nil {
 		times = append(times, p.Filter.Time)
@@ -165,7 +162,7 @@ func (f *branchFinder) filesKey(b unionBranch) string {
 	s, t, p, h := b.scan, b.scan.Table, b.scan.Pruned, sha256.New()
 	fmt.Fprintf(h, "%p %p", b.union, t.Version)
 	fmt.Fprintln(h, t.FullName(), t.Location, t.Format.Reader(), t.Properties(), t.Columns, t.Partition, t.Guessed)
-	fmt.Fprintln(h, s.Recursive, s.Copied, s.Narrowed, s.Divides == nil, p.Time, p.Partitions)
+	fmt.Fprintln(h, s.Recursive, s.Strict, s.Copied, s.Narrowed, s.Divides == nil, p.Time, p.Partitions)
 	for _, file := range p.Filter.Files[t.Location] {
 		fmt.Fprintln(h, file.Path)
 	}

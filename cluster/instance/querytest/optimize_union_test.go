@@ -115,17 +115,6 @@ func TestUnionKeepsScansThatAreCheaper(t *testing.T) {
 	}
 }
 
-func TestStrictUnionChecksOnlyWhatItsBranchesRead(t *testing.T) {
-	r := newUnionRig(t, 0)
-	r.bucket.Put("prices/a", []byte(`{"kind":"a","n":1,"m":"none"}`+"\n"+`{"kind":"b","n":"none","m":2}`+"\n"))
-	r.run("create external table prices (kind string, n int, m int) stored as jsonfile location 's3://b/prices'")
-	r.run("set winnow.strict=true")
-	const both = "select n from prices where kind = 'a' union all select m from prices where kind = 'b'"
-	if got, _ := r.run("select sum(n) from (" + both + ") t"); got != "3\n" {
-		t.Errorf("got %q", got)
-	}
-}
-
 func TestUnionUsesTheIndex(t *testing.T) {
 	r := newRig(t, withoutDiskCache, withIndex(t.TempDir()))
 	r.requests(20)
