@@ -122,9 +122,10 @@ func (s *scan) stepCached(ctx context.Context) error {
 	return nil
 }
 
-// addCached adds those of the next n rows that meet the predicates. It returns false if a block is damaged.
+// addCached adds those of the next n rows that meet the predicates. It returns false if a block is damaged, or if
+// the scan must find a misfit among their records.
 func (s *scan) addCached(n int) bool {
-	u := &s.unfiltered
+	u, first := &s.unfiltered, s.cols.Rows()
 	if s.file.summarize {
 		for _, i := range s.summaries.decoded {
 			if !u.parts[i].load() {
@@ -141,7 +142,9 @@ func (s *scan) addCached(n int) bool {
 	if !ok {
 		return false
 	}
-	u.add(s.cols, rows)
+	if u.add(s.cols, rows); !s.cachedRowsFit(first) {
+		return false
+	}
 	for i := range u.parts {
 		u.parts[i].reader.Skip(n)
 	}
@@ -198,7 +201,7 @@ func (s *scan) endCached() error {
 	return s.limits.addBytes(int(f.found.TextBytes))
 }
 
-// readInstead falls back to reading the file itself after a cache entry has turned out to be damaged. It skips the rows already returned from the cache.
+// readInstead falls back to reading the file itself after addCached has failed. It skips the rows already returned from the cache.
 func (s *scan) readInstead(ctx context.Context) error {
 	for i := range s.unfiltered.parts {
 		if p := &s.unfiltered.parts[i]; p.damaged {

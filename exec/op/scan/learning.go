@@ -20,6 +20,7 @@ import (
 type learning struct {
 	on      bool
 	pending int                 // rows at the end of the batch
+	unfit   []int               // the decoded columns of which pending rows do not fit; the predicates reject those rows
 	before  int                 // bytes of the batch without them
 	writers []*diskcache.Writer // of the open file, by entry of the column cache; empty if it is not stored
 	decoder serde.Decoder       // without predicates; nil until it is needed
@@ -200,7 +201,11 @@ func (s *scan) settle() {
 	for i := range s.cols.Cols {
 		p := &s.unfiltered.parts[i]
 		p.at, p.oddities = 0, s.cols.TakeOddities(p.oddities[:0], i, start)
+		if slices.Contains(l.unfit, i) {
+			p.oddities = append(p.oddities, colbuf.Unfit(n-1))
+		}
 	}
+	l.unfit = l.unfit[:0]
 	s.encodeBlocks(start, start+n)
 	f.found.BadBytes += s.cols.Counts.BadUTF8
 	if f.summarize {
@@ -276,7 +281,7 @@ func (s *scan) endLearning() {
 		s.file.summarize = false
 	}
 	if l := &s.learning; l.on {
-		l.on, l.pending = false, 0
+		l.on, l.pending, l.unfit = false, 0, l.unfit[:0]
 		s.file.ahead.stopDecoding()
 		s.useDecoder()
 	}

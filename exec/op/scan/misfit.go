@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/exec/format/serde"
+	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -73,21 +74,19 @@ func (s *scan) misses(column int) bool {
 
 // checkFit returns an error if the most recently decoded records do not fit the table's inferred schema. before holds the decoder's counts from before
 // these records, and first is the first of their rows.
-func (s *scan) checkFit(records []byte, before colbuf.Counts, first int) error {
-	f, now := s.file, &s.cols.Counts
+func (s *scan) checkFit(chunk textfile.Chunk, before colbuf.Counts, first int) error {
+	f, now, records := s.file, &s.cols.Counts, chunk.Data
 	rows := int64(s.cols.Rows()-first) + now.LeftOut - before.LeftOut
-	for i, name := range s.columns.names {
-		if !s.textChecks[i].passes(s.cols.Cols[i], first) {
-			return s.misfit(f, records, "has a value of "+name+" whose type the sample did not show")
-		}
-		if s.cols.BadValues(i) == 0 || s.table.IsStated(s.columns.need.Columns[i]) {
+	onlyInRejected := false
+	for i := range s.columns.names {
+		what := s.unfitValue(s.cols, i, first)
+		if what == "" {
 			continue
 		}
-		what := fmt.Sprintf("has a value of %s that does not fit the type %s, which the sample suggested", name, datatype.Name(s.table.Types[s.columns.need.Columns[i]]))
-		if _, texts := s.cols.Unread(i); len(texts) > 0 {
-			what += fmt.Sprintf(": %q", texts[0])
+		if onlyInRejected = onlyInRejected || s.fitsWithPredicates(chunk); !onlyInRejected {
+			return s.misfit(f, records, what)
 		}
-		return s.misfit(f, records, what)
+		s.learning.unfit = append(s.learning.unfit, i)
 	}
 	if len(s.columns.names) == 0 {
 		if hides, err := s.table.HidesRecords(records, int(rows)); err != nil {
@@ -113,10 +112,65 @@ func (s *scan) misfit(f *openFile, records []byte, what string) error {
 	return err
 }
 
+// unfitValue describes a value of the needed column i that does not fit, from the row first on, or returns "".
+func (s *scan) unfitValue(cols *colbuf.Columns, i, first int) string {
+	name, column := s.columns.names[i], s.columns.need.Columns[i]
+	if !s.textChecks[i].passes(cols.Cols[i], first) {
+		return "has a value of " + name + " whose type the sample did not show"
+	}
+	if cols.BadValues(i) == 0 || s.table.IsStated(column) {
+		return ""
+	}
+	what := fmt.Sprintf("has a value of %s that does not fit the type %s, which the sample suggested",
+		name, datatype.Name(s.table.Types[column]))
+	if _, texts := cols.Unread(i); len(texts) > 0 {
+		what += fmt.Sprintf(": %q", texts[0])
+	}
+	return what
+}
+
+// fitsWithPredicates reports whether a chunk that was decoded for the caches has no unfit value for the query itself.
+func (s *scan) fitsWithPredicates(chunk textfile.Chunk) bool {
+	need := s.columns.need
+	if !s.learning.on || len(need.Where) == 0 {
+		return false
+	}
+	cols := s.table.NewColumns(need)
+	cols.RejectNulls = !colbuf.NullPasses(need.Where)
+	decode := func(_ int64, rec []byte) error { return s.filtering.Decode(rec, cols) }
+	var err error
+	if chunk.Single {
+		err = decode(0, s.unmapped(chunk).Data)
+	} else {
+		err = s.eachRecord(chunk, decode)
+	}
+	for i := range s.columns.names {
+		if s.unfitValue(cols, i, 0) != "" {
+			return false
+		}
+	}
+	return err == nil // after takeBack, the scan meets the error again
+}
+
+// cachedRowsFit checks the rows from the cache, from first on. They need that only if their blocks are marked, because
+// a query that rejected the unfit rows has stored them; see colbuf.Unfit.
+func (s *scan) cachedRowsFit(first int) bool {
+	for i := range s.unfiltered.parts {
+		if s.spec.Guessed && first < s.cols.Rows() && s.unfiltered.parts[i].isUnfit() {
+			if s.cols.Expand(); s.unfitValue(s.cols, i, first) != "" {
+				return false
+			}
+		}
+	}
+	return true
+}
+
 // hasBadValues reports whether any value decoded since the counts were last reset was invalid for its column's type.
+// It leaves out the columns of checkFit, whose bad values can only be in rejected rows.
 func (s *scan) hasBadValues() bool {
 	for i := range s.cols.Cols {
-		if s.cols.BadValues(i) > 0 {
+		isChecked := s.spec.Guessed && !s.table.IsStated(s.columns.need.Columns[i])
+		if s.cols.BadValues(i) > 0 && !isChecked {
 			return true
 		}
 	}

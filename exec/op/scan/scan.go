@@ -401,7 +401,7 @@ func (s *scan) addChunk(chunk textfile.Chunk) error {
 	}
 	c := &s.cols.Counts
 	if s.spec.Guessed {
-		if err := s.checkFit(chunk.Data, counts, before); err != nil {
+		if err := s.checkFit(chunk, counts, before); err != nil {
 			if s.takeBack(before, counts) { // rows that only the caches need must not change a type
 				return s.addChunk(chunk)
 			}

@@ -100,7 +100,14 @@ func (m *summaries) keep(goesOn func(*summarizer) bool) {
 
 // add adds the rows [from, to) of the current batch to the summaries.
 func (m *summaries) add(s *scan, from, to int) {
+	isUnfit := func(input scantimes.Field) bool {
+		d := s.columns.from[input.Column].decoded
+		return d >= 0 && s.unfiltered.parts[d].isUnfit()
+	}
 	m.keep(func(one *summarizer) bool {
+		if slices.ContainsFunc(one.inputs, isUnfit) { // a query that tests the column must meet those values
+			return false
+		}
 		if one.computed == nil {
 			one.builder.Add(s.buffered(one.inputs[0].Column), from, to)
 			return true

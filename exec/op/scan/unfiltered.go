@@ -37,6 +37,11 @@ func (p *columnPart) load() bool {
 	return !p.damaged
 }
 
+// isUnfit reports whether the loaded rows have the mark colbuf.Unfit.
+func (p *columnPart) isUnfit() bool {
+	return len(p.oddities) > 0 && p.oddities[len(p.oddities)-1].IsUnfit()
+}
+
 // reset prepares for the columns and predicates of s.
 func (u *unfiltered) reset(s *scan) {
 	need := s.columns.need

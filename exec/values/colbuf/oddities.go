@@ -40,7 +40,15 @@ const (
 	oddFraction
 	oddZoned
 	oddBytes // a string that is not UTF-8
+	oddUnfit // see Unfit
 )
+
+// Unfit returns an Oddity that is not counted. It marks rows, up to the given one, of which some may not fit the type
+// that was inferred for their column.
+func Unfit(row int) Oddity { return Oddity{Row: int32(row), kind: oddUnfit} }
+
+// IsUnfit reports whether o comes from Unfit.
+func (o Oddity) IsUnfit() bool { return o.kind == oddUnfit }
 
 // oddLog is the log of Oddity entries for one column or nested child column.
 type oddLog struct {
@@ -324,7 +332,7 @@ func appendOddities(dst []byte, oddities []Oddity) []byte {
 	row := int32(0)
 	for _, o := range oddities {
 		dst = binary.AppendUvarint(dst, uint64(o.Row-row))
-		dst = binary.AppendUvarint(dst, uint64(o.vector)<<2|uint64(o.kind))
+		dst = binary.AppendUvarint(dst, uint64(o.vector)<<3|uint64(o.kind))
 		if o.kind == oddBad {
 			dst = append(append(dst, byte(len(o.text))), o.text...)
 		}
@@ -348,7 +356,7 @@ func readOddities(dst []Oddity, b []byte) ([]Oddity, []byte, error) {
 	for n := number(); n > 0 && ok; n-- {
 		o.Row += int32(number())
 		what := number()
-		o.vector, o.kind, o.text = uint32(what>>2), oddKind(what&3), ""
+		o.vector, o.kind, o.text = uint32(what>>3), oddKind(what&7), ""
 		if o.kind == oddBad {
 			size := number()
 			if ok = ok && size <= uint64(len(b)); ok {
