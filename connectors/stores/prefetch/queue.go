@@ -7,6 +7,8 @@
 //
 // Readers of columnar files do not read in order. They own their parts, which they get from Fetch.
 //
+// A statement that may restart can keep its parts in memory; see Kept.
+//
 // Read Queue first.
 package prefetch
 
@@ -229,7 +231,7 @@ func (q *Queue) begin(p *part) {
 	// The goroutine ends when no further part may be started. A part ends when it is full, has failed, or when its context ends.
 	go func() {
 		for p != nil {
-			p.fill(q.open)
+			p.fill(q.openKept)
 			p = q.end(p)
 		}
 	}()

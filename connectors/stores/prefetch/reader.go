@@ -26,13 +26,13 @@ type reader struct {
 	direct   io.ReadCloser // of the first part, if that has no buffer
 }
 
-// Open returns a reader for n bytes of o, starting at offset off. It returns false and opens nothing if the range is short and was not announced with
-// Expect.
+// Open returns a reader for n bytes of o, starting at offset off. It returns false and opens nothing if the range is
+// short, was not announced with Expect, and is not for a Kept.
 func (q *Queue) Open(ctx context.Context, limit *Limit, o connectors.Object, off, n int64) (io.ReadCloser, bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	i := q.find(o, off, n)
-	if i < 0 && n <= 2*PartSize {
+	if i < 0 && n <= 2*PartSize && keptFor(ctx, o.Path) == nil {
 		return nil, false
 	}
 	r := &reader{q: q, o: o, pos: off, end: off + n, left: n}
