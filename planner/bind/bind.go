@@ -96,16 +96,24 @@ type Env struct {
 
 // Guesses is what the binder tells and asks about the tables that were inferred from samples. It outlasts restarts.
 type Guesses interface {
-	// Unseen notes a name that would bind otherwise if the samples had it: a key of JSON text, or an unqualified name
+	// Any reports whether the statement has a table that may be corrected.
+	Any() bool
+	// Unseen notes a name that would bind otherwise if the samples had it: an alias in WHERE, or an unqualified name
 	// in a subquery that resolves to an enclosing query.
 	Unseen(name string)
+	// UnseenKey notes a key of JSON text that would have a type if the samples had it.
+	UnseenKey(key string)
+	// Missed notes the rows of a SELECT that does not bind because of an unknown name.
+	Missed(rows logical.Node)
 	// Incomparable notes a string that is compared with a value of a type that cannot hold it.
 	Incomparable(text string)
 	// Expanded notes that * or a pattern is expanded to columns.
 	Expanded()
-	// Searched reports whether the files have been searched for a name.
+	// Searched reports whether the files of those rows have been searched for a name.
 	Searched(name string) bool
-	// MayExist reports whether that search has ended before the last file.
+	// Lacks reports whether all files have.
+	Lacks(name string) bool
+	// MayExist reports whether the search of all files has ended before the last one.
 	MayExist(name string) bool
 	// KeptStrings returns the set to which the binder adds the empty columns that are used as text.
 	KeptStrings() map[string]bool

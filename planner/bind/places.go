@@ -282,7 +282,7 @@ func (b *binder) seekKeys(places []place) (seeks bool) {
 		}
 		lacksKey := known < len(p.steps) && p.steps[known] != meaning.AnyKey && p.steps[known] != datatype.ItemStep
 		if lacksKey && b.shapes.At(p.table.Table, p.steps[:known]).ID() == arrow.MAP {
-			b.env.Guesses.Unseen(p.steps[known])
+			b.env.Guesses.UnseenKey(p.steps[known])
 			seeks = true
 		}
 	}

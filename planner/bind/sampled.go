@@ -182,7 +182,7 @@ func (b *binder) noteKey(places []place, shape arrow.DataType, key string) {
 		return
 	}
 	if areCorrected(places) {
-		b.env.Guesses.Unseen(key)
+		b.env.Guesses.UnseenKey(key)
 	}
 	hint := diag.DidYouMean(key, known)
 	isUndeclared := !areCorrected(places) && shape.ID() != arrow.NULL

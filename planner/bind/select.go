@@ -17,6 +17,7 @@ type block struct {
 	order *ast.Query // ORDER BY, SORT BY and LIMIT; never nil
 	ctx   queryCtx
 
+	input   logical.Node // the rows of FROM; nil until that is bound
 	node    logical.Node // the rows so far
 	scope   *scope       // of the source rows
 	items   []*item
@@ -49,8 +50,9 @@ func (it *item) namesTable() bool {
 }
 
 // selectBlock binds a SELECT together with the ORDER BY and LIMIT of q, the query around it.
-func (b *binder) selectBlock(sel *ast.Select, q *ast.Query, c queryCtx) (logical.Node, error) {
+func (b *binder) selectBlock(sel *ast.Select, q *ast.Query, c queryCtx) (_ logical.Node, err error) {
 	s := &block{binder: b, sel: sel, order: q, ctx: c}
+	defer func() { s.noteMissed(err) }()
 	s.warnRepeatedWindows()
 	if err := s.source(); err != nil {
 		return nil, err
@@ -125,7 +127,7 @@ func (s *block) source() error {
 	} else if s.ctx.source != nil {
 		rel = *s.ctx.source
 	}
-	s.node = s.hinted(rel.node)
+	s.input, s.node = rel.node, s.hinted(rel.node)
 	s.scope = &scope{cols: rel.cols, outer: s.ctx.outer, list: s.sel.Items}
 	return s.where()
 }

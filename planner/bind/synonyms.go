@@ -176,8 +176,11 @@ func (p *exprContext) recordWith(key string, c column) expr.Expr {
 	switch table := p.b.synonymsOf(c); {
 	case table.Guessed && !p.b.env.Guesses.Searched(key):
 		return nil
-	case table.Guessed && !p.b.env.Guesses.MayExist(key):
+	case table.Guessed && p.b.env.Guesses.Lacks(key):
 		return expr.Null(datatype.String)
+	case table.Guessed:
+		p.b.env.Guesses.UnseenKey(key) // another SELECT may read other files
+		return p.recordOf(table)
 	default:
 		return p.recordOf(table)
 	}

@@ -98,13 +98,13 @@ func (t *Table) unknownIn(ctx context.Context, def *catalog.Table, o connectors.
 	if err != nil {
 		return nil, err
 	}
-	in, done, err := t.openInput(ctx, table, o)
+	in, done, err := t.openInput(ctx, table, o, headStep)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
 	if len(in.Unknown) > 0 && table.MatchesByName() {
-		return &unknown{evidence: evidence{path: o.Path}}, nil
+		return &unknown{evidence: evidence{Path: o.Path}}, nil
 	}
 	var untyped []int
 	for i, c := range def.Columns {
@@ -121,9 +121,9 @@ func (t *Table) unknownIn(ctx context.Context, def *catalog.Table, o connectors.
 }
 
 func (t *Table) openInput(
-	ctx context.Context, table *serde.Table, o connectors.Object,
+	ctx context.Context, table *serde.Table, o connectors.Object, firstBytes int64,
 ) (in *serde.Input, done func(), err error) {
-	raw, memory := connectors.ReadInSteps(ctx, t.store, o, 2*csvform.HeadBytes), budget.NewBuffers(ctx, budget.Reading)
+	raw, memory := connectors.ReadInSteps(ctx, t.store, o, firstBytes), budget.NewBuffers(ctx, budget.Reading)
 	release := func() {
 		memory.Release()
 		raw.Close()
@@ -199,7 +199,7 @@ func firstUnknown(
 		}
 		showsType := slices.ContainsFunc(untyped, func(i int) bool { return hasValue(cols.Cols[i]) })
 		if cols.Counts.UnknownKeys > 0 || losesFraction || showsType {
-			return &unknown{evidence{path: path, records: bytes.Clone(c.Data)}, cols.Cols}, nil
+			return &unknown{evidence{Path: path, Records: bytes.Clone(c.Data)}, cols.Cols}, nil
 		}
 	}
 }

@@ -6,11 +6,10 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/zeebo/xxh3"
-
 	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
+	"github.com/winnowdb/winnow/connectors/stores/prefetch"
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
@@ -19,9 +18,13 @@ import (
 type Cache struct {
 	Disk    *diskcache.Cache
 	Settled func(connectors.Object) bool // whether a change of the file is certain to show in a listing
+	// Downloads has the files of the tables that the statement may correct, in memory. It may be nil.
+	Downloads *prefetch.Kept
+
+	refreshes bool // no table is loaded
 }
 
-// cacheEntry is the place of one table in a Cache. The zero value holds nothing.
+// cacheEntry is the place of one value in a Cache. The zero value holds nothing.
 type cacheEntry struct {
 	disk  *diskcache.Cache
 	key   diskcache.Key
@@ -36,21 +39,11 @@ type storedTable struct {
 	Others    []otherFile
 }
 
-func (c Cache) entry(found *tree, o infer.Options, e effort) cacheEntry {
+func (c Cache) entry(found *tree, origin uint64, o infer.Options, e effort) cacheEntry {
 	const manyFiles = 100 // their sample opens more files than a query for one hour does
 	isCostly := found.isLarge() || len(found.files) >= manyFiles
-	if c.Disk == nil || !isCostly {
+	if origin == 0 || !isCostly || c.refreshes {
 		return cacheEntry{}
-	}
-	versions := xxh3.New()
-	for _, f := range found.files {
-		if !c.Settled(f) {
-			return cacheEntry{}
-		}
-		fmt.Fprintln(versions, f.Path, f.Size, f.ETag, f.ModTime.UnixNano(), f.Archive)
-	}
-	for _, place := range found.closed {
-		fmt.Fprintln(versions, place.Path)
 	}
 	options, ok := exactJSON(o)
 	if !ok {
@@ -58,7 +51,33 @@ func (c Cache) entry(found *tree, o infer.Options, e effort) cacheEntry {
 	}
 	sum := sha256.Sum256(fmt.Appendln(options, found.Location, found.complete, e))
 	key := diskcache.Key{Table: redact.Text(found.Location), Kind: diskcache.Statistics, Sum: sum}
-	return cacheEntry{c.Disk, key, diskcache.Member{Version: versions.Sum64()}}
+	return cacheEntry{c.Disk, key, diskcache.Member{Version: origin}}
+}
+
+// originOf returns a digest of the files from which a sample is chosen, or 0 as versions does.
+func (c Cache) originOf(found *tree) uint64 {
+	origin := c.versions(found.files...)
+	if origin == 0 {
+		return 0
+	}
+	for _, place := range found.closed {
+		origin = digest(origin, place.Path)
+	}
+	return origin
+}
+
+// versions returns a digest of files, or 0 if nothing about them can be cached.
+func (c Cache) versions(files ...connectors.Object) (sum uint64) {
+	if c.Disk == nil {
+		return 0
+	}
+	for _, f := range files {
+		if !c.Settled(f) {
+			return 0
+		}
+		sum = digest(sum, f.Path, f.Size, f.ETag, f.ModTime.UnixNano(), f.Archive)
+	}
+	return sum
 }
 
 // exactJSON encodes v. ok is false if that loses anything, as it does for text that is not UTF-8.
@@ -67,15 +86,32 @@ func exactJSON(v any) (b []byte, ok bool) {
 	return b, err == nil && !bytes.Contains(b, []byte(`\ufffd`))
 }
 
-// load returns the table, or nil. As everywhere in the cache, damage is a miss.
-func (c cacheEntry) load() *Table {
+// read decodes the entry into v, and reports whether there is one. As everywhere in the cache, damage is a miss.
+func (c cacheEntry) read(v any) bool {
 	e := c.disk.Entry(c.key)
 	defer e.Close()
 	if !e.Has(c.files) {
-		return nil
+		return false
 	}
+	b, err := e.Blocks(c.files).Next()
+	return err == nil && json.Unmarshal(b, v) == nil
+}
+
+// write stores v, unless its encoding would lose anything.
+func (c cacheEntry) write(v any) {
+	if b, ok := exactJSON(v); ok {
+		w := c.disk.Update(c.key)
+		w.Begin(c.files)
+		w.Block(b)
+		w.End()
+		w.Commit()
+	}
+}
+
+// load returns the table, or nil.
+func (c cacheEntry) load() *Table {
 	var s storedTable
-	if b, err := e.Blocks(c.files).Next(); err != nil || json.Unmarshal(b, &s) != nil {
+	if !c.read(&s) {
 		return nil
 	}
 	g, err := infer.Decode(s.Guess)
@@ -90,12 +126,7 @@ func (c cacheEntry) store(t *Table) {
 	if c.disk == nil || t.samples == nil || t.unread {
 		return
 	}
-	g, err := t.Encode()
-	if b, ok := exactJSON(storedTable{g, t.Selection, t.partial, t.others}); ok && err == nil {
-		w := c.disk.Update(c.key)
-		w.Begin(c.files)
-		w.Block(b)
-		w.End()
-		w.Commit()
+	if g, err := t.Encode(); err == nil {
+		c.write(storedTable{g, t.Selection, t.partial, t.others})
 	}
 }

@@ -22,7 +22,7 @@ func TestCacheFollowsFilesAndOptions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cache := Cache{disk, func(connectors.Object) bool { return settled }}
+	cache := Cache{Disk: disk, Settled: func(connectors.Object) bool { return settled }}
 	write := func(record string) {
 		text := strings.Repeat(record+"\n", largeBytes/len(record))
 		if err := os.WriteFile(filepath.Join(dir, "a.json"), []byte(text), 0o600); err != nil {

@@ -113,11 +113,8 @@ func (s *footers) guess() *infer.Guess {
 }
 
 // readFooters infers t again from the newest footers, and from that of the file at the path needed, which may be "".
-func (t *Table) readFooters(ctx context.Context, needed string) (changed bool, err error) {
-	files, all, err := t.searchable(ctx)
-	if err != nil {
-		return false, err
-	}
+func (t *Table) readFooters(ctx context.Context, in scope, needed string) (changed bool, err error) {
+	files, all := in.files, in.isComplete
 	var wanted []connectors.Object
 	for i, o := range slices.Backward(files) {
 		if isNear := i < searchedFooters && !o.IsArchived(); isNear || o.Path == needed {
@@ -127,7 +124,7 @@ func (t *Table) readFooters(ctx context.Context, needed string) (changed bool, e
 	if err := t.addFooters(ctx, wanted); err != nil {
 		return false, err
 	}
-	t.footers.all = all && len(files) <= searchedFooters
+	t.footers.all = t.footers.all || all && len(files) <= searchedFooters
 	before := t.definition()
 	err = t.setGuess(t.footers.guess())
 	return t.definition() != before, err

@@ -149,10 +149,16 @@ func (t *Table) mayRename(before *Table, added []string) bool {
 	})
 }
 
-// versionOf returns the file at path as it is now, with the size 0 if it is gone.
-func (t *guessed) versionOf(ctx context.Context, path string) (connectors.Object, error) {
+// versionOf returns the file at path as the statement has listed it, or else as it is now, with the size 0 if it is gone.
+func (t *Table) versionOf(ctx context.Context, path string) (connectors.Object, error) {
+	if o, ok := t.listed[path]; ok {
+		return o, nil
+	}
 	files, _, err := filesource.Survey(ctx, t.set, filesource.Selection{Location: path})
 	if len(files) > 0 {
+		if t.listed != nil {
+			t.listed[path] = files[0]
+		}
 		return files[0], err
 	}
 	if errors.Is(err, fs.ErrNotExist) || diag.KindOf(err) == diag.NotFound {

@@ -22,9 +22,10 @@
 //
 // The table of a query by path is marked as guessed, and its scan fails at a record that does not fit. Guesses.Correct
 // adds that record to the samples and infers the table again, and the coordinator restarts the statement. If the
-// statement names an unknown column, the files are searched for the name, within nearSearch or farSearch. If it does
-// not bind at all, it is tried against the plain form of the table (see plain.go). A columnar table is
-// corrected from the footers of its other files.
+// statement names an unknown column, the files that it reads are searched for the name (see reads.go), and then the
+// others, within nearSearch or farSearch. If it does not bind at all, it is tried against the plain form of the table
+// (see plain.go). A columnar table is corrected from the footers of its other files. A restart keeps the listings and
+// the downloads of the statement.
 //
 // Corrections end: a table is final once a misfit changes nothing, and all tables are after maxRounds.
 // Values that do not fit a final table are NULL, with a warning.
@@ -35,7 +36,8 @@
 // A temporary table is corrected likewise (see opened.go). A stored one never is, so its sample is larger (see wide.go).
 //
 // A Cache keeps the first guess, keyed by the options, the effort and the versions of the surveyed files. It keeps no
-// samples, so a correction begins by sampling again (see resample.go).
+// samples, so a correction begins by sampling again (see resample.go). It also keeps each search and correction as a
+// step from one definition to the next, which a later statement repeats without reading files (see steps.go).
 //
 // TestKindsOfFiles and TestCacheFollowsFilesAndOptions guard this, as does TestRandomFilesByPath in
 // cluster/instance/tabletest, which writes random tables and reads them back by path.

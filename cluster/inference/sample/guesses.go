@@ -3,16 +3,17 @@ package sample
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
-	"math"
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/planner/infer"
+	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/diag/redact"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -27,12 +28,17 @@ type Guesses struct {
 	list     []*guessed
 	rounds   int
 	searched map[string]bool // names and strings that were searched for, and whether in all files
-	starred  bool            // the statement has a * in the place of columns
-	settled  bool            // see Settle
-	kept     map[string]bool // see KeptStrings
-	doubts   []needle        // what would change the meaning of the statement if the files had it
-	unbound  error           // why the statement did not bind before all tables got their plain forms
-	wrapped  string          // a table of the statement that has an envelope and no plain form
+	// searchedRead has the names that were searched for only in the files of the queries that lack them.
+	searchedRead map[string]bool
+	doubted      map[uint64]bool // the doubts that were searched for
+	missedIn     []logical.Node  // the queries that lack a name; see Missed
+	reads        func() *Reads   // of the latest plan; see Check
+	starred      bool            // the statement has a * in the place of columns
+	settled      bool            // see Settle
+	kept         map[string]bool // see KeptStrings
+	doubts       []needle        // what would change the meaning of the statement if the files had it
+	unbound      error           // why the statement did not bind before all tables got their plain forms
+	wrapped      string          // a table of the statement that has an envelope and no plain form
 
 	isLate      bool // the statement has returned rows; see TooLate
 	expectsMore bool // an earlier statement has failed at a misfit, and left the rest of the files unchecked
@@ -46,13 +52,15 @@ type guessed struct {
 	path    string
 	options infer.Options
 	*Table
-	plain    *Table         // the plain form; nil until it is needed
-	enriched *Table         // what the plain form has replaced, or nil
-	bound    *catalog.Table // as the statement reads it
-	usage    usage          // see Revise
-	revised  warning.List   // what Revise has added last
-	final    bool           // correcting it does not help, so values that do not fit are NULL and get a warning
-	learnt   []correction   // what this statement has corrected
+	plain     *Table         // the plain form; nil until it is needed
+	enriched  *Table         // what the plain form has replaced, or nil
+	bound     *catalog.Table // as the statement reads it
+	usage     usage          // see Revise
+	revised   warning.List   // what Revise has added last
+	final     bool           // correcting it does not help, so values that do not fit are NULL and get a warning
+	learnt    []correction   // what this statement has corrected
+	repeated  []cacheEntry   // the steps whose evidence the samples lack
+	isRebuilt bool           // the evidence of those has given another definition, so no more steps are repeated
 
 	opened     *Table   // the first definition of a temporary table that is a name for its path, or nil
 	passed     []string // the further columns that * selects; see passColumn
@@ -88,7 +96,15 @@ func (g *Guesses) Table(ctx context.Context, set *connectors.Set, path string, o
 		maps.DeleteFunc(bound.Props, property.IsAnyType)
 	}
 	bound.ByPath, bound.Guessed, t.bound = true, guessed, bound
+	g.keepDownloads(t)
 	return bound, nil
+}
+
+// keepDownloads makes the statement keep the text files of t for a restart.
+func (g *Guesses) keepDownloads(t *guessed) {
+	if t.bound.Guessed && serde.HasRecords(t.bound.Format.Reader()) {
+		g.Cache.Downloads.Add(t.root())
+	}
 }
 
 // watchingUnseen returns a variant of t for detecting wrongly inferred types. In the variant, columns that had no value in the sample accept only
@@ -119,7 +135,7 @@ func (g *Guesses) ExpectAll(ctx context.Context) error {
 	g.Expanded()
 	for _, t := range g.list {
 		if t.footers != nil && !t.final {
-			if _, _, err := g.addMatches(ctx, t, anyName, 0); err != nil {
+			if _, err := g.searchTable(ctx, t, anyName, scope{}); err != nil {
 				return err
 			}
 		}
@@ -143,11 +159,24 @@ func (g *Guesses) Incomparable(text string) { g.doubts = append(g.doubts, valueN
 // Unseen records that a name would be bound otherwise if the files turned out to have it.
 func (g *Guesses) Unseen(name string) { g.doubts = append(g.doubts, nameNeedle(name)) }
 
-// Searched reports whether the files have been searched for name.
+// UnseenKey is like Unseen for a key of JSON text, which the files would only give a type.
+func (g *Guesses) UnseenKey(key string) {
+	n := nameNeedle(key)
+	n.isKey = true
+	g.doubts = append(g.doubts, n)
+}
+
+// Missed implements bind.Guesses.
+func (g *Guesses) Missed(rows logical.Node) { g.missedIn = append(g.missedIn, rows) }
+
+// Searched reports whether the files that the statement reads have been searched for name.
 func (g *Guesses) Searched(name string) bool {
 	_, done := g.searched[name]
-	return done
+	return done || g.searchedRead[name]
 }
+
+// Lacks reports whether all files have been searched for name.
+func (g *Guesses) Lacks(name string) bool { return g.searched[name] }
 
 // MayExist reports whether a search for name has ended before the last file.
 func (g *Guesses) MayExist(name string) bool {
@@ -182,66 +211,43 @@ var errCorrected = errors.New("an inferred table has changed")
 // Check verifies the inferred tables after the statement has been bound. If it changes a table, it returns an error, which the caller should pass to
 // Correct.
 //
-// A table changes if its files contain a value or name recorded by Incomparable or Unseen.
-func (g *Guesses) Check(ctx context.Context) error {
-	g.unbound = nil
+// A table changes if the files that the plan reads contain a value or name recorded by Incomparable or Unseen, or if
+// repeats is set and the plan has corrected it in an earlier statement. The function reads describes the plan.
+func (g *Guesses) Check(ctx context.Context, reads func() *Reads, repeats bool) error {
+	g.unbound, g.missedIn, g.reads = nil, nil, sync.OnceValue(reads)
 	for _, t := range g.list {
 		if t.bound != nil {
 			t.bound.Named = !g.starred
 		}
 	}
-	doubts := g.doubts
-	g.doubts = nil
-	for _, n := range doubts {
-		if err := g.confirm(ctx); err != nil {
-			return err
-		}
-		if changed, _, err := g.search(ctx, n, nearSearch); err != nil {
-			return err
-		} else if changed {
-			return errCorrected
-		}
+	changed, err := g.searchDoubts(ctx)
+	if repeats && !changed && err == nil {
+		changed, err = g.repeatCorrections(ctx)
 	}
-	return nil
+	if changed {
+		return errCorrected
+	}
+	return err
 }
 
-// refine implements Correct for failures that a larger sample can prevent.
-func (g *Guesses) refine(ctx context.Context, failed error) error {
-	var d *diag.Error
-	switch {
-	case errors.Is(failed, errCorrected):
-		return nil
-	case !errors.As(failed, &d) || !g.Any():
-		return failed
-	case d.Misfit != nil:
-		return g.widen(ctx, d)
-	case d.Missing == "":
-		return failed
+// correctMisfit implements Correct for a scan that has stopped at records which do not fit.
+func (g *Guesses) correctMisfit(ctx context.Context, failed *diag.Error) error {
+	from := map[*guessed]cacheEntry{}
+	for _, t := range g.list {
+		if t.hasMet(failed.Misfit) {
+			from[t] = g.Cache.stepsFrom(t)
+		}
 	}
-	limit := farSearch
-	if g.SamplesAll() {
-		limit = math.MaxInt64
-	} else if d.Misspelt {
-		limit = nearSearch
+	changed, err := g.resample(ctx, false)
+	if err == nil && !changed && !errors.Is(failed, errCorrected) {
+		err = g.widen(ctx, failed)
 	}
-	mayBindNow := !g.Searched(d.Missing)
-	changed, all, err := g.search(ctx, nameNeedle(d.Missing), limit)
-	if err != nil || changed || mayBindNow {
-		return err
+	for t, steps := range from {
+		if err == nil && !t.isRebuilt {
+			g.rememberCorrection(t, steps, failed.Misfit)
+		}
 	}
-	if !all && !g.SamplesAll() {
-		told := *d
-		told.Hint = joinHints(d.Hint, fmt.Sprintf("only the newest %d MiB of the files were searched for it; to add a key, use the option types of read_json or read_log", limit>>20))
-		return &told
-	}
-	return failed
-}
-
-func joinHints(a, b string) string {
-	if a == "" {
-		return b
-	}
-	return a + "; " + b
+	return err
 }
 
 // widen handles a scan error about records that did not fit the inferred types. It adds those records to the samples of the tables that contain their
@@ -255,7 +261,7 @@ func (g *Guesses) widen(ctx context.Context, failed *diag.Error) error {
 			continue
 		}
 		before := *t.Table
-		wider, err := t.addMisfit(ctx, m)
+		wider, err := t.addMisfit(ctx, m, g.reads)
 		if err == nil {
 			err = g.learn(ctx, t, &before, m.File, m)
 		}
@@ -279,75 +285,27 @@ func (t *guessed) hasMet(m *diag.Misfit) bool {
 	return t.bound != nil && t.bound.Guessed && (isOfTable || redact.Text(t.bound.Location) == m.Location)
 }
 
-// search looks for n in the files of all inferred tables and adds the matches to their samples. A search in vain is not repeated. The second result
-// reports whether every file was searched.
-func (g *Guesses) search(ctx context.Context, n needle, limit int64) (changed, all bool, err error) {
-	if all, done := g.searched[n.text]; done {
-		return false, all, nil
+// addMisfit infers t again with the data that a scan has stopped at. The function reads describes the plan of that scan.
+func (t *guessed) addMisfit(ctx context.Context, m *diag.Misfit, reads func() *Reads) (changed bool, err error) {
+	found := []evidence{{Path: m.File, Records: m.Records, Misfit: true}}
+	if t.footers == nil && len(m.Records) > 0 {
+		return t.add(ctx, found)
 	}
-	if g.searched == nil {
-		g.searched = map[string]bool{}
+	in, err := t.filesIn(ctx, scope{reads: reads(), limit: nearSearch}) // other files may have further columns
+	if err == nil && !slices.ContainsFunc(in.files, func(o connectors.Object) bool { return o.Path == m.File }) {
+		in, err = t.filesIn(ctx, scope{limit: nearSearch})
 	}
-	all = true
-	for _, t := range g.list {
-		if t.bound == nil || !t.bound.Guessed {
-			continue
-		}
-		wider, whole, err := g.addMatches(ctx, t, n, limit)
-		if err != nil {
-			return false, false, err
-		}
-		if n.isName {
-			isField, err := t.findField(ctx, strings.ToLower(n.text), min(limit, nearSearch))
-			if err != nil {
-				return false, false, err
-			}
-			wider = wider || isField
-		}
-		changed, all = changed || wider, all && whole
+	if err != nil {
+		return false, err
 	}
-	// A later correction may change the declared format, and so need the column from among the other formats.
-	hasIt := func(t *guessed) bool { return t.hasColumn(n.text) }
-	if isAdded := changed && slices.ContainsFunc(g.list, hasIt); !isAdded {
-		g.searched[n.text] = all
-	}
-	return changed, all, nil
-}
-
-// addMisfit infers t again with the data that a scan has stopped at.
-func (t *guessed) addMisfit(ctx context.Context, m *diag.Misfit) (changed bool, err error) {
 	if t.footers != nil {
-		changed, err = t.readFooters(ctx, m.File)
+		changed, err = t.readFooters(ctx, in, m.File)
 		t.final = t.footers.all
 		return changed, err
 	}
-	found := []evidence{{path: m.File, records: m.Records, misfit: true}}
-	if len(m.Records) == 0 { // other files may have further columns
-		more, _, err := t.search(ctx, t.bound, anyName, nearSearch)
-		if err != nil {
-			return false, err
-		}
-		found = append(found, more...)
+	more, _, err := t.search(ctx, t.bound, anyName, in)
+	if err != nil {
+		return false, err
 	}
-	return t.add(ctx, found)
-}
-
-// addMatches is Guesses.search for one table.
-func (g *Guesses) addMatches(ctx context.Context, t *guessed, n needle, limit int64) (changed, all bool, err error) {
-	before := *t.Table
-	if t.footers != nil {
-		changed, err = t.readFooters(ctx, "")
-		if changed && err == nil {
-			err = g.learn(ctx, t, &before, t.footers.schemas[len(t.footers.schemas)-1].path, nil)
-		}
-		return changed, t.footers.all, err
-	}
-	found, all, err := t.search(ctx, t.bound, n, limit)
-	if err == nil {
-		changed, err = t.add(ctx, found)
-	}
-	if changed && err == nil {
-		err = g.learn(ctx, t, &before, found[0].path, nil)
-	}
-	return changed, all, err
+	return t.add(ctx, append(found, more...))
 }

@@ -17,7 +17,7 @@ import (
 // TooLate stores the misfit of a query that has returned rows, and returns its error with the new keys and a remedy.
 func (g *Guesses) TooLate(ctx context.Context, failed *diag.Error) error {
 	g.isLate = true
-	if _, err := g.resample(ctx); err != nil {
+	if _, err := g.resample(ctx, false); err != nil {
 		return err
 	}
 	if err := g.widen(ctx, failed); err != nil {

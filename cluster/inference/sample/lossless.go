@@ -53,7 +53,7 @@ func (t *Table) findLosses(ctx context.Context, defs [2]*catalog.Table, o connec
 		if err != nil {
 			return err
 		}
-		in, done, err := t.openInput(ctx, table, o) // each table adapts to the header
+		in, done, err := t.openInput(ctx, table, o, headStep) // each table adapts to the header
 		if err != nil {
 			return err
 		}

@@ -45,7 +45,7 @@ func (g *Guesses) Form(
 		return t, nil
 	}
 	bound := t.Clone()
-	if !known.cached && !known.asDeclared {
+	if known.Table != known.opened && !known.asDeclared {
 		extended := *known.opened
 		if extended.Guess, err = extended.Extended(known.Guess, true); err != nil {
 			return nil, err
@@ -61,6 +61,7 @@ func (g *Guesses) Form(
 	}
 	bound.Guessed = !known.final && !g.openedFinal && g.rounds < maxRounds
 	known.bound = bound
+	g.keepDownloads(known)
 	return bound, nil
 }
 

@@ -22,11 +22,14 @@ import (
 
 // Correct tries to fix the inferred tables after the statement has failed with the given error. It returns nil if it
 // has changed a table, and the statement should then be restarted. Otherwise it returns the error to show to the user.
-func (g *Guesses) Correct(ctx context.Context, failed error) error {
+func (g *Guesses) Correct(ctx context.Context, failed error, plan Planner) error {
 	g.rounds++
-	g.doubts = nil
-	if d, ok := errors.AsType[*diag.Error](failed); ok && (d.Misfit != nil || d.Missing != "" || mayBeUnbound(d)) {
-		if changed, err := g.resample(ctx); changed || err != nil {
+	missedIn := g.missedIn
+	g.doubts, g.missedIn = nil, nil
+	if d, ok := errors.AsType[*diag.Error](failed); ok && d.Misfit != nil {
+		return g.correctMisfit(ctx, d)
+	} else if ok && (d.Missing != "" || mayBeUnbound(d)) {
+		if changed, err := g.resample(ctx, d.Missing != ""); changed || err != nil {
 			return err
 		}
 	}
@@ -41,7 +44,8 @@ func (g *Guesses) Correct(ctx context.Context, failed error) error {
 			return err
 		}
 	}
-	if failed = g.refine(ctx, failed); !mayBeUnbound(failed) {
+	missedReads := func() *Reads { return missedReads(ctx, missedIn, plan) }
+	if failed = g.refine(ctx, failed, missedReads); !mayBeUnbound(failed) {
 		return failed
 	}
 	if g.unbound != nil { // neither form fits, and the enriched one is what DESCRIBE shows
@@ -84,6 +88,8 @@ func (g *Guesses) temporary(set *connectors.Set, t *catalog.Table) *guessed {
 	known := &guessed{set: set, name: t.FullName(), path: t.Location}
 	g.list = append(g.list, known)
 	if opened, ok := t.Opened.(*Table); ok && t.Location == t.Inferred.Location {
+		opened = new(*opened)
+		opened.set = set
 		known.Table, known.opened, known.options = opened, opened, opened.options
 		known.options.Exclude = opened.Exclude
 		return known
@@ -115,10 +121,10 @@ func (t *guessed) effort() effort {
 }
 
 // inferPlain infers the plain form of t, with a note that says why it is read.
-func (t *guessed) inferPlain(ctx context.Context) (*Table, error) {
+func (t *guessed) inferPlain(ctx context.Context, c Cache) (*Table, error) {
 	o := t.options
 	o.Plain = true
-	plain, err := Cache{}.inferAs(ctx, t.set, t.path, o, t.effort())
+	plain, err := c.inferAs(ctx, t.set, t.path, o, t.effort())
 	if err != nil {
 		return nil, err
 	}
@@ -141,17 +147,23 @@ func (g *Guesses) usePlain(ctx context.Context, wanted func(*guessed) bool) (cha
 			continue
 		}
 		if t.plain == nil {
-			if t.plain, err = t.inferPlain(ctx); mayBeUnbound(err) || diag.KindOf(err) == diag.NotFound {
+			if t.plain, err = t.inferPlain(ctx, g.Cache); mayBeUnbound(err) || diag.KindOf(err) == diag.NotFound {
 				continue // the options name columns of the enriched form, or the files are gone
 			} else if err != nil {
 				return false, err
 			}
 		}
-		if wanted(t) {
-			t.enriched = t.Table
-			t.Table, t.final = t.plain, t.plain.samples == nil
-			g.searched, changed = nil, true
+		if !wanted(t) {
+			continue
 		}
+		if t.plain.cached { // resample would give the enriched form
+			if t.plain, err = t.inferPlain(ctx, Cache{}); err != nil {
+				return false, err
+			}
+		}
+		t.enriched, t.plain.origin, t.repeated = t.Table, 0, nil
+		t.Table, t.final = t.plain, t.plain.samples == nil
+		g.searched, g.searchedRead, g.doubted, changed = nil, nil, nil, true
 	}
 	return changed, nil
 }

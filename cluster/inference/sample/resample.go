@@ -4,27 +4,54 @@ import "context"
 
 // This file replaces the tables that come from the cache, once a statement needs their samples.
 
-// resample infers the cached tables again, and reports whether a definition has changed.
-func (g *Guesses) resample(ctx context.Context) (changed bool, err error) {
+// resample infers the cached tables again, and reports whether a definition has changed. With onlyOpened it is limited
+// to the temporary tables, whose files may have changed since they were created.
+func (g *Guesses) resample(ctx context.Context, onlyOpened bool) (changed bool, err error) {
 	for _, t := range g.list {
-		if !t.cached {
+		if onlyOpened && t.Table != t.opened {
 			continue
 		}
-		whole, err := Cache{}.inferAs(ctx, t.set, t.path, t.options, t.effort())
+		differs, err := t.resample(ctx, g.Cache)
 		if err != nil {
 			return false, err
 		}
-		changed = changed || whole.definition() != t.definition()
-		t.Table, t.final = whole, whole.samples == nil && whole.footers == nil
+		changed = changed || differs
 	}
 	return changed, nil
 }
 
-// confirm is like resample, but reports a change as Check does.
-func (g *Guesses) confirm(ctx context.Context) error {
-	changed, err := g.resample(ctx)
-	if changed {
-		return errCorrected
+// resample gives t its samples, with the evidence of the steps that it has repeated. Each step begins with it.
+func (t *guessed) resample(ctx context.Context, c Cache) (changed bool, err error) {
+	if t.added = nil; !t.cached && t.repeated == nil {
+		return false, nil
 	}
-	return err
+	whole := new(*t.Table)
+	if t.cached {
+		c.refreshes = true
+		if whole, err = c.inferAs(ctx, t.set, t.path, t.options, t.effort()); err != nil {
+			return false, err
+		}
+	}
+	if t.repeated != nil && whole.origin == t.origin {
+		var found []evidence
+		for _, s := range t.repeated {
+			var more []evidence
+			s.part(evidencePart).read(&more) // if it is gone, the definition changes, and a scan finds it again
+			found = append(found, more...)
+		}
+		whole.options.AllFields = t.Table.options.AllFields
+		if err := whole.addSamples(ctx, found); err != nil {
+			return false, err
+		}
+		if len(found) > 0 || whole.options.AllFields != (t.effort() == thorough) {
+			if err := whole.inferAgain(); err != nil {
+				return false, err
+			}
+		}
+	}
+	changed = whole.definition() != t.definition()
+	t.isRebuilt = t.isRebuilt || (changed && t.repeated != nil)
+	t.final = (t.final && !changed) || (whole.samples == nil && whole.footers == nil)
+	t.Table, t.repeated = whole, nil
+	return changed, nil
 }

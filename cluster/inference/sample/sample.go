@@ -24,9 +24,10 @@ import (
 const (
 	maxOpened   = 5 // files
 	maxListings = 2
-	maxNotes    = 4        // in a summary
-	briefBytes  = 16 << 10 // see infer.Abridged
-	headBytes   = 128      // leading bytes of a file, which identify its format
+	maxNotes    = 4                     // in a summary
+	briefBytes  = 16 << 10              // see infer.Abridged
+	headBytes   = 128                   // leading bytes of a file, which identify its format
+	headStep    = 2 * csvform.HeadBytes // the first request for a file of which the header may be enough
 )
 
 // effort specifies how much of a file is sampled. It has separate values for a table's only file, for each of several files, and for the newest of
@@ -88,6 +89,10 @@ type Table struct {
 	below   []string          // paths of the listed files, relative to the folder
 	notes   []warning.Warning // about the files, whatever the samples show
 	others  []otherFile       // of the kinds that are left out
+	origin  uint64            // Cache.originOf its files; 0: its steps are not kept
+	added   []evidence        // the evidence that the samples have gained in the present step
+	// listed has the versions of files in a remote store, by path, so that a correction need not list them again.
+	listed map[string]connectors.Object
 
 	partial bool // the samples do not cover all text
 	unread  bool // some files could not be read
@@ -159,8 +164,10 @@ func (c Cache) inferOnce(
 	if len(found.files) == 0 && location != connectors.Stdin { // a filter before winnow may have found nothing
 		return nil, diag.Errorf(diag.NotFound, "%w at %s", ErrNoData, location)
 	}
-	entry := c.entry(found, o, e)
+	origin := c.originOf(found)
+	entry := c.entry(found, origin, o, e)
 	if t := entry.load(); t != nil {
+		t.set, t.origin = set, origin
 		t.Name = baseName(location)
 		t.Closed = found.closedWarnings()
 		return t, nil
@@ -183,6 +190,9 @@ func (c Cache) inferOnce(
 	t, err := tableOf(ctx, set, store, found, o, e)
 	if err == nil {
 		entry.store(t)
+		if t.samples != nil && !t.unread {
+			t.origin = origin
+		}
 	}
 	return t, err
 }
@@ -212,6 +222,12 @@ func tableOf(
 	}
 	t := &Table{Selection: sel, Name: baseName(found.Location), set: set, store: store, options: o, notes: leftOut}
 	t.unread, t.options.AllFields = found.unread, e == thorough
+	if _, isRemote := store.(*preloader); isRemote {
+		t.listed = map[string]connectors.Object{}
+		for _, o := range files {
+			t.listed[o.Path] = o
+		}
+	}
 	t.others = found.otherFiles(o)
 	t.Closed = found.closedWarnings()
 	folder, _ := connectors.Glob(t.Location)
@@ -423,35 +439,44 @@ func (t *Table) setGuess(g *infer.Guess) error {
 
 // add adds the records in found to the samples and infers the table again. It reports whether the definition has changed.
 func (t *Table) add(ctx context.Context, found []evidence) (changed bool, err error) {
+	if err := t.addSamples(ctx, found); err != nil || len(found) == 0 {
+		return false, err
+	}
+	t.added = slices.Concat(t.added, found)
+	before := t.definition()
+	err = t.inferAgain()
+	return t.definition() != before, err
+}
+
+func (t *Table) addSamples(ctx context.Context, found []evidence) error {
 	for _, e := range found {
-		at := t.sampleOf(e.path)
+		at := t.sampleOf(e.Path)
 		if at < 0 {
-			files, _, err := filesource.Survey(ctx, t.set, filesource.Selection{Location: e.path})
-			if err != nil || len(files) == 0 {
-				return false, cmp.Or[error](err, diag.Errorf(diag.Changed, "%s has changed since it was listed", e.path).WithHint("run the statement again"))
+			o, err := t.versionOf(ctx, e.Path)
+			if err != nil || o.Size == 0 {
+				return cmp.Or[error](err, diag.Errorf(diag.Changed, "%s has changed since it was listed", e.Path).WithHint("run the statement again"))
 			}
-			s, err := sampleFile(ctx, t.store, files[0], t.options.Encoding, extent{start: 2 * csvform.HeadBytes})
+			s, err := sampleFile(ctx, t.store, o, t.options.Encoding, extent{start: 2 * csvform.HeadBytes})
 			if err != nil {
-				return false, err
+				return err
 			}
-			if e.misfit {
+			if e.Misfit {
 				s.Misfits = 1
 			}
 			at, t.samples = len(t.samples), append(t.samples, s)
 		}
-		if s := &t.samples[at]; len(e.records) > 0 && !s.Whole {
-			if s.More = append(s.More, t.AsSample(e.records)); e.misfit || s.Misfits > 0 {
+		if s := &t.samples[at]; len(e.Records) > 0 && !s.Whole {
+			if s.More = append(s.More, t.AsSample(e.Records)); e.Misfit || s.Misfits > 0 {
 				s.Misfits++
 			}
 		}
 	}
-	if len(found) == 0 {
-		return false, nil
-	}
-	before := t.definition()
+	return nil
+}
+
+func (t *Table) inferAgain() error {
 	t.options.Corrects = true
-	err = t.setGuess(infer.Infer(t.samples, t.options).AllowFractions())
-	return t.definition() != before, err
+	return t.setGuess(infer.Infer(t.samples, t.options).AllowFractions())
 }
 
 func (t *Table) definition() string { return t.watchingUnseen().DDL("t", t.Location, false) }

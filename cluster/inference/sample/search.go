@@ -15,11 +15,14 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/stores/prefetch"
 	"github.com/winnowdb/winnow/exec/format/csvform"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/exec/text/textsearch"
+	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/meter"
 )
 
 // Limits on the bytes of text that a search of the files reads. nearSearch applies to names that are probably misspelt, and to string values.
@@ -32,19 +35,22 @@ const (
 	searchedFiles = 100_000
 	mostEvidence  = 256 << 10 // bytes of records after which a search ends
 	mostFiles     = 8         // files with such records, after which it ends
+	// fewFiles is how many files a search reads for a key if the query stops early, or after a match if it may be repeated.
+	fewFiles = 32
 )
 
 // evidence holds records from a file that its sample did not include. If there are no records, the evidence is the file's header.
 type evidence struct {
-	path    string
-	records []byte
-	misfit  bool // a scan could not read the records
+	Path    string
+	Records []byte
+	Misfit  bool // a scan could not read the records
 }
 
 // needle is the target of a search.
 type needle struct {
 	text    string
 	isName  bool
+	isKey   bool                  // the name is a key of JSON text, for which the search only finds a type
 	isField bool                  // records match if they fill the last column of the table
 	literal []byte                // in lower case; each record that matches has it
 	matches func(rec []byte) bool // nil: only headers are searched
@@ -86,8 +92,8 @@ type searcher struct {
 	lower []byte
 }
 
-// search looks for n in the files of t, newest first. The boolean result is false if the search stopped at the byte limit.
-func (t *Table) search(ctx context.Context, bound *catalog.Table, n needle, limit int64) (found []evidence, all bool, err error) {
+// search looks for n in the files of t, newest first. The boolean result is false if it has left out some of them.
+func (t *Table) search(ctx context.Context, bound *catalog.Table, n needle, in scope) (found []evidence, all bool, err error) {
 	if n.matches != nil && len(n.literal) == 0 {
 		return nil, true, nil
 	}
@@ -95,22 +101,29 @@ func (t *Table) search(ctx context.Context, bound *catalog.Table, n needle, limi
 	if err != nil {
 		return nil, false, err
 	}
-	return t.searchWith(ctx, table, n, limit)
+	return t.searchWith(ctx, table, n, in)
 }
 
-func (t *Table) searchWith(ctx context.Context, table *serde.Table, n needle, limit int64) ([]evidence, bool, error) {
-	s := searcher{needle: n, table: table, left: limit, seen: map[string]bool{}}
-	files, all, err := t.searchable(ctx)
-	if err != nil {
+func (t *Table) searchWith(ctx context.Context, table *serde.Table, n needle, in scope) ([]evidence, bool, error) {
+	s := searcher{needle: n, table: table, left: in.limit, seen: map[string]bool{}}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if err := s.expect(ctx, t, in.files); err != nil {
 		return nil, false, err
 	}
 	refused := false // an archived object was not restored, so the others are not tried
-	for _, o := range files {
+	afterMatch := 0
+	for _, o := range in.files {
 		if refused && o.IsArchived() {
 			continue
 		}
 		if s.left <= 0 || s.size >= mostEvidence || len(s.found) >= mostFiles && n.matches != nil {
 			return s.found, false, nil
+		}
+		if in.isFirst && len(s.found) > 0 {
+			if afterMatch++; afterMatch > fewFiles {
+				return s.found, false, nil
+			}
 		}
 		if err := s.file(ctx, t, o); ctx.Err() != nil {
 			return nil, false, context.Cause(ctx)
@@ -120,7 +133,7 @@ func (t *Table) searchWith(ctx context.Context, table *serde.Table, n needle, li
 			return nil, false, err
 		}
 	}
-	return s.found, all && s.left > 0, nil
+	return s.found, in.isComplete && s.left > 0, nil
 }
 
 // isDamage reports whether err is about the bytes of a file. A scan reports such errors.
@@ -135,18 +148,24 @@ func (t *Table) searchable(ctx context.Context) (files []connectors.Object, all 
 		if len(files) == searchedFiles {
 			return filesource.ErrStop
 		}
-		if mayOpen := !o.IsArchived() || o.Archive == connectors.Tried; o.Size > 0 && mayOpen {
+		if mayOpen(o) {
 			files = append(files, o)
 		}
 		return nil
 	})
-	slices.SortFunc(files, func(a, b connectors.Object) int {
-		return cmp.Or(b.ModTime.Compare(a.ModTime), cmp.Compare(b.Path, a.Path))
-	})
+	slices.SortFunc(files, newestFirst)
 	if errors.Is(err, filesource.ErrStop) {
 		return files, false, nil
 	}
 	return files, true, err
+}
+
+func mayOpen(o connectors.Object) bool {
+	return o.Size > 0 && (!o.IsArchived() || o.Archive == connectors.Tried)
+}
+
+func newestFirst(a, b connectors.Object) int {
+	return cmp.Or(b.ModTime.Compare(a.ModTime), cmp.Compare(b.Path, a.Path))
 }
 
 func openTable(t *catalog.Table) (*serde.Table, error) {
@@ -161,20 +180,54 @@ func openTable(t *catalog.Table) (*serde.Table, error) {
 	return format.Open(spec)
 }
 
+func (s *searcher) readsOnlyHeaders() bool {
+	readsRecords := s.matches != nil || s.isField
+	return !readsRecords || (s.isName && s.table.HasForms())
+}
+
+// firstBytes returns the size of the first request for a file. That for records is the same as a scan's.
+func (s *searcher) firstBytes() int64 {
+	if s.readsOnlyHeaders() {
+		return headStep
+	}
+	return prefetch.PartSize
+}
+
+// expect has a remote store request the files in parallel, until ctx ends. It begins with few, as a match may be near.
+func (s *searcher) expect(ctx context.Context, t *Table, files []connectors.Object) error {
+	store, err := t.set.Store(t.Location)
+	if remote, ok := store.(connectors.Expecter); ok {
+		var ranges []connectors.Range
+		for _, o := range files {
+			if !o.IsArchived() {
+				ranges = append(ranges, connectors.Range{Object: o, Len: min(o.Size, s.firstBytes())})
+			}
+		}
+		remote.Expect(meter.For(ctx, meter.Sample), ranges, true)
+	}
+	return err
+}
+
+// hasInString reports whether the samples have a key within a JSON string. Inference does not look into those.
+func (t *Table) hasInString(key string) bool {
+	has := regexp.MustCompile(`(?i)\\"` + regexp.QuoteMeta(strings.ToValidUTF8(key, "?")) + `\\+"\s*:`).Match
+	return slices.ContainsFunc(t.samples, func(s infer.Sample) bool { return has(s.Text) || slices.ContainsFunc(s.More, has) })
+}
+
 func (s *searcher) file(ctx context.Context, t *Table, o connectors.Object) error {
-	in, done, err := t.openInput(ctx, s.table, o)
+	in, done, err := t.openInput(ctx, s.table, o, s.firstBytes())
 	if err != nil {
 		return err
 	}
 	defer done()
-	if readsRecords := s.matches != nil || s.isField; !readsRecords || (s.isName && s.table.HasForms()) {
+	if s.readsOnlyHeaders() {
 		s.left -= csvform.HeadBytes
 		s.header(o.Path, in.Unknown)
 		return nil
 	}
-	r, e := s.table.NewReader(), evidence{path: o.Path}
+	r, e := s.table.NewReader(), evidence{Path: o.Path}
 	r.Reset(in, textfile.Range{End: math.MaxInt64, Header: s.table.Header})
-	for err == nil && s.left > 0 && s.size+len(e.records) < mostEvidence && ctx.Err() == nil {
+	for err == nil && s.left > 0 && s.size+len(e.Records) < mostEvidence && ctx.Err() == nil {
 		var c textfile.Chunk
 		if c, err = r.Next(); err != nil {
 			break
@@ -183,13 +236,13 @@ func (s *searcher) file(ctx context.Context, t *Table, o connectors.Object) erro
 		switch {
 		case c.Long:
 		case s.isField:
-			e.records, err = s.appendWithField(e.records, c.Data)
+			e.Records, err = s.appendWithField(e.Records, c.Data)
 		default:
-			e.records = s.appendMatches(e.records, c.Data)
+			e.Records = s.appendMatches(e.Records, c.Data)
 		}
 	}
-	if len(e.records) > 0 {
-		s.found, s.size = append(s.found, e), s.size+len(e.records)
+	if len(e.Records) > 0 {
+		s.found, s.size = append(s.found, e), s.size+len(e.Records)
 	}
 	if errors.Is(err, io.EOF) {
 		return nil
@@ -203,7 +256,7 @@ func (s *searcher) header(path string, unknown []string) {
 	if slices.ContainsFunc(unknown, func(name string) bool {
 		return !s.seen[name] && (s.text == "" || !s.table.MatchesByName() || csvform.Name(name) == csvform.Name(s.text))
 	}) {
-		s.found = append(s.found, evidence{path: path})
+		s.found = append(s.found, evidence{Path: path})
 		for _, name := range unknown {
 			s.seen[name] = true
 		}

@@ -142,7 +142,7 @@ func (n *Conn) describe(
 			if errors.Is(err, execution.ErrMustRun) {
 				return p.takeSchema(n.RunWith(ctx, o, text, st, values...))
 			}
-			if err := s.Guesses.Correct(ctx, err); err != nil {
+			if err := s.Guesses.Correct(ctx, err, s.ReadsOf); err != nil {
 				return err
 			}
 		}

@@ -100,7 +100,7 @@ func (n *Conn) run(
 	ctx, tracked := n.begin(ctx, text)
 	s := n.newStatement(tracked, o, params)
 	s.scheduled, s.Scheduled = scheduled, scheduled != nil
-	ctx = s.KeepLogs(s.Context(ctx))
+	ctx = s.KeepDownloads(s.KeepLogs(s.Context(ctx)))
 	s.permit = s.checker().NewPermit(ctx)
 	s.permit.Watch(ctx, tracked.Expire)
 	pending := n.Session.TakeWarnings()

@@ -46,6 +46,8 @@ type attempt struct {
 	preliminary bool // the rows of the plan are needed to make another one
 	isPart      bool // this is a copy of the statement that runs a part of its plan first, with the same listings
 	isAside     bool // that part runs after the statement's own plan, which stays the one in its record
+
+	ignoresStatistics bool // this is a copy that only finds the files of a query; see ReadsOf
 }
 
 func newAttempt(warnings warning.List) attempt {

@@ -40,7 +40,7 @@ func (s *Statement) cache() *diskcache.Cache {
 func (s *Statement) InferenceCache() sample.Cache {
 	now := s.executor.Machine.Now()
 	settled := func(o connectors.Object) bool { return splits.IsSettled(s.Set, o, now) }
-	return sample.Cache{Disk: s.cache(), Settled: settled}
+	return sample.Cache{Disk: s.cache(), Settled: settled, Downloads: s.downloads}
 }
 
 // reusesResults reports whether the statement may use and cache results of queries, and outputs of their tasks.

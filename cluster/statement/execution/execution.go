@@ -24,6 +24,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/warehouse/trash"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
+	"github.com/winnowdb/winnow/connectors/stores/prefetch"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/op/supplied"
@@ -151,14 +152,17 @@ type Statement struct {
 	archives map[string]archive // the tables of a TAIL, by archiveKey
 
 	// The context of the statement refers to these.
-	supplied *supplied.Tables
-	judge    *tableformat.Judge
-	logs     *rotation.Scope // nil before KeepLogs, and if it uses that of a search
+	supplied  *supplied.Tables
+	judge     *tableformat.Judge
+	logs      *rotation.Scope // nil before KeepLogs, and if it uses that of a search
+	downloads *prefetch.Kept  // nil before KeepDownloads
 
 	spooled    *budget.Budget // of its spools; nil before the first
 	planMemory *budget.Budget // what the last plan itself takes
 
 	view *visibility.View // of the last plan, also in an earlier attempt
+	// listed has the listings of the last plan, which go with view. The first plan after a correction takes them over.
+	listed keptListings
 
 	aborted       error // see Abort
 	restarts      int   // see MayRestart
@@ -166,6 +170,7 @@ type Statement struct {
 	unforeseeable bool  // a wrong forecast has made it start again
 	lacksRoom     bool  // the spill folder could not hold all its rows, so it has started again to stream them
 	admittedEarly bool  // Arrive has taken the slot, so the quota of bytes is still to be checked
+	analyzes      bool  // the statement is an ANALYZE
 	checkedSample bool  // ANALYZE has stored the corrections of its path, and started again without them
 	hidden        bool  // see HideStatistics
 	planned       bool  // planning has begun in some attempt, so errors may reveal data

@@ -56,6 +56,7 @@ func (s *Statement) mayGuess(scan *logical.Scan) bool {
 // InferTime implements optimize.Files.
 func (l lazyFiles) InferTime(ctx context.Context, scan *logical.Scan, byStatistics bool) (*timecolumn.Column, error) {
 	s, t := l.s, scan.Table
+	byStatistics = byStatistics && !s.ignoresStatistics
 	if !s.mayGuess(scan) {
 		return nil, nil
 	}

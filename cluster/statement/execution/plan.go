@@ -13,7 +13,6 @@ import (
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/wire"
-	"github.com/winnowdb/winnow/connectors/stores/listing"
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
@@ -41,22 +40,19 @@ func (s *Statement) planWith(
 	if s.remoteOnly != nil && s.remote == nil {
 		return nil, s.remoteOnly
 	}
-	if err := s.Guesses.Check(ctx); err != nil {
-		return nil, err
-	}
-	s.planned = true
 	var whole logical.Node
 	if !s.isPart {
 		whole = n
-		view, err := visibility.NewView(ctx, s.Set, s.snap, s.view)
-		if err != nil {
+		if err := s.beginListing(ctx, n); err != nil {
 			return nil, err
 		}
-		s.view = view
-		s.stores = s.folders.ForQueries(listing.Once(ctx, s.Set))
+		if err := s.checkGuesses(ctx, n, parts != nil); err != nil {
+			return nil, err
+		}
 		s.planMemory.Close()
 		s.planMemory = budget.FromContext(ctx).Part(0)
 	}
+	s.planned = true
 	if s.archives != nil { // TAIL keeps the positions and the last rows of each scan
 		off = append(off, "union")
 	}

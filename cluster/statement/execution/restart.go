@@ -3,11 +3,19 @@ package execution
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
+	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/cluster/files/rotation"
+	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/node/dispatch"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/stores/listing"
+	"github.com/winnowdb/winnow/connectors/stores/prefetch"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/optimize"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/meter"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -34,7 +42,8 @@ func (s *Statement) Correct(ctx context.Context, failed error, tookEffect bool) 
 		s.lacksRoom = true
 		return nil
 	}
-	failed = s.Guesses.Correct(ctx, connectors.ExplainChange(failed))
+	failed = s.Guesses.Correct(ctx, connectors.ExplainChange(failed), s.ReadsOf)
+	s.listed.isWanted = failed == nil
 	if s.MayRestart(failed) && !tookEffect {
 		return s.ForgetFiles(ctx)
 	}
@@ -50,6 +59,8 @@ func (s *Statement) ForgetFiles(ctx context.Context) error {
 	}
 	s.restarts++
 	rotation.Shared(ctx).Reset()
+	s.downloads.Reset()
+	s.listed = keptListings{}
 	for _, t := range s.attached {
 		s.executor.metastore.Refresh(t)
 	}
@@ -63,6 +74,46 @@ func (s *Statement) Restart(warnings warning.List) {
 	s.Tracked.Rows.Store(0)
 	s.Tracked.Meter.Abandon(meter.Count{})
 	s.nextAttempt(warnings)
+}
+
+// keptListings are the listings of a plan, and the version of the catalog that tells which of their files are visible.
+type keptListings struct {
+	stores   *connectors.Set // nil: they cannot serve another plan
+	version  uint64
+	isWanted bool // the statement has restarted only to correct an inferred table
+}
+
+// beginListing gives the plan of n its listings. After a correction they are those of the abandoned plan, unless a
+// write may have committed since, or the statement replaces files.
+func (s *Statement) beginListing(ctx context.Context, n logical.Node) error {
+	last := s.listed
+	isAttached := func(scan *logical.Scan) bool {
+		return scan.Table.Catalog != "" && !filesource.StandsForPath(scan.Table)
+	}
+	mayKeep := s.snap != nil && s.folders == nil && s.Guesses.Any() && !slices.ContainsFunc(optimize.Partitions(n), isAttached)
+	if mayKeep && last.isWanted && last.stores != nil && last.version == s.snap.Version {
+		s.stores, s.listed.isWanted = last.stores, false
+		return nil
+	}
+	view, err := visibility.NewView(ctx, s.Set, s.snap, s.view)
+	if err != nil {
+		return err
+	}
+	s.view, s.stores, s.listed = view, s.folders.ForQueries(listing.Once(ctx, s.Set)), keptListings{}
+	if mayKeep {
+		s.listed = keptListings{stores: s.stores, version: s.snap.Version}
+	}
+	return nil
+}
+
+// keptBytes limits the downloads that a statement keeps for a restart, if memory is ample.
+const keptBytes = 128 << 20
+
+// KeepDownloads returns a copy of ctx in which the correction of an inferred table downloads no file again.
+func (s *Statement) KeepDownloads(ctx context.Context) context.Context {
+	affordable := budget.Lower(s.executor.MemoryBytes/2, s.executor.ProcessBytes/16)
+	ctx, s.downloads = prefetch.Keep(ctx, budget.Lower(keptBytes, affordable))
+	return ctx
 }
 
 // KeepLogs returns a copy of ctx in which the rotation of local logs needs no restart. They stay open until ctx ends.

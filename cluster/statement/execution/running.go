@@ -319,6 +319,7 @@ func (r *runningRows) deliver(rec arrow.Record) arrow.Record {
 	defer rec.Release()
 	if first := !r.s.delivered && rec.NumRows() > 0; first && !r.continues {
 		r.s.delivered = true
+		r.s.downloads.Reset()
 	}
 	return datatype.RelabelRecord(rec, r.schema)
 }

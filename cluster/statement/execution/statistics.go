@@ -26,7 +26,7 @@ import (
 func (s *Statement) BuildStatistics(
 	ctx context.Context, t *catalog.Table, a skipping.Analysis, allFiles bool, query func() (logical.Node, error),
 ) (outcome string, err error) {
-	a.Index = s.indexOf(t).Open(ctx)
+	a.Index, s.analyzes = s.indexOf(t).Open(ctx), true
 	if s.cache() == nil && a.Index == nil {
 		return "", errors.New("statistics are stored in the cache, which is disabled")
 	}

@@ -29,6 +29,7 @@ var contextValues = []string{
 	"connectors/sheet/gsheets/credentials.go: oauth2.HTTPClient",
 	"connectors/snapshot.go: snapshotKey{}",
 	"connectors/stores/gcs/gcs.go: oauth2.HTTPClient",
+	"connectors/stores/prefetch/kept.go: keptKey{}",
 	"connectors/stores/s3/protection.go: observedKey{}",
 	"connectors/stores/s3route/nodes.go: coordinatorKey{}",
 	"connectors/unwanted.go: unwantedKey{}",
