@@ -22,7 +22,7 @@ import (
 
 // Browser inspects tables by name on behalf of one user, without running a statement. The web UI and winnow doctor use it.
 type Browser struct {
-	Set    *connectors.Set   // with the guard of the user
+	Set    *connectors.Set   // the stores, with the guard of the user
 	Source catalog.Warehouse // as the user sees it
 	User   string
 	Policy func() *privileges.Policy // nil: there is no authentication

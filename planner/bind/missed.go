@@ -14,7 +14,8 @@ import (
 // conditions of WHERE which need neither that name nor another query.
 func (s *block) noteMissed(failed error) {
 	d, ok := errors.AsType[*diag.Error](failed)
-	if !ok || d.Missing == "" || s.env.Guesses == nil || !s.env.Guesses.Any() {
+	hasGuesses := s.env.Guesses != nil && s.env.Guesses.Any()
+	if !ok || d.Missing == "" || !hasGuesses {
 		return
 	}
 	rows := s.input

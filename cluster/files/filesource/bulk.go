@@ -105,16 +105,16 @@ func (s *search) gather(ctx context.Context, places []*place) error {
 	return nil
 }
 
-// extent is the estimated size of a part of a table.
-type extent struct {
+// sizeEstimate is the estimated size of a part of a table.
+type sizeEstimate struct {
 	files     float64 // or partitions, in a search for those
 	projected float64 // folders of a projection, of which a scan lists each by itself
 }
 
-func (e extent) requests() float64 { return e.files/listing.PageSize + e.projected }
+func (e sizeEstimate) requests() float64 { return e.files/listing.PageSize + e.projected }
 
-// estimate returns the extent of places. Of the folders of each depth, it takes the middle one to stand for all.
-func (s *search) estimate(ctx context.Context, places []*place) (sum extent) {
+// estimate returns the size of places. Of the folders of each depth, it takes the middle one to stand for all.
+func (s *search) estimate(ctx context.Context, places []*place) (sum sizeEstimate) {
 	folders := slices.DeleteFunc(slices.Clone(places), (*place).isResult)
 	sum.files = float64(len(places) - len(folders))
 	for _, level := range byDepth(folders) {

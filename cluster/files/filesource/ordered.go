@@ -44,8 +44,8 @@ type search struct {
 	newest bool
 	open   []*place // a heap
 
-	rest   *extent // the size of the folders that were open after spareListings listings; nil before that
-	inBulk bool    // the remaining folders are listed in bulk
+	rest   *sizeEstimate // the size of the folders that were open after spareListings listings; nil before that
+	inBulk bool          // the remaining folders are listed in bulk
 }
 
 // place is a file or partition that a search has found, or a folder that it has yet to list.

@@ -113,7 +113,7 @@ func (s *footers) guess() *infer.Guess {
 }
 
 // readFooters infers t again from the newest footers, and from that of the file at the path needed, which may be "".
-func (t *Table) readFooters(ctx context.Context, in scope, needed string) (changed bool, err error) {
+func (t *Table) readFooters(ctx context.Context, in searchScope, needed string) (changed bool, err error) {
 	files, all := in.files, in.isComplete
 	var wanted []connectors.Object
 	for i, o := range slices.Backward(files) {

@@ -15,7 +15,7 @@ import (
 // so a search of the text would not find them.
 
 // findField is like search followed by add, for a table that detects formats. The samples are tried first.
-func (t *guessed) findField(ctx context.Context, name string, in scope) (changed bool, err error) {
+func (t *guessed) findField(ctx context.Context, name string, in searchScope) (changed bool, err error) {
 	if !t.options.DetectsFormats() || t.samples == nil || !t.CanDetectFormats() || t.hasColumn(name) {
 		return false, nil
 	}

@@ -135,7 +135,7 @@ func (g *Guesses) ExpectAll(ctx context.Context) error {
 	g.Expanded()
 	for _, t := range g.list {
 		if t.footers != nil && !t.final {
-			if _, err := g.searchTable(ctx, t, anyName, scope{}); err != nil {
+			if _, err := g.searchTable(ctx, t, anyName, searchScope{}); err != nil {
 				return err
 			}
 		}
@@ -291,9 +291,9 @@ func (t *guessed) addMisfit(ctx context.Context, m *diag.Misfit, reads func() *R
 	if t.footers == nil && len(m.Records) > 0 {
 		return t.add(ctx, found)
 	}
-	in, err := t.filesIn(ctx, scope{reads: reads(), limit: nearSearch}) // other files may have further columns
+	in, err := t.filesIn(ctx, searchScope{reads: reads(), limit: nearSearch}) // other files may have further columns
 	if err == nil && !slices.ContainsFunc(in.files, func(o connectors.Object) bool { return o.Path == m.File }) {
-		in, err = t.filesIn(ctx, scope{limit: nearSearch})
+		in, err = t.filesIn(ctx, searchScope{limit: nearSearch})
 	}
 	if err != nil {
 		return false, err

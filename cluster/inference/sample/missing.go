@@ -28,7 +28,7 @@ func (g *Guesses) searchDoubts(ctx context.Context) (changed bool, err error) {
 		if _, done := g.searched[n.text]; done || g.doubted[id] || !g.Any() {
 			continue
 		}
-		o, err := g.search(ctx, n, scope{reads: g.reads(), limit: nearSearch})
+		o, err := g.search(ctx, n, searchScope{reads: g.reads(), limit: nearSearch})
 		g.doubted[id] = !g.hasAdded(o, n.text)
 		if o.Changed || err != nil {
 			return o.Changed, err
@@ -55,7 +55,7 @@ func (g *Guesses) refine(ctx context.Context, failed error, reads func() *Reads)
 	}
 	all, done := g.searched[d.Missing]
 	if !done {
-		in := scope{limit: limit, isFirst: !g.searchedRead[d.Missing]}
+		in := searchScope{limit: limit, isFirst: !g.searchedRead[d.Missing]}
 		if in.isFirst {
 			in.reads = reads()
 		}
@@ -74,7 +74,9 @@ func (g *Guesses) refine(ctx context.Context, failed error, reads func() *Reads)
 	}
 	if !all && !g.SamplesAll() {
 		told := *d
-		told.Hint = joinHints(d.Hint, fmt.Sprintf("only the newest %d MiB of the files were searched for it; to add a key, use the option types of read_json or read_log", limit>>20))
+		const hint = "only the newest %d MiB of the files were searched for it; " +
+			"to add a key, use the option types of read_json or read_log"
+		told.Hint = joinHints(d.Hint, fmt.Sprintf(hint, limit>>20))
 		return &told
 	}
 	return failed
@@ -87,8 +89,8 @@ func joinHints(a, b string) string {
 	return a + "; " + b
 }
 
-// outcome is what a search has found.
-type outcome struct {
+// searchOutcome is what a search has found.
+type searchOutcome struct {
 	Changed bool // a definition has changed
 	Matched bool // records or headers have been added to a sample
 	All     bool // every file was searched
@@ -97,28 +99,28 @@ type outcome struct {
 
 // hasAdded reports whether a search has made a column of name. It is not done with then: a later correction may change
 // the declared format, and so need the column from among the other formats.
-func (g *Guesses) hasAdded(o outcome, name string) bool {
+func (g *Guesses) hasAdded(o searchOutcome, name string) bool {
 	return o.Changed && slices.ContainsFunc(g.list, func(t *guessed) bool { return t.hasColumn(name) })
 }
 
 // search looks for n in the files of all inferred tables and adds the matches to their samples.
-func (g *Guesses) search(ctx context.Context, n needle, in scope) (outcome, error) {
-	sum := outcome{All: true}
+func (g *Guesses) search(ctx context.Context, n needle, in searchScope) (searchOutcome, error) {
+	sum := searchOutcome{All: true}
 	for _, t := range g.list {
 		if t.bound == nil || !t.bound.Guessed {
 			continue
 		}
 		o, err := g.searchTable(ctx, t, n, in)
 		if err != nil {
-			return outcome{}, err
+			return searchOutcome{}, err
 		}
-		sum = outcome{sum.Changed || o.Changed, sum.Matched || o.Matched, sum.All && o.All, sum.Pruned || o.Pruned}
+		sum = searchOutcome{sum.Changed || o.Changed, sum.Matched || o.Matched, sum.All && o.All, sum.Pruned || o.Pruned}
 	}
 	return sum, nil
 }
 
 // searchTable is search for one table. It repeats the step of an earlier statement if it can.
-func (g *Guesses) searchTable(ctx context.Context, t *guessed, n needle, in scope) (o outcome, err error) {
+func (g *Guesses) searchTable(ctx context.Context, t *guessed, n needle, in searchScope) (o searchOutcome, err error) {
 	decidesMeaning := !n.isKey && !in.isFirst
 	if decidesMeaning && in.reads != nil && len(in.reads.scansOf(t)) == 0 {
 		in.reads = nil // the plan may have lost the scan because of that meaning
@@ -161,7 +163,7 @@ func (g *Guesses) searchTable(ctx context.Context, t *guessed, n needle, in scop
 }
 
 // addMatches adds the records, headers or footers that have n to the samples of t.
-func (g *Guesses) addMatches(ctx context.Context, t *guessed, n needle, in scope) (o outcome, err error) {
+func (g *Guesses) addMatches(ctx context.Context, t *guessed, n needle, in searchScope) (o searchOutcome, err error) {
 	before := *t.Table
 	if t.footers != nil {
 		o.Changed, err = t.readFooters(ctx, in, "")

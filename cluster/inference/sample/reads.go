@@ -27,8 +27,8 @@ type ScanFiles struct {
 // Planner returns what a bound query reads, or nil if that is not known.
 type Planner func(context.Context, logical.Node) *Reads
 
-// scope says in which files a search looks, and how long. A nil reads stands for all files.
-type scope struct {
+// searchScope says in which files a search looks, and how long. A nil reads stands for all files.
+type searchScope struct {
 	reads *Reads
 	limit int64 // bytes of text
 	// isFirst is set if a search of all files follows unless this one finds the name. It ends soon after a match.
@@ -70,7 +70,7 @@ func (r *Reads) stopsEarly(t *guessed) bool {
 }
 
 // filesIn returns s with the files of t.
-func (t *guessed) filesIn(ctx context.Context, s scope) (_ scope, err error) {
+func (t *guessed) filesIn(ctx context.Context, s searchScope) (_ searchScope, err error) {
 	var isKnown bool
 	if s.files, s.isPruned, isKnown = s.reads.filesOf(t); !isKnown {
 		s.files, s.isComplete, err = t.searchable(ctx)

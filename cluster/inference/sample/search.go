@@ -93,7 +93,7 @@ type searcher struct {
 }
 
 // search looks for n in the files of t, newest first. The boolean result is false if it has left out some of them.
-func (t *Table) search(ctx context.Context, bound *catalog.Table, n needle, in scope) (found []evidence, all bool, err error) {
+func (t *Table) search(ctx context.Context, bound *catalog.Table, n needle, in searchScope) (found []evidence, all bool, err error) {
 	if n.matches != nil && len(n.literal) == 0 {
 		return nil, true, nil
 	}
@@ -104,7 +104,7 @@ func (t *Table) search(ctx context.Context, bound *catalog.Table, n needle, in s
 	return t.searchWith(ctx, table, n, in)
 }
 
-func (t *Table) searchWith(ctx context.Context, table *serde.Table, n needle, in scope) ([]evidence, bool, error) {
+func (t *Table) searchWith(ctx context.Context, table *serde.Table, n needle, in searchScope) ([]evidence, bool, error) {
 	s := searcher{needle: n, table: table, left: in.limit, seen: map[string]bool{}}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -37,7 +37,7 @@ type step struct {
 type stepResult struct {
 	Guess                     json.RawMessage `json:",omitempty"` // nil: the step has added nothing to the samples
 	Partial, Final, AllFields bool
-	Outcome                   outcome
+	Outcome                   searchOutcome
 }
 
 // keptSteps is the number of steps that are kept from one definition.
@@ -47,7 +47,8 @@ func digest(facts ...any) uint64 { return xxh3.Hash(fmt.Appendln(nil, facts...))
 
 // stepsFrom returns the entry with the steps from the present definition of t. It is zero if none can be kept.
 func (c Cache) stepsFrom(t *guessed) cacheEntry {
-	if c.Disk == nil || t.footers != nil || t.bound == nil || !t.bound.Guessed {
+	isGuessedText := t.footers == nil && t.bound != nil && t.bound.Guessed
+	if c.Disk == nil || !isGuessedText {
 		return cacheEntry{}
 	}
 	encoded, err := t.Encode()
@@ -67,7 +68,7 @@ func (c cacheEntry) part(name any) cacheEntry {
 const evidencePart = "evidence"
 
 // remember stores the step that has led to t, as the answer to each of the questions.
-func (t *guessed) remember(from cacheEntry, o outcome, files uint64, questions ...uint64) {
+func (t *guessed) remember(from cacheEntry, o searchOutcome, files uint64, questions ...uint64) {
 	if from.disk == nil || t.origin == 0 || files == 0 {
 		return
 	}
@@ -90,15 +91,15 @@ func (t *guessed) remember(from cacheEntry, o outcome, files uint64, questions .
 }
 
 // repeat takes the step s, and reports whether the cache has it.
-func (t *guessed) repeat(from cacheEntry, s step) (_ outcome, ok bool) {
+func (t *guessed) repeat(from cacheEntry, s step) (_ searchOutcome, ok bool) {
 	var result stepResult
 	if t.isRebuilt || !from.part(s).read(&result) {
-		return outcome{}, false
+		return searchOutcome{}, false
 	}
 	if result.Guess != nil {
 		guess, err := infer.Decode(result.Guess)
 		if err != nil {
-			return outcome{}, false
+			return searchOutcome{}, false
 		}
 		table := *t.Table
 		table.Guess, table.partial, table.origin = guess, result.Partial, s.Origin
@@ -193,7 +194,7 @@ func (g *Guesses) rememberCorrection(t *guessed, from cacheEntry, m *diag.Misfit
 			questions = questions[:1]
 		}
 	}
-	t.remember(from, outcome{Changed: true}, g.Cache.versions(files...), questions...)
+	t.remember(from, searchOutcome{Changed: true}, g.Cache.versions(files...), questions...)
 }
 
 // hasNewKey reports whether scan stops at a key in records. Unlike a value, a key counts in rejected records too.

@@ -120,8 +120,8 @@ func (n *Conn) Browser() doctor.Browser {
 	c, s := n.coord, n.newInspection()
 	s.ChecksFiles = true
 	return doctor.Browser{
-		Set: s.Set, Source: n.source, User: n.Session.User(), Policy: c.cfg.Rights, Now: c.cfg.Machine.Now, Cache: &c.sizes, Splits: s.SplitsIn, Env: s.Env,
-		Disk: c.cfg.Cache,
+		Set: s.Set, Source: n.source, User: n.Session.User(), Policy: c.cfg.Rights, Now: c.cfg.Machine.Now,
+		Cache: &c.sizes, Splits: s.SplitsIn, Env: s.Env, Disk: c.cfg.Cache,
 	}
 }
 

@@ -59,5 +59,6 @@ func Describe(s Summary) string {
 		rate = float64(st.BytesDecoded) / 1e9 / sec
 	}
 	return fmt.Sprintf("%s, partitions %d/%s, files %d, bytes %d (%d decoded), rows read %d, %s%s, %s, %.2f GB/s",
-		rows, s.PartitionsKept, total, st.Files, st.BytesRead, st.BytesDecoded, st.RowsRead, damage, profile.AvoidedFiles(st)+requests, took, rate)
+		rows, s.PartitionsKept, total, st.Files, st.BytesRead, st.BytesDecoded, st.RowsRead,
+		damage, profile.AvoidedFiles(st)+requests, took, rate)
 }

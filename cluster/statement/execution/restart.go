@@ -91,7 +91,8 @@ func (s *Statement) beginListing(ctx context.Context, n logical.Node) error {
 		return scan.Table.Catalog != "" && !filesource.StandsForPath(scan.Table)
 	}
 	mayKeep := s.snap != nil && s.folders == nil && s.Guesses.Any() && !slices.ContainsFunc(optimize.Partitions(n), isAttached)
-	if mayKeep && last.isWanted && last.stores != nil && last.version == s.snap.Version {
+	isOffered := last.isWanted && last.stores != nil
+	if mayKeep && isOffered && last.version == s.snap.Version {
 		s.stores, s.listed.isWanted = last.stores, false
 		return nil
 	}

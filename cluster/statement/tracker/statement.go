@@ -35,7 +35,7 @@ type Statement struct {
 	Started time.Time
 	Rows    atomic.Int64   // number of rows returned so far
 	Memory  *budget.Budget // what it holds in this process
-	Meter   meter.Meter    // its requests to stores, from all nodes
+	Meter   meter.Meter    // the statement's requests to stores, from all nodes
 
 	Deadlines Deadlines // its limits of run time
 
