@@ -126,6 +126,9 @@ func (s *scan) stepCached(ctx context.Context) error {
 // the scan must find a misfit among their records.
 func (s *scan) addCached(n int) bool {
 	u, first := &s.unfiltered, s.cols.Rows()
+	if !u.mayBeTested() {
+		return false
+	}
 	if s.file.summarize {
 		for _, i := range s.summaries.decoded {
 			if !u.parts[i].load() {

@@ -42,6 +42,17 @@ func (p *columnPart) isUnfit() bool {
 	return len(p.oddities) > 0 && p.oddities[len(p.oddities)-1].IsUnfit()
 }
 
+// mayBeTested reports whether the cached blocks with the next rows can decide the conditions. A block with unfit
+// values cannot: it has NULL in their place, which a condition would reject unseen.
+func (u *unfiltered) mayBeTested() bool {
+	for _, cond := range u.conditions {
+		if p := &u.parts[cond.Output]; p.reader.HasOddities() && (!p.load() || p.isUnfit()) {
+			return false
+		}
+	}
+	return true
+}
+
 // reset prepares for the columns and predicates of s.
 func (u *unfiltered) reset(s *scan) {
 	need := s.columns.need
