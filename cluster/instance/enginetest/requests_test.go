@@ -30,7 +30,8 @@ func TestHistoryHasAllRequests(t *testing.T) {
 			for i := range 40 {
 				bucket.Put(fmt.Sprintf("t/%02d.json", i), fmt.Appendf(nil, `{"n": %d}`+"\n", i))
 			}
-			bucket.Put("t/23.json", []byte(`{"n": 23, "late": true}`+"\n"))
+			bucket.Put("t/13.json", []byte(`{"n": 13, "rare": true}`+"\n"))
+			bucket.Put("t/27.json", []byte(`{"n": 27, "late": true}`+"\n"))
 			conn := new(nodeStore).connectWithWorker(t, new(nodeStore))
 			answer(t, conn, "create external table t (n int) stored as jsonfile location 's3://b/t'")
 			bucket.Before(func(w http.ResponseWriter, r *http.Request) bool {
@@ -49,6 +50,21 @@ func TestHistoryHasAllRequests(t *testing.T) {
 				t.Errorf("no %q in %q", c.purpose, got)
 			}
 		})
+	}
+}
+
+func TestRequestsOfPrepareCountForTheStatement(t *testing.T) {
+	bucket := enginetest.StartBucket(t)
+	bucket.Put("t/a.json", []byte(`{"n": 1}`+"\n"))
+	conn := enginetest.Connect(t, t.TempDir())
+	for _, sql := range []string{"select n from 's3://b/t/'", "select misspelt from 's3://b/t/'"} {
+		before := bucket.Requests("")
+		if _, err := conn.Prepare(t.Context(), sql); err == nil {
+			answer(t, conn, sql)
+		}
+		if got, want := lastRequests(t, conn, "requests"), fmt.Sprint(bucket.Requests("")-before); got != want {
+			t.Errorf("%s: the history has %s requests, but the bucket has served %s", sql, got, want)
+		}
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/statement/sessions"
 	"github.com/winnowdb/winnow/cluster/statement/tracker"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/meter"
 )
 
 // Conn is a client's connection, with its own session, temporary tables and macros. Front ends must run only one statement at a time on a connection.
@@ -19,6 +20,7 @@ type Conn struct {
 	coord    *Coordinator
 	source   *catalog.Layered
 	origin   tracker.Origin // of the next statement
+	prepared meter.Meter    // the requests of Prepare, which count for the statement that follows
 	changed  bool
 	forTrino bool
 	catalog  string // as a client of Trino names it

@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/meter"
 )
 
 // Prepared describes a statement before it runs.
@@ -40,9 +41,9 @@ func (n *Conn) Prepare(ctx context.Context, sql string, values ...expr.Expr) (Pr
 	if err != nil || st == nil {
 		return Prepared{Schema: arrow.NewSchema(nil, nil)}, err
 	}
-	ctx, done := n.coord.Tracker.WithBudget(ctx)
+	planning, done := n.coord.Tracker.WithBudget(meter.NewContext(ctx, &n.prepared))
 	defer done()
-	p, err := n.prepare(ctx, Options{}, text, st, values)
+	p, err := n.prepare(planning, Options{}, text, st, values)
 	if awaitsValues := len(values) < len(p.Params); awaitsValues && bind.MayDependOnValues(err) {
 		_, isQuery := st.(*ast.Query)
 		p.Unplanned, p.Acts = diag.WithoutSecrets(n.Session.Secrets(text), err), !isQuery

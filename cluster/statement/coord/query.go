@@ -89,7 +89,13 @@ func (n *Conn) refuse(ctx context.Context, sql string, err error, parses bool) e
 func (n *Conn) begin(ctx context.Context, sql string) (context.Context, *tracker.Statement) {
 	from := n.origin
 	n.origin.ID = ""
-	return n.coord.Tracker.Begin(ctx, from, sql)
+	ctx, tracked := n.coord.Tracker.Begin(ctx, from, sql)
+	if tracked.Meter.Outer != &n.prepared { // else Prepare itself runs the statement
+		for purpose, count := range n.prepared.Take() {
+			tracked.Meter.Add(purpose, count)
+		}
+	}
+	return ctx, tracked
 }
 
 // run executes a parsed statement from start to finish. The statement counts as running until its last row is read or the Result is closed. scheduled is
