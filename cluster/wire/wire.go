@@ -96,7 +96,7 @@ func Fault(err error) *winnowpb.Fault {
 		Reason: string(d.Reason), Database: d.Table.Database, Table: d.Table.Name,
 	}
 	if m := d.Misfit; m != nil {
-		f.Misfit = &winnowpb.Misfit{Location: m.Location, File: m.File, Records: m.Records}
+		f.Misfit = &winnowpb.Misfit{Location: m.Location, File: m.File, Records: m.Records, OfValue: m.OfValue}
 	}
 	return f
 }
@@ -111,7 +111,7 @@ func Error(f *winnowpb.Fault) error {
 		Reason: diag.Reason(f.Reason), Table: diag.TableName{Database: f.Database, Name: f.Table},
 	}
 	if m := f.Misfit; m != nil {
-		err.Misfit = &diag.Misfit{Location: m.Location, File: m.File, Records: m.Records}
+		err.Misfit = &diag.Misfit{Location: m.Location, File: m.File, Records: m.Records, OfValue: m.OfValue}
 	}
 	return err
 }

@@ -142,6 +142,8 @@ type Scan struct {
 	Recursive bool
 	// Strict is set if the first value or record that does not fit the table fails the query.
 	Strict bool
+	// ForUnion is set if the scan stands for those of several branches of a union.
+	ForUnion bool
 	// InView is set if the scan belongs to the definition of a view.
 	InView bool
 	// Copied names the data columns that a write takes from a star. The scan warns of the keys that they leave behind.

@@ -38,6 +38,7 @@ func shareScan(env *Env, group []unionBranch, uses map[logical.Node]logical.Node
 	}
 	pruned.Filter.Partitions, pruned.Filter.Times = keepAny(partitions...), keepAny(times...)
 	scan.ID, scan.Columns, scan.Pruned, scan.Stated, scan.Filters = env.NewID(), columns.list, &pruned, nil, nil
+	scan.ForUnion = true
 	if len(wanted) == len(group) {
 		scan.Filters = logical.MapList(expr.Factor(expr.Any(wanted)), expr.Tentative)
 	}

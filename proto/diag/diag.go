@@ -78,6 +78,7 @@ type Misfit struct {
 	Location string // of the table, without secrets
 	File     string
 	Records  []byte // empty: the header of the file differs
+	OfValue  bool   // a value does not fit the type of its column; otherwise the file has a new key or form
 }
 
 // Errorf returns an Error of kind k without a span. A %w verb sets Err. The result never matches io.EOF.

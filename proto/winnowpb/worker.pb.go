@@ -1148,6 +1148,7 @@ type Misfit struct {
 	Location      string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
 	File          string                 `protobuf:"bytes,2,opt,name=file,proto3" json:"file,omitempty"`
 	Records       []byte                 `protobuf:"bytes,3,opt,name=records,proto3" json:"records,omitempty"`
+	OfValue       bool                   `protobuf:"varint,4,opt,name=of_value,json=ofValue,proto3" json:"of_value,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1201,6 +1202,13 @@ func (x *Misfit) GetRecords() []byte {
 		return x.Records
 	}
 	return nil
+}
+
+func (x *Misfit) GetOfValue() bool {
+	if x != nil {
+		return x.OfValue
+	}
+	return false
 }
 
 type FetchRequest struct {
@@ -1583,11 +1591,12 @@ const file_worker_proto_rawDesc = "" +
 	"\x06misfit\x18\x06 \x01(\v2\x11.winnow.v1.MisfitR\x06misfit\x12\x16\n" +
 	"\x06reason\x18\a \x01(\tR\x06reason\x12\x1a\n" +
 	"\bdatabase\x18\b \x01(\tR\bdatabase\x12\x14\n" +
-	"\x05table\x18\t \x01(\tR\x05table\"R\n" +
+	"\x05table\x18\t \x01(\tR\x05table\"m\n" +
 	"\x06Misfit\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x12\n" +
 	"\x04file\x18\x02 \x01(\tR\x04file\x12\x18\n" +
-	"\arecords\x18\x03 \x01(\fR\arecords\"\xe5\x01\n" +
+	"\arecords\x18\x03 \x01(\fR\arecords\x12\x19\n" +
+	"\bof_value\x18\x04 \x01(\bR\aofValue\"\xe5\x01\n" +
 	"\fFetchRequest\x12\x14\n" +
 	"\x05store\x18\x01 \x01(\tR\x05store\x12\x18\n" +
 	"\aoutputs\x18\x02 \x03(\rR\aoutputs\x12!\n" +

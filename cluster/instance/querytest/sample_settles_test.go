@@ -107,6 +107,12 @@ func TestCorrectionsDoNotDependOnCache(t *testing.T) {
 		{"select n, empty from 'ROOT' where s like '%none%'", "select n, empty from 'ROOT' where s like '%h90%'"},
 		{"select n from 'ROOT' where s = 'none' and n = 0", "select n from 'ROOT' where n > 1"},
 		{"select max(rare) from 'ROOT'", "select max(rare), max(far), sum(n) from 'ROOT'"},
+		{"select s, n from 'ROOT' where s = 'first'", "select s, n from 'ROOT' where s = 'h91' and n < 2"},
+		{"select s, n from 'ROOT' where s = 'first'", "select s, n from 'ROOT' where s = 'h91' and n is not null"},
+		{"select s, n from 'ROOT' where s = 'first'", "select count(*) from 'ROOT' where n <> 1"},
+		{"select s, n from 'ROOT' where s = 'first'", "select s, n from 'ROOT' order by n desc limit 1"},
+		{"select s, empty from 'ROOT' where s = 'first'", "select s from 'ROOT' where empty is not null"},
+		{"select count(*) from 'ROOT' where s = 'h7'", "select n from 'ROOT' where s = 'h2' union all select n from 'ROOT' where s = 'h3'"},
 	} {
 		t.Run(c.sql, func(t *testing.T) {
 			tr := newHours(t)

@@ -25,6 +25,7 @@ type attempt struct {
 	Gaps      []Gap        // in the periods that it asks for
 	Counted   []InputCount // the amounts of data in those periods
 
+	sharesGuess   bool // the branches of a union share a scan of an inferred table
 	needsAllFiles bool // skipping a closed file is an error; see NeedAllFiles
 
 	countedKeys []string // the keyOfPeriod of each period that it has tried to count

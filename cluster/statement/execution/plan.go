@@ -3,6 +3,7 @@ package execution
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -53,7 +54,7 @@ func (s *Statement) planWith(
 		s.planMemory = budget.FromContext(ctx).Part(0)
 	}
 	s.planned = true
-	if s.archives != nil { // TAIL keeps the positions and the last rows of each scan
+	if isTail := s.archives != nil; isTail || s.unshared { // TAIL keeps the positions and the last rows of each scan
 		off = append(off, "union")
 	}
 	s.files = estimator.New(s.stores, s.Splits)
@@ -90,6 +91,11 @@ func (s *Statement) planWith(
 		s.noteGaps(ctx, n)
 	}
 	s.files.Planned(p)
+	if !s.isPart {
+		s.sharesGuess = slices.ContainsFunc(optimize.Partitions(p.Logical), func(scan *logical.Scan) bool {
+			return scan.ForUnion && scan.Table.Guessed
+		})
+	}
 	p.Plan.Session = wire.SessionProto(s.Session)
 	return p, nil
 }

@@ -42,6 +42,11 @@ func (s *Statement) Correct(ctx context.Context, failed error, tookEffect bool) 
 		s.lacksRoom = true
 		return nil
 	}
+	// A shared scan also decodes rows that no branch selects, and their values must not change a type.
+	if s.sharesGuess && isValueMisfit(failed) {
+		s.unshared, s.listed.isWanted = true, true
+		return nil
+	}
 	failed = s.Guesses.Correct(ctx, connectors.ExplainChange(failed), s.ReadsOf)
 	s.listed.isWanted = failed == nil
 	if s.MayRestart(failed) && !tookEffect {

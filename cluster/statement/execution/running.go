@@ -268,6 +268,11 @@ func isMisfit(err error) bool {
 	return errors.As(err, &d) && d.Misfit != nil
 }
 
+func isValueMisfit(err error) bool {
+	d, ok := errors.AsType[*diag.Error](err)
+	return ok && d.Misfit != nil && d.Misfit.OfValue
+}
+
 func (r *runningRows) dropHeld() {
 	if r.held != nil {
 		r.held.close()

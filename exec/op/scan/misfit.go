@@ -84,7 +84,9 @@ func (s *scan) checkFit(chunk textfile.Chunk, before colbuf.Counts, first int) e
 			continue
 		}
 		if onlyInRejected = onlyInRejected || s.fitsWithPredicates(chunk); !onlyInRejected {
-			return s.misfit(f, records, what)
+			err := s.misfit(f, records, what)
+			err.Misfit.OfValue = true
+			return err
 		}
 		s.learning.unfit = append(s.learning.unfit, i)
 	}
@@ -106,7 +108,7 @@ func (s *scan) checkFit(chunk textfile.Chunk, before colbuf.Counts, first int) e
 	return nil
 }
 
-func (s *scan) misfit(f *openFile, records []byte, what string) error {
+func (s *scan) misfit(f *openFile, records []byte, what string) *diag.Error {
 	err := diag.Errorf(diag.BadValue, "%s %s", f.rng.Path, what)
 	err.Misfit = &diag.Misfit{Location: s.spec.Path, File: f.rng.Path, Records: bytes.Clone(records)}
 	return err
