@@ -83,6 +83,8 @@ func TestDeleteListsInProportion(t *testing.T) {
 			{"day = 400", "day=400/hour=1/a"},
 			{"day < 1", "day=0/b"},
 			{"day * 100 + hour = 50001", "day=500/hour=1/a"},
+			{"hour = 30", "day=299/hour=30/a"},
+			{"concat_ws('-', cast(day as string), cast(hour as string)) = '600-1'", "day=600/hour=1/a"},
 			{"day in (select 2)", "day=2/hour=20/a"},
 		} {
 			bucket.Put("t/"+d.stray, []byte("1\n"))

@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/apache/arrow/go/v15/arrow"
-
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/connectors"
@@ -31,10 +29,8 @@ func (t *transaction) warnUnread(
 	}
 	var beside, unlisted []connectors.Object
 	err := s.Quietly(func() (err error) {
-		prune := s.nearDeleted(env, st, table, all, removed)
-		walk := func(t *catalog.Table) (*discover.Found, error) { return discover.Walk(ctx, stores, t, prune) }
-		if beside, err = s.filesBesidePartitions(ctx, env, st, table, all, removed, walk); err == nil {
-			unlisted, err = s.filesOfUnlisted(ctx, env, st, table, all, walk)
+		if beside, err = s.filesBesidePartitions(ctx, env, stores, st, table, all, removed); err == nil {
+			unlisted, err = s.filesOfUnlisted(ctx, env, stores, st, table, all)
 		}
 		return unlessBeyondCredentials(err)
 	})
@@ -74,81 +70,11 @@ func (t *transaction) warnUnread(
 	return context.Cause(ctx)
 }
 
-// walker finds the partition folders of a table, as far as they concern a DELETE.
-type walker func(*catalog.Table) (*discover.Found, error)
-
-// probedFolders is how many folders of each level DELETE lists for its warnings, besides those from which it removes.
-const probedFolders = 32
-
-// nearDeleted returns the pruner for the folders above the partitions of t. It keeps those with removed partitions, and
-// the first others for which the condition of st can hold, preferring those without any partition.
-func (s *Statement) nearDeleted(
-	env *ddl.Env, st *ast.Delete, t *catalog.Table, all, removed []catalog.PartitionSpec,
-) catalog.Pruner {
-	return func(ctx context.Context, keys arrow.Record) ([]bool, error) {
-		depth, keep := int(keys.NumCols()), make([]bool, keys.NumRows())
-		if depth == len(t.Partition) || st.Where == nil {
-			return slices.Repeat([]bool{true}, len(keep)), nil
-		}
-		above := func(parts []catalog.PartitionSpec) map[string]bool {
-			names := map[string]bool{}
-			for _, p := range parts {
-				names[t.PartitionName(p.Values[:depth])] = true
-			}
-			return names
-		}
-		folders := make([]catalog.PartitionSpec, len(keep))
-		for i := range folders {
-			values := slices.Repeat([]catalog.Value{{Null: true}}, len(t.Partition))
-			for j, column := range keys.Columns() {
-				if !column.IsNull(i) {
-					values[j] = catalog.Value{Text: column.ValueStr(i)}
-				}
-			}
-			folders[i] = catalog.PartitionSpec{Values: values, Location: t.PartitionName(values[:depth])}
-		}
-		ruledOut, err := s.ruledOut(ctx, env, st, t, folders)
-		loses, isUsed, probes := above(removed), above(all), probedFolders
-		for _, used := range []bool{false, true} {
-			for i, f := range folders {
-				if loses[f.Location] {
-					keep[i] = true
-				} else if probes > 0 && isUsed[f.Location] == used && !ruledOut[f.Location] {
-					keep[i], probes = true, probes-1
-				}
-			}
-		}
-		return keep, err
-	}
-}
-
-// ruledOut returns the folders for which the condition of st is false, although their further values are NULL. It does
-// not run subqueries again.
-func (s *Statement) ruledOut(
-	ctx context.Context, env *ddl.Env, st *ast.Delete, t *catalog.Table, folders []catalog.PartitionSpec,
-) (map[string]bool, error) {
-	hasQuery := false
-	ast.Walk(st.Where, func(n ast.Node) bool {
-		_, isQuery := n.(*ast.Query)
-		hasQuery = hasQuery || isQuery
-		return !hasQuery
-	})
-	if hasQuery {
-		return nil, nil
-	}
-	opposite, out := *st, map[string]bool{}
-	opposite.Where = &ast.Unary{Pos: st.Pos, Op: ast.OpNot, X: st.Where}
-	found, err := s.matchingFolders(ctx, env, &opposite, t, folders)
-	for _, folder := range found {
-		out[folder] = true
-	}
-	return out, err
-}
-
 // filesBesidePartitions returns files such as day=1/a.log in a table that has folders for hours, if st removes all hours
 // of that day, or matches a day that has none.
 func (s *Statement) filesBesidePartitions(
-	ctx context.Context, env *ddl.Env, st *ast.Delete, t *catalog.Table, all, removed []catalog.PartitionSpec, walk walker,
+	ctx context.Context, env *ddl.Env, stores *connectors.Set, st *ast.Delete, t *catalog.Table,
+	all, removed []catalog.PartitionSpec,
 ) ([]connectors.Object, error) {
 	if len(t.Partition) < 2 {
 		return nil, nil
@@ -157,7 +83,7 @@ func (s *Statement) filesBesidePartitions(
 	for _, p := range all {
 		staying[connectors.Parent(folderOf(p))]++
 	}
-	bare, err := foldersWithoutPartitions(t, staying, walk)
+	bare, err := foldersWithoutPartitions(ctx, stores, t, staying)
 	if err != nil {
 		return nil, err
 	}
@@ -186,10 +112,12 @@ func (s *Statement) filesBesidePartitions(
 
 // foldersWithoutPartitions returns the folders of the level above the partitions of t that are not in used. Each has the
 // form of a partition whose last value is NULL.
-func foldersWithoutPartitions(t *catalog.Table, used map[string]int, walk walker) (bare []catalog.PartitionSpec, _ error) {
+func foldersWithoutPartitions(
+	ctx context.Context, stores *connectors.Set, t *catalog.Table, used map[string]int,
+) (bare []catalog.PartitionSpec, _ error) {
 	upper := t.Clone()
 	upper.Partition = t.Partition[:len(t.Partition)-1]
-	found, err := walk(upper)
+	found, err := discover.Walk(ctx, stores, upper, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -205,12 +133,13 @@ func foldersWithoutPartitions(t *catalog.Table, used map[string]int, walk walker
 // filesOfUnlisted returns the files of the first folder that is no partition of t, although st would match it. known are
 // the partitions.
 func (s *Statement) filesOfUnlisted(
-	ctx context.Context, env *ddl.Env, st *ast.Delete, t *catalog.Table, known []catalog.PartitionSpec, walk walker,
+	ctx context.Context, env *ddl.Env, stores *connectors.Set, st *ast.Delete, t *catalog.Table,
+	known []catalog.PartitionSpec,
 ) ([]connectors.Object, error) {
 	if !t.IsPartitioned() || discover.ByFolders(t) {
 		return nil, nil
 	}
-	found, err := walk(t)
+	found, err := discover.Walk(ctx, stores, t, nil)
 	if err != nil {
 		return nil, err
 	}
