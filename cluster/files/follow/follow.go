@@ -109,6 +109,9 @@ func (t *Table) List(ctx context.Context, src *winnowpb.ScanSource, spec *winnow
 // Remote reports whether the table has had files in an object store, where a listing costs requests.
 func (t *Table) Remote() bool { return t.remote }
 
+// Files returns the number of files in the last listing.
+func (t *Table) Files() int { return len(t.files) }
+
 // Skip marks the existing records in the listed files as old, so that Poll does not emit them. It reads only the ends of the most recently modified
 // files. If it returns ErrChanged, the caller must start over with a new Table.
 func (t *Table) Skip(ctx context.Context) error {

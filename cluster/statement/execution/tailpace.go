@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/stores/listing"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/meter"
 )
@@ -31,7 +32,7 @@ type tailPace struct {
 
 func (p *tailPace) follows(scan *tailScan) {
 	p.hasRemoteFiles = p.hasRemoteFiles || scan.Remote()
-	p.hasArchive = p.hasArchive || !scan.horizon.IsZero()
+	p.hasArchive = p.hasArchive || !scan.horizon.IsZero() || scan.Files() >= listing.PageSize
 	p.inObjectStore = p.inObjectStore || scan.Remote() || connectors.InObjectStore(scan.plan.Table.Location)
 }
 
