@@ -28,9 +28,11 @@ func (l *link) streamContext() (context.Context, context.CancelFunc) {
 	return ctx, hangUp
 }
 
-// awaitsLastReplies reports whether the query has ended while attempts are running on the worker.
+// awaitsLastReplies reports whether the query has ended while the worker may have requests to report: those of running
+// attempts, or those that attempts have sent ahead before their LIMIT ended them.
 func (l *link) awaitsLastReplies() bool {
-	return l.q.tasks.Err() != nil && l.connected.Load() && l.working()
+	hasLimit := slices.ContainsFunc(l.q.plan.Stages, (*winnowpb.Stage).GetLimited)
+	return l.q.tasks.Err() != nil && l.connected.Load() && (l.working() || hasLimit)
 }
 
 // cancelAttempts stops the attempts that are still running. The worker ends the stream once it has replied for each.

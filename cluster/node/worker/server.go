@@ -153,7 +153,7 @@ func (s *Server) Work(stream servicepb.WorkerService_WorkServer) error {
 		case err := <-ended:
 			if errors.Is(err, io.EOF) { // no more tasks follow
 				q.tasks.Wait()
-				return nil
+				return q.send(&winnowpb.WorkReply{}) // it has the last requests of reading ahead
 			}
 			return err
 		}
