@@ -124,6 +124,7 @@ func (t *Table) readFooters(ctx context.Context, in searchScope, needed string) 
 	if err := t.addFooters(ctx, wanted); err != nil {
 		return false, err
 	}
+	t.added = append(t.added, evidence{Path: needed})
 	t.footers.all = t.footers.all || all && len(files) <= searchedFooters
 	before := t.definition()
 	err = t.setGuess(t.footers.guess())

@@ -59,7 +59,7 @@ type guessed struct {
 	revised   warning.List   // what Revise has added last
 	final     bool           // correcting it does not help, so values that do not fit are NULL and get a warning
 	learnt    []correction   // what this statement has corrected
-	repeated  []cacheEntry   // the steps whose evidence the samples lack
+	repeated  []repeatedStep // the steps whose evidence the samples lack
 	isRebuilt bool           // the evidence of those has given another definition, so no more steps are repeated
 
 	opened     *Table   // the first definition of a temporary table that is a name for its path, or nil

@@ -134,7 +134,7 @@ func (g *Guesses) searchTable(ctx context.Context, t *guessed, n needle, in sear
 	from := g.Cache.stepsFrom(t)
 	question := digest(n.text, n.isName, n.isKey, in.limit, in.isFirst, in.isComplete, in.isPruned)
 	s := step{t.origin, question, g.Cache.versions(in.files...)}
-	if o, ok := t.repeat(from, s); ok {
+	if o, ok := t.repeat(from, s, in); ok {
 		return o, nil
 	}
 	resampled, err := t.resample(ctx, g.Cache)

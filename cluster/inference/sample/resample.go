@@ -33,20 +33,8 @@ func (t *guessed) resample(ctx context.Context, c Cache) (changed bool, err erro
 		}
 	}
 	if t.repeated != nil && whole.origin == t.origin {
-		var found []evidence
-		for _, s := range t.repeated {
-			var more []evidence
-			s.part(evidencePart).read(&more) // if it is gone, the definition changes, and a scan finds it again
-			found = append(found, more...)
-		}
-		whole.options.AllFields = t.Table.options.AllFields
-		if err := whole.addSamples(ctx, found); err != nil {
+		if err := t.addRepeated(ctx, whole); err != nil {
 			return false, err
-		}
-		if len(found) > 0 || whole.options.AllFields != (t.effort() == thorough) {
-			if err := whole.inferAgain(); err != nil {
-				return false, err
-			}
 		}
 	}
 	changed = whole.definition() != t.definition()
@@ -54,4 +42,31 @@ func (t *guessed) resample(ctx context.Context, c Cache) (changed bool, err erro
 	t.final = (t.final && !changed) || (whole.samples == nil && whole.footers == nil)
 	t.Table, t.repeated = whole, nil
 	return changed, nil
+}
+
+// addRepeated gives whole the evidence of the steps that t has repeated.
+func (t *guessed) addRepeated(ctx context.Context, whole *Table) error {
+	var found []evidence
+	for _, s := range t.repeated {
+		var more []evidence
+		s.evidence.read(&more) // if it is gone, the definition changes, and a scan finds it again
+		found = append(found, more...)
+		if whole.footers != nil && len(more) > 0 {
+			if _, err := whole.readFooters(ctx, s.in, more[0].Path); err != nil {
+				return err
+			}
+		}
+	}
+	if whole.footers != nil {
+		whole.added = nil // it is not of the present step
+		return nil
+	}
+	whole.options.AllFields = t.Table.options.AllFields
+	if err := whole.addSamples(ctx, found); err != nil {
+		return err
+	}
+	if len(found) > 0 || whole.options.AllFields != (t.effort() == thorough) {
+		return whole.inferAgain()
+	}
+	return nil
 }

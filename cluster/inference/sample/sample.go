@@ -190,7 +190,7 @@ func (c Cache) inferOnce(
 	t, err := tableOf(ctx, set, store, found, o, e)
 	if err == nil {
 		entry.store(t)
-		if t.samples != nil && !t.unread {
+		if (t.samples != nil || t.footers != nil) && !t.unread {
 			t.origin = origin
 		}
 	}

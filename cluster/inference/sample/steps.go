@@ -40,6 +40,12 @@ type stepResult struct {
 	Outcome                   searchOutcome
 }
 
+// repeatedStep is a step that a statement has taken from the cache.
+type repeatedStep struct {
+	evidence cacheEntry
+	in       searchScope // the files whose footers it stands for, if the table is columnar
+}
+
 // keptSteps is the number of steps that are kept from one definition.
 const keptSteps = 1000
 
@@ -47,8 +53,7 @@ func digest(facts ...any) uint64 { return xxh3.Hash(fmt.Appendln(nil, facts...))
 
 // stepsFrom returns the entry with the steps from the present definition of t. It is zero if none can be kept.
 func (c Cache) stepsFrom(t *guessed) cacheEntry {
-	isGuessedText := t.footers == nil && t.bound != nil && t.bound.Guessed
-	if c.Disk == nil || !isGuessedText {
+	if c.Disk == nil || t.bound == nil || !t.bound.Guessed {
 		return cacheEntry{}
 	}
 	encoded, err := t.Encode()
@@ -90,8 +95,8 @@ func (t *guessed) remember(from cacheEntry, o searchOutcome, files uint64, quest
 	from.write(steps[max(0, len(steps)-keptSteps):])
 }
 
-// repeat takes the step s, and reports whether the cache has it.
-func (t *guessed) repeat(from cacheEntry, s step) (_ searchOutcome, ok bool) {
+// repeat takes the step s over the files of in, and reports whether the cache has it.
+func (t *guessed) repeat(from cacheEntry, s step, in searchScope) (_ searchOutcome, ok bool) {
 	var result stepResult
 	if t.isRebuilt || !from.part(s).read(&result) {
 		return searchOutcome{}, false
@@ -104,7 +109,8 @@ func (t *guessed) repeat(from cacheEntry, s step) (_ searchOutcome, ok bool) {
 		table := *t.Table
 		table.Guess, table.partial, table.origin = guess, result.Partial, s.Origin
 		table.options.AllFields = result.AllFields
-		t.Table, t.final, t.repeated = &table, result.Final, append(t.repeated, from.part(s))
+		t.Table, t.final = &table, result.Final
+		t.repeated = append(t.repeated, repeatedStep{from.part(s).part(evidencePart), in})
 	}
 	return result.Outcome, true
 }
@@ -118,7 +124,7 @@ func (g *Guesses) repeatCorrections(ctx context.Context) (changed bool, err erro
 			continue
 		}
 		reads := g.reads()
-		files, _, isKnown := reads.filesOf(t)
+		files, isPruned, isKnown := reads.filesOf(t)
 		if !isKnown {
 			continue
 		}
@@ -142,7 +148,7 @@ func (g *Guesses) repeatCorrections(ctx context.Context) (changed bool, err erro
 			if s.Origin != origin || !isRead[s.Files] || !slices.Contains(questions, s.Question) {
 				continue
 			}
-			if _, ok := t.repeat(from, s); ok {
+			if _, ok := t.repeat(from, s, searchScope{files: files, isComplete: !isPruned}); ok {
 				return true, nil
 			}
 		}
@@ -188,7 +194,9 @@ func (g *Guesses) rememberCorrection(t *guessed, from cacheEntry, m *diag.Misfit
 		return
 	}
 	questions := g.questions(reads, t)
-	if isOfHeader := len(m.Records) == 0; !isOfHeader { // else the other headers have been searched too
+	if t.footers != nil { // another filter may keep the scan from opening the file
+		questions = questions[:min(1, len(questions))]
+	} else if isOfHeader := len(m.Records) == 0; !isOfHeader { // else the other headers have been searched too
 		files = files[at : at+1]
 		if len(questions) > 1 && !hasNewKey(reads.Scans[0].Scan, m.Records) {
 			questions = questions[:1]
