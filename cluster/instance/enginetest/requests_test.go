@@ -110,3 +110,30 @@ func TestSummaryShowsRequestsBesidesTheScan(t *testing.T) {
 		}
 	}
 }
+
+func TestRestartOnWorkerKeepsDownloads(t *testing.T) {
+	const files, besides = 200, 60 // the sample, and the start of each file that corrects the table
+	for name, from := range map[string]string{"a path": "'s3://b/t/'", "a pattern": "'s3://b/t/*.json'"} {
+		t.Run(name, func(t *testing.T) {
+			bucket := enginetest.StartBucket(t)
+			for i := range files {
+				text := fmt.Sprintf(`{"n": %d}`, i)
+				if i%40 == 23 {
+					text = fmt.Sprintf(`{"n": %d, "k%[1]d": 1}`, i)
+				}
+				bucket.Put(fmt.Sprintf("t/%03d.json", i), []byte(text+"\n"))
+			}
+			conn := new(nodeStore).connectWithWorker(t, new(nodeStore))
+			got := enginetest.SortedRows(t, conn, "select * from "+from+" where n % 200 = 183")
+			if strings.Count(got, "NULL") != 5 || !strings.HasPrefix(got, "183 | ") {
+				t.Errorf("got %q, want one row with a column for each of five keys, and one for other keys", got)
+			}
+			if n := bucket.Requests("GET /b/t/"); n > files+besides {
+				t.Errorf("%d downloads, want at most %d", n, files+besides)
+			}
+			if got, want := lastRequests(t, conn, "requests"), fmt.Sprint(bucket.Requests("")); got != want {
+				t.Errorf("the history has %s requests, but the bucket has served %s", got, want)
+			}
+		})
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -40,6 +41,9 @@ type query struct {
 	store   *exchange.Store
 	meter   meter.Meter // has the requests that the coordinator has not yet been told of
 	remove  func()      // removes store from the node's exchange
+
+	downloads  *downloads
+	mayRestart atomic.Bool // a task whose files are kept has failed or was cancelled
 
 	// Only the goroutine of Work uses these.
 	stages map[uint32]*winnowpb.Stage
@@ -97,6 +101,7 @@ func (s *Server) open(stream servicepb.WorkerService_WorkServer, o *winnowpb.Ope
 		q.memory.Close()
 		return nil, err
 	}
+	q.downloads = s.joinDownloads(o)
 	q.heartbeat.Go(q.beat)
 	return q, nil
 }
@@ -107,6 +112,7 @@ func (q *query) close() {
 	q.remove()
 	q.tasks.Wait()
 	q.heartbeat.Wait()
+	q.server.leaveDownloads(q.downloads, q.mayRestart.Load())
 	if err := errors.Join(q.store.Close(), q.shared.Close()); err != nil {
 		q.server.Log.Warn("cannot remove the spill files of a query", "query", q.opening.Task.QueryId, "err", err)
 	}
@@ -187,6 +193,7 @@ func (q *query) start(a *winnowpb.Assignment) error {
 		return diag.Errorf(diag.Protocol, "received a task of stage %d, but not the stage itself", a.Stage)
 	}
 	ctx, cancel := context.WithCancel(q.ctx)
+	ctx, isKept := q.downloads.keep(ctx, stage, a.Splits)
 	uploads := &heldUploads{q: q, attempt: a.Id}
 	if a.HoldUploads {
 		ctx = connectors.HoldUploads(ctx, uploads.report)
@@ -209,6 +216,9 @@ func (q *query) start(a *winnowpb.Assignment) error {
 		}
 		if err != nil {
 			err = cmp.Or(q.outOfMemory(), err)
+		}
+		if err != nil && isKept {
+			q.mayRestart.Store(true)
 		}
 		reply.Done.Stats, reply.Done.Fault = running.counters.Snapshot(), wire.Fault(err)
 		reply.Done.Stats.AddWarningTexts()
@@ -306,6 +316,9 @@ func (q *query) run(ctx context.Context, task *winnowpb.Task, a *winnowpb.Assign
 // send sends a message. If that fails, it ends the query, because the coordinator would wait for the message.
 func (q *query) send(reply *winnowpb.WorkReply) error {
 	reply.Draining = q.server.isDraining()
+	for purpose, c := range q.downloads.meter.Take() {
+		q.meter.Add(purpose, c)
+	}
 	for purpose, c := range q.meter.Take() {
 		reply.Requests = append(reply.Requests, &winnowpb.Requests{Purpose: string(purpose), Count: c.Requests, Bytes: c.Bytes})
 	}

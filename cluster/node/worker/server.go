@@ -40,11 +40,16 @@ type Server struct {
 	mu       sync.Mutex    // held while draining is closed, or a query is added
 	draining chan struct{} // closed when the worker takes no more queries
 	queries  sync.WaitGroup
+
+	downloads map[string]*downloads // mu guards it too
 }
 
 // NewServer returns the service of the node called name. With 0 slots it runs no tasks, and only reports information about the node.
 func NewServer(base op.Env, name, version string, slots int, peers *Peers) *Server {
-	return &Server{Log: slog.New(slog.DiscardHandler), base: base, name: name, version: version, slots: slots, peers: peers, draining: make(chan struct{})}
+	return &Server{
+		Log: slog.New(slog.DiscardHandler), base: base, name: name, version: version, slots: slots, peers: peers,
+		draining: make(chan struct{}), downloads: map[string]*downloads{},
+	}
 }
 
 // Info describes this worker.

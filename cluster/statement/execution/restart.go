@@ -15,7 +15,6 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/prefetch"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
-	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/meter"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -112,13 +111,9 @@ func (s *Statement) beginListing(ctx context.Context, n logical.Node) error {
 	return nil
 }
 
-// keptBytes limits the downloads that a statement keeps for a restart, if memory is ample.
-const keptBytes = 128 << 20
-
 // KeepDownloads returns a copy of ctx in which the correction of an inferred table downloads no file again.
 func (s *Statement) KeepDownloads(ctx context.Context) context.Context {
-	affordable := budget.Lower(s.executor.MemoryBytes/2, s.executor.ProcessBytes/16)
-	ctx, s.downloads = prefetch.Keep(ctx, budget.Lower(keptBytes, affordable))
+	ctx, s.downloads = prefetch.Keep(ctx, prefetch.KeptBytes(s.executor.MemoryBytes, s.executor.ProcessBytes))
 	return ctx
 }
 

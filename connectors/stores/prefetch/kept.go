@@ -40,10 +40,21 @@ type download struct {
 
 type keptKey struct{}
 
+// KeptBytes returns the limit of a Kept for the memory limits of a query and of its process, of which 0 means none.
+func KeptBytes(query, process int64) int64 {
+	const ifAmple = 128 << 20
+	return budget.Lower(ifAmple, budget.Lower(query/2, process/16))
+}
+
 // Keep returns a copy of ctx in which queues keep up to limit bytes of the folders that are added to the Kept.
 func Keep(ctx context.Context, limit int64) (context.Context, *Kept) {
 	k := &Kept{ctx: ctx, limit: limit, memory: budget.FromContext(ctx), downloads: map[version][]*download{}}
-	return context.WithValue(ctx, keptKey{}, k), k
+	return k.Context(ctx), k
+}
+
+// Context returns a copy of ctx in which queues use k.
+func (k *Kept) Context(ctx context.Context) context.Context {
+	return context.WithValue(ctx, keptKey{}, k)
 }
 
 // Add makes k keep the data files at or below folder.
