@@ -48,9 +48,10 @@ func briefSummary(sum coord.Summary) string {
 			add(a.Files == 0 && a.Bytes > 0, BytesText(a.Bytes)+" "+a.Reason) // a part of a large file
 		}
 	}
-	// Every query by path reads a sample, which is worth a mention only if it has cost more than the scan.
+	// Every query by path reads a sample, which is worth a mention only if it is large and has cost more than the scan.
 	more := sum.Requests.BesidesScan()
-	add(more.Bytes > st.BytesRead, BytesText(more.Bytes)+" read besides the scan")
+	isLarge := more.Bytes >= 10<<20 || more.Requests >= 100
+	add(isLarge && more.Bytes > st.BytesRead, BytesText(more.Bytes)+" read besides the scan")
 	kept, total := int64(sum.PartitionsKept), int64(sum.PartitionsTotal)
 	add(kept < total, render.Thousands(kept)+" of "+counted(total, "partition"))
 	count(st.BadRows, "corrupt row", "")

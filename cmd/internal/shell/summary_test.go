@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/cluster/statement/coord"
+	"github.com/winnowdb/winnow/proto/meter"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -23,6 +24,10 @@ func TestSummary(t *testing.T) {
 		},
 		"0 rows in 1 ms, from the result cache, 1 bad value": {Cached: true, Stats: &stats{BytesRead: 5, BadValues: 1}},
 		"0 rows in 1 ms, from trino as q1, read 5 B":         {Engine: "trino", EngineID: "q1", Stats: &stats{BytesRead: 5}},
+		"0 rows in 1 ms, read 6 B":                           {Stats: &stats{BytesRead: 6}, Requests: meter.Usage{meter.Sample: {Requests: 2, Bytes: 12}}},
+		"0 rows in 1 ms, read 6 B, 900 B read besides the scan": {
+			Stats: &stats{BytesRead: 6}, Requests: meter.Usage{meter.Sample: {Requests: 150, Bytes: 900}},
+		},
 	} {
 		if got := briefSummary(sum); got != want {
 			t.Errorf("got %q, want %q", got, want)
