@@ -128,6 +128,9 @@ type Account struct {
 	purpose Purpose
 }
 
+// Add counts requests and bytes.
+func (a Account) Add(c Count) { a.meter.Add(a.purpose, c) }
+
 // Request counts one request.
 func (a Account) Request() { a.meter.Add(a.purpose, Count{Requests: 1}) }
 

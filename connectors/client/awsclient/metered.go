@@ -20,10 +20,7 @@ func (t Metered) RoundTrip(req *http.Request) (*http.Response, error) {
 		return t.Base.RoundTrip(req)
 	}
 	account := accountOf(req)
-	count := func() {
-		account.Request()
-		account.Bytes(req.ContentLength)
-	}
+	count := func(n int64) { account.Add(meter.Count{Requests: n, Bytes: n * max(0, req.ContentLength)}) }
 	// A request counts when it leaves, as on the store's bill: one that is cancelled before that costs nothing, and one
 	// that the transport repeats on another connection costs twice.
 	var conn atomic.Pointer[meteredConn]
@@ -33,7 +30,7 @@ func (t Metered) RoundTrip(req *http.Request) (*http.Response, error) {
 			if c := conn.Load(); c != nil {
 				c.onWrite.Store(&count)
 			} else {
-				count()
+				count(1)
 			}
 		},
 	}
@@ -54,10 +51,10 @@ func accountOf(req *http.Request) meter.Account {
 	return meter.Of(req.Context(), meter.Listing)
 }
 
-// meteredConn is a connection that counts a request when its bytes have been sent.
+// meteredConn is a connection that counts a request when its bytes are sent.
 type meteredConn struct {
 	net.Conn
-	onWrite atomic.Pointer[func()] // called after the next write, if that succeeds
+	onWrite atomic.Pointer[func(requests int64)] // counts the request whose bytes the next write sends
 }
 
 // meteredConnOf returns the meteredConn below the layers of TLS, or nil.
@@ -72,9 +69,13 @@ func meteredConnOf(c net.Conn) *meteredConn {
 // Write implements net.Conn.
 func (c *meteredConn) Write(p []byte) (int, error) {
 	count := c.onWrite.Swap(nil)
+	if count == nil {
+		return c.Conn.Write(p)
+	}
+	(*count)(1) // before the write, because the statement may have ended when that returns
 	n, err := c.Conn.Write(p)
-	if count != nil && n > 0 {
-		(*count)()
+	if n == 0 {
+		(*count)(-1)
 	}
 	return n, err
 }
