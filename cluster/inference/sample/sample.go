@@ -456,7 +456,7 @@ func (t *Table) addSamples(ctx context.Context, found []evidence) error {
 			if err != nil || o.Size == 0 {
 				return cmp.Or[error](err, diag.Errorf(diag.Changed, "%s has changed since it was listed", e.Path).WithHint("run the statement again"))
 			}
-			s, err := sampleFile(ctx, t.store, o, t.options.Encoding, extent{start: 2 * csvform.HeadBytes})
+			s, err := sampleFile(ctx, t.store, o, t.options.Encoding, extent{start: headStep})
 			if err != nil {
 				return err
 			}

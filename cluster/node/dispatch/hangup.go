@@ -31,8 +31,13 @@ func (l *link) streamContext() (context.Context, context.CancelFunc) {
 // awaitsLastReplies reports whether the query has ended while the worker may have requests to report: those of running
 // attempts, or those that attempts have sent ahead before their LIMIT ended them.
 func (l *link) awaitsLastReplies() bool {
-	hasLimit := slices.ContainsFunc(l.q.plan.Stages, (*winnowpb.Stage).GetLimited)
-	return l.q.tasks.Err() != nil && l.connected.Load() && (l.working() || hasLimit)
+	if l.q.tasks.Err() == nil { // the link has ended by itself, as after a failure of the worker
+		return false
+	}
+	if !l.connected.Load() { // the worker has got no task
+		return false
+	}
+	return l.working() || slices.ContainsFunc(l.q.plan.Stages, (*winnowpb.Stage).GetLimited)
 }
 
 // cancelAttempts stops the attempts that are still running. The worker ends the stream once it has replied for each.

@@ -169,7 +169,7 @@ type Statement struct {
 	delivered     bool  // the client has got a row
 	unforeseeable bool  // a wrong forecast has made it start again
 	lacksRoom     bool  // the spill folder could not hold all its rows, so it has started again to stream them
-	unshared      bool  // it has started again with a scan for each branch of a union; see Correct
+	unshared      bool  // the statement has restarted with a scan for each branch of a union; see Correct
 	admittedEarly bool  // Arrive has taken the slot, so the quota of bytes is still to be checked
 	analyzes      bool  // the statement is an ANALYZE
 	checkedSample bool  // ANALYZE has stored the corrections of its path, and started again without them
