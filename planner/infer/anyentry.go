@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/format/logfields"
 	"github.com/winnowdb/winnow/exec/format/serde"
+	"github.com/winnowdb/winnow/exec/text/ansi"
 	"github.com/winnowdb/winnow/exec/text/javaregex"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -95,6 +96,6 @@ func entriesTable(in *serde.Inferred, lines []line) *Guess {
 
 // AreEntries reports whether s begins with such an entry, although its lines may also pass for delimited fields.
 func AreEntries(s Sample) bool {
-	l := firstLine(s.Text)
+	l := firstLine(ansi.Strip(s.Text))
 	return beginsEvent(l) && matches(entryPattern().Searcher(), l.text)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/winnowdb/winnow/exec/format/serde"
+	"github.com/winnowdb/winnow/exec/text/ansi"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
@@ -52,7 +53,7 @@ func ofOneStyle(samples []Sample, isLog bool) (_ []Sample, ok bool) {
 func ofOneLayout(samples []Sample) []Sample {
 	places, all := map[string]string{}, []string{}
 	for _, s := range samples {
-		if l := s.findLayout(linesOf(s.beginning().Text)); l != nil && l.levelled {
+		if l := s.findLayout(linesOf(ansi.Strip(s.beginning().Text))); l != nil && l.levelled {
 			for _, e := range l.elements()[:l.group(levelKind)] {
 				if !e.rare {
 					places[s.Path] += string(e.kind)

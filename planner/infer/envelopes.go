@@ -82,7 +82,7 @@ func unwrapped(samples []Sample, o Options) *Guess {
 		if g.Enriched && !o.onlyEnvelope {
 			g.addPayload(w.Format, payloads, o)
 		}
-		return g.finish(o)
+		return g.withColoursOf(samples).finish(o)
 	}
 	return nil
 }

@@ -5,7 +5,6 @@ import (
 	"sync"
 
 	"github.com/winnowdb/winnow/exec/text/javaregex"
-	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
 // This file splits the beginning of a log line into elements.
@@ -22,8 +21,9 @@ const (
 	wordKind     = 'x' // anything else
 )
 
+// levels are the known words by which the place of a log's level is found. Others can stand there too; see levelPlace.
 const levels = `INFO|DEBUG|WARN|WARNING|ERROR|TRACE|FATAL|FINE|FINER|FINEST|CONFIG|VERBOSE|INFORMATION|NOTICE|ERR|SEVERE|CRITICAL|CRIT|ALERT|EMERG|` +
-	`EMERGENCY|PANIC|INF|DBG|WRN|TRC|FTL`
+	`EMERGENCY|PANIC|INF|DBG|WRN|TRC|FTL|VRB|PNC|TRAC|DEBU|ERRO|FATA|PANI|TRCE|DBUG`
 
 // Patterns for log levels, ordered from the least to the most likely to match an ordinary part of a message.
 const (
@@ -32,18 +32,8 @@ const (
 	letterLevels = `[VDIWEF]`
 )
 
-// rareLevels are levels only where a log has its other levels, and in brackets like those.
-const rareLevels = `(?<=\[)(?i:ERRO|EROR|DBUG|DEBU|NOTI|NOTE|FATA|EMER|ALER|STATUS|SUCCESS)(?=\])`
-
-// between is the pattern for the separator between the leading elements of a log line. The pattern coloured is similar, but also matches terminal colour
-// codes.
-const (
-	between  = `[ \t|:,]*(?:-+ +)*`
-	colour   = `\x1b\[[\d;]*[mK]`
-	coloured = `(?:[ \t|:,]|-+ |` + colour + `)*`
-)
-
-var colourCode = lazyregexp.New(colour)
+// between is the pattern for the separator between the leading elements of a log line.
+const between = `[ \t|:,]*(?:-+ +)*`
 
 // elementPatterns maps each kind of leading element of a log line, except times and levels, to a pattern with one capture group.
 var elementPatterns = map[byte]string{
@@ -70,6 +60,8 @@ type head struct {
 	text  string // up to the end of its time and its level
 	inset bool   // punctuation precedes the first element
 	mark  bool   // a bracket or a colon follows the level
+	// closing is the punctuation after the level, such as "]" or ": ".
+	closing string
 }
 
 // maxElements is the maximum number of elements in a head.
@@ -88,9 +80,11 @@ var headPatterns = sync.OnceValue(func() map[string]func() *javaregex.Regexp {
 		"time":  compileOnce(`^` + between + `[\[(<]?(?:(` + strings.Join(stamps, ")|(") + `))[\])>]?`),
 		"other": compileOnce(`^` + between + `(?:` + strings.Join(others, "|") + `)`),
 	}
-	for _, words := range []string{upperLevels, anyLevels, letterLevels} {
+	for _, words := range []string{upperLevels, letterLevels} {
 		all[words] = compileOnce(`^` + between + levelPattern(words) + wholeWord)
 	}
+	const dotNetError = `fail(?=: )` // a log of errors has no other level
+	all[anyLevels] = compileOnce(`^` + between + levelPattern(anyLevels+`|`+dotNetError) + wholeWord)
 	return all
 })
 
@@ -105,9 +99,6 @@ func (s Sample) headsOf(lines []line, words string) []head {
 	for i, l := range lines {
 		const longest = 400
 		text, h := l.text[:min(len(l.text), longest)], &heads[i]
-		if strings.Contains(text, "\x1b") {
-			text = colourCode().ReplaceAllString(text, "")
-		}
 		h.inset = strings.HasPrefix(text, "- ") || strings.IndexAny(text, "|:,") == 0
 		for rest := text; len(h.kinds) < maxElements; {
 			var value string
@@ -121,6 +112,8 @@ func (s Sample) headsOf(lines []line, words string) []head {
 			} else if _, value, n = firstElement(level, rest); n > 0 && h.level == "" {
 				h.kinds, h.level, h.text = h.kinds+string(levelKind), value, text[:len(text)-len(rest)+n]
 				h.mark = !strings.HasSuffix(rest[:n], value)
+				_, after, _ := strings.Cut(rest, value)
+				h.closing = strings.TrimLeft(closingMark().FindString(after), " ")
 			} else if group, _, n = firstElement(other, rest); n > 0 {
 				h.kinds += elementOrder[group : group+1]
 			} else {

@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/exec/slots"
+	"github.com/winnowdb/winnow/exec/text/ansi"
 	"github.com/winnowdb/winnow/exec/text/textscan"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 	"github.com/winnowdb/winnow/exec/values/datatype"
@@ -248,7 +249,7 @@ func mayBeOther(s Sample) bool { return bytes.ContainsAny(bytes.TrimSpace(s.Text
 
 // judge infers the table for samples without an envelope.
 func judge(samples []Sample, o Options) *Guess {
-	return declaredBy(func(some []Sample) *Guess { return firstFormat(some, o) }, samples, o)
+	return declaredBy(func(some []Sample) *Guess { return firstFormat(some, o) }, samples, o).withColoursOf(samples)
 }
 
 // firstFormat infers the table for samples by trying the supported formats one after the other. Formats that are rarely detected by mistake come first.
@@ -259,7 +260,7 @@ func firstFormat(samples []Sample, o Options) *Guess {
 		}
 	}
 	s := joined(samples)
-	s.plain = o.Plain
+	s.plain, s.Text = o.Plain, ansi.Strip(s.Text)
 	if o.Format == FormatLog {
 		return statedLog(s, o.Log).finish(o)
 	}

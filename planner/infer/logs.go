@@ -503,6 +503,7 @@ func (l *Log) checked(c LogColumn, values []cell) Column {
 // further adds columns for the extra fields that follow the standard fields of a log format. rests holds the remaining text of each entry.
 func (g *Guess) further(rests []cell, style logfields.Style) {
 	k := newKeyed(g, style)
+	k.CutsLists = style == logfields.Numbered && !haveLists(rests)
 	for _, rest := range rests {
 		k.add(rest)
 	}
@@ -510,6 +511,17 @@ func (g *Guess) further(rests []cell, style logfields.Style) {
 		g.What += " with further fields"
 		g.typeColumns(k.Names, k.values)
 	}
+}
+
+// haveLists reports whether the commas in the further fields of a log are within lists, and do not separate columns.
+// The number of fields then varies less if each list counts as one.
+func haveLists(rests []cell) bool {
+	cut, joined := map[int]bool{}, map[int]bool{}
+	for _, rest := range rests {
+		items, fields := logfields.CountUnnamed([]byte(rest.text))
+		cut[items], joined[fields] = true, true
+	}
+	return len(joined) < len(cut)
 }
 
 func shorten(s string) string {

@@ -30,13 +30,13 @@ type entryLayout struct {
 	toLevel  []element // from the time up to the level; an entry without a level has none of them
 	after    []element
 	stamps   []string
-	levels   string // their pattern
-	between  string
-	inset    bool // an entry may begin with punctuation
-	levelled bool // most entries have a level
-	plain    bool // only spaces and punctuation that tables do not use appear between the time and the level
-	agreed   bool // the elements are those of all entries, so another sample would show the same
-	keyless  bool // the time and the level are not values of key=value pairs
+	levels   string     // the pattern of the known ones
+	place    levelPlace // of the other levels
+	inset    bool       // an entry may begin with punctuation
+	levelled bool       // most entries have a level
+	plain    bool       // only spaces and punctuation that tables do not use appear between the time and the level
+	agreed   bool       // the elements are those of all entries, so another sample would show the same
+	keyless  bool       // the time and the level are not values of key=value pairs
 }
 
 // plainLog is like messageLog, but accepts only text that is clearly not a delimited table, even if it resembles one.
@@ -85,8 +85,8 @@ func areSentences(lines []line) bool {
 	return len(counts) > 1 && numbers*2 < words
 }
 
-// noDelimiters matches punctuation that must not be counted as field delimiters: the commas in times, and the semicolons in colour codes.
-var noDelimiters = lazyregexp.New(`:\d\d,\d{3}|` + colour)
+// noDelimiters matches punctuation that must not be counted as field delimiters: the commas in times.
+var noDelimiters = lazyregexp.New(`:\d\d,\d{3}`)
 
 // messageLog infers a table for an application log.
 func messageLog(s Sample) *Guess {
@@ -115,9 +115,6 @@ func (s Sample) findLayout(lines []line) *entryLayout {
 	if l == nil {
 		return nil
 	}
-	if slices.ContainsFunc(lines, func(l line) bool { return strings.Contains(l.text, "\x1b[") }) {
-		l.between = coloured
-	}
 	// Rare forms are among the lines that the layout does not explain.
 	anchor, level := l.group(l.anchor), l.group(levelKind)
 	var unanchored, levelless []line
@@ -135,19 +132,16 @@ func (s Sample) findLayout(lines []line) *entryLayout {
 	if l.levelled && len(l.toLevel) == 1 && l.levels == upperLevels { // directly after the time, no other word is mistaken for it
 		l.levels = anyLevels
 	}
-	bracketed := slices.ContainsFunc(some, func(e line) bool { return bracketedLevel().MatchString(e.text) })
-	if bracketed && !s.plain && !strings.Contains(l.start(), l.levels) { // record.start cannot look around
-		l.levels += "|" + rareLevels
+	if l.place == barePlace && !areFew(len(levelless), len(lines)-len(unanchored)) { // many messages begin there
+		l.place = levelPlace{}
 	}
 	return l
 }
 
-var bracketedLevel = lazyregexp.New(`\[` + anyLevels + `\]`)
-
 // layoutOf returns the most common entry layout among heads, the parsed beginnings of the lines. It returns nil if too few of the lines begin a log
 // entry. words is the pattern that matches log levels.
 func layoutOf(heads []head, words string) *entryLayout {
-	l := &entryLayout{anchor: timeKind, levels: words, between: between}
+	l := &entryLayout{anchor: timeKind, levels: words}
 	entries, before := anchored(heads, timeKind)
 	if first, none := anchored(heads, levelKind); none == "" && len(first) > 2*len(entries) && words != letterLevels {
 		l.anchor, entries, before = levelKind, first, ""
@@ -182,6 +176,9 @@ func layoutOf(heads []head, words string) *entryLayout {
 	l.agreed = l.levelled && commonStart(after, 100) == commonStart(after, 50) && (n == 0 || n == len(entries))
 	if !l.isLog(entries, heads) {
 		return nil
+	}
+	if l.levelled {
+		l.place = l.findLevelPlace(slices.DeleteFunc(slices.Clone(entries), func(h head) bool { return h.level == "" }))
 	}
 	l.plain = !slices.ContainsFunc(entries, func(h head) bool { return tableMark().MatchString(inBrackets().ReplaceAllString(h.text, " ")) })
 	l.keyless = !slices.ContainsFunc(entries, func(h head) bool { return strings.Contains(h.text, "=") && l.levelled }) && !strings.Contains(before, string(wordKind))
@@ -322,6 +319,7 @@ func (l *entryLayout) admit(heads []head) {
 			l.toLevel = append(merged(l.toLevel[:last:last], to), element{kind: levelKind})
 		case l.group(levelKind) == 0 && len(to) == len(l.after):
 			l.after = append(l.after, element{kind: levelKind})
+			l.place = levelPlace{word: `(?:` + wordLevels + `)`, follower: `\]`}
 			if h.level == strings.ToUpper(h.level) {
 				l.levels = upperLevels
 			}
@@ -369,7 +367,7 @@ func (l *entryLayout) of(kind byte) string {
 	case timeKind:
 		return timePattern(strings.Join(inOrderOfTrial(l.stamps), "|"))
 	case levelKind:
-		return levelPattern(l.levels)
+		return levelPattern(l.levels + l.place.alternative())
 	}
 	return elementPatterns[kind]
 }
@@ -377,7 +375,7 @@ func (l *entryLayout) of(kind byte) string {
 // optional returns a pattern in which each element, together with its leading separator, is optional.
 func (l *entryLayout) optional(elements []element) (pattern string) {
 	for _, e := range elements {
-		pattern += `(?:` + l.between + l.of(e.kind)
+		pattern += `(?:` + between + l.of(e.kind)
 		if e.kind == levelKind {
 			pattern += wholeWord
 		}
@@ -391,8 +389,8 @@ func (l *entryLayout) optional(elements []element) (pattern string) {
 // start returns the regular expression for the start of an entry, up to and including the time or level that identifies an entry (l.anchor).
 func (l *entryLayout) start() string {
 	start := strings.ReplaceAll(l.optional(l.before), wholeWord, "")
-	if start != "" || l.inset || l.between == coloured {
-		start += l.between
+	if start != "" || l.inset {
+		start += between
 	} else {
 		start = ` ?`
 	}
@@ -406,12 +404,9 @@ func (l *entryLayout) pattern() string { return l.patternWith("") }
 func (l *entryLayout) patternWith(mark string) string {
 	head := l.start()
 	if last := len(l.toLevel) - 1; last >= 0 {
-		head += `(?:` + l.optional(l.toLevel[:last]) + l.between + l.of(levelKind) + wholeWord + `)?`
+		head += `(?:` + l.optional(l.toLevel[:last]) + between + l.of(levelKind) + wholeWord + `)?`
 	}
 	head += l.optional(l.after)
-	if l.between == coloured {
-		head += `(?:` + colour + `)*`
-	}
 	return `(?:` + head + `[ \t]*` + mark + `)?(.*)`
 }
 
@@ -456,15 +451,16 @@ func (l *entryLayout) withOwnStamp(entries []line) *entryLayout {
 
 // guess returns the table for the sample s. If pairs is set, the key=value pairs in the messages become additional columns.
 func (l *entryLayout) guess(s Sample, pairs bool) *Guess {
-	entries := entriesOf(s.Text, l.start())
+	entries := entriesOf(s.Text, l.recordStart())
 	g := &Guess{What: "a log of messages", Family: "log of messages", SerDe: regexSerDe, Records: len(entries), voted: !l.agreed}
-	g.setTable(property.RecordStart.Key, l.start())
+	g.setTable(property.RecordStart.Key, l.recordStart())
 	if !s.plain && w3cHeader().Match(s.Text) {
 		g.setTable(property.CommentPrefix.Key, "#")
 	}
 	l = l.withOwnStamp(entries)
 	pattern := l.patternWith(l.mark(entries))
 	g.set(property.Regex.Key, pattern)
+	g.ignoreColours() // also without any in the sample, since some programs colour only their errors
 	if len(entries) > 0 && entries[0].no > 1 {
 		g.setTable(property.SkipBlank.Key, "true")
 	}
@@ -485,6 +481,8 @@ func (l *entryLayout) guess(s Sample, pairs bool) *Guess {
 	}
 	g.withLogTimes(s)
 	g.withRegion(entries)
+	g.withZoneColumn()
+	g.noteDoubtfulLevels(l.place, entries)
 	if pairs {
 		k := newKeyed(g, logfields.Dropped)
 		for _, message := range groups[len(elements)] {

@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/format/envelope"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/format/textfile"
+	"github.com/winnowdb/winnow/exec/text/ansi"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -132,7 +133,7 @@ func (l *formatList) of(f otherFormat) *otherFormat {
 
 // table returns the columns of f with the types that all of its text shows.
 func (f *otherFormat) table() *Guess {
-	s := Sample{Text: f.lines, Whole: true}
+	s := Sample{Text: ansi.Strip(f.lines), Whole: true}
 	var g *Guess
 	switch {
 	case f.files != nil:

@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/format/envelope"
 	"github.com/winnowdb/winnow/exec/format/serde"
+	"github.com/winnowdb/winnow/exec/text/ansi"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
@@ -132,6 +133,7 @@ func payloadTable(samples []Sample) *Guess {
 
 // textPayload is payloadTable for formats of lines.
 func textPayload(s Sample) *Guess {
+	s.Text = ansi.Strip(s.Text)
 	for _, reader := range []func(Sample) *Guess{flowRecords, knownLog, pairs, plainLog, messageLog} {
 		g := reader(s)
 		if g == nil {

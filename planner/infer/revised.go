@@ -131,6 +131,8 @@ func (l *Log) revise() {
 			`.*))?`
 	case "nginx": // its user may contain spaces, and so could hide the header of another log
 		l.unlike = compileOnce(`^(?:[^\[]*[ T])?\d\d:\d\d:\d\d[ .,Z+-]`)
+	case "postgres": // it translates its levels, and writes two spaces after each
+		l.pattern = strings.Replace(l.pattern, `LOCATION)):`, `LOCATION)|\p{Lu}{3,}(?= ?:  )) ?:`, 1)
 	case "mysql_slow":
 		l.start = `(?P<heading># Time: )|# User@Host: `
 	case "mysql_error": // MariaDB pads the hour with a space

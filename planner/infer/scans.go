@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/format/envelope"
 	"github.com/winnowdb/winnow/exec/format/serde"
+	"github.com/winnowdb/winnow/exec/text/ansi"
 	"github.com/winnowdb/winnow/exec/text/javaregex"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 	"github.com/winnowdb/winnow/exec/values/datatype"
@@ -40,7 +41,7 @@ func fileTable(samples []Sample) *Guess {
 		g = judge(samples, o)
 	}
 	if findsOnlyTimes := g.isLayout() && g.index("level") < 0; findsOnlyTimes { // as in equal shares of two formats
-		if first := knownLog(Sample{Text: []byte(firstLine(samples[0].Text).text + "\n")}); first != nil {
+		if first := knownLog(Sample{Text: []byte(firstLine(ansi.Strip(samples[0].Text)).text + "\n")}); first != nil {
 			g = first.finish(o)
 		}
 	}

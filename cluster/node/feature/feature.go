@@ -91,6 +91,8 @@ var all = []Feature{
 	{"a warning of calls that are of no use in any row", Next, isWatchedCall},
 	{"a warning of the last row of a partition", Next, calls("matchpath")},
 	{"a warning of keys that a write leaves behind", Next, readsProperty(property.Copied)},
+	{"logs with colour codes", Next, readsProperty(property.IgnoreColors.Key)},
+	{"lists among the extra fields of a log", Next, mayJoinLists},
 	Clouds,
 	WholeFiles,
 }
@@ -230,6 +232,11 @@ func mayReadArrays(part proto.Message) bool {
 func hasDateMarker(part proto.Message) bool {
 	scan, ok := part.(*winnowpb.Scan)
 	return ok && serde.NullMarkerIsDate(scan.Properties[property.NullFormat.Key])
+}
+
+func mayJoinLists(part proto.Message) bool {
+	scan, ok := part.(*winnowpb.Scan)
+	return ok && serde.JoinsLists(scan.Properties, scan.DataColumns)
 }
 
 // isWatchedCall finds the calls that only newer workers judge. With both kinds of workers, a row that refutes the

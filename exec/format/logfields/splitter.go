@@ -20,6 +20,9 @@ const (
 // Unnamed is the name of the column that collects the fields without a key.
 const Unnamed = "unnamed"
 
+// FirstNumbered is the name of the first column of the style Numbered.
+const FirstNumbered = numbered + "1"
+
 const (
 	numbered    = "extra" // begins the names of numbered columns
 	maxNumbered = 32
@@ -30,6 +33,8 @@ const (
 type Splitter struct {
 	Names []string // of the columns
 	Grow  bool     // a field without a column adds one to Names; set before the first Split
+	// CutsLists makes each item of a list such as "502, 200" a field; see joinsLists.
+	CutsLists bool
 
 	// The result of Split.
 	Text    []byte // the line, then values that are not part of it
@@ -95,8 +100,15 @@ func (s *Splitter) Split(line []byte, from, to int) {
 		s.Spans[i] = -1
 	}
 	line, count := line[:to], 0
-	for at := s.knownPairs(line, from); at < to; at = s.knownPairs(line, at) {
+	lists := s.style == Numbered && s.joinsLists(line[from:])
+	for at := from; at < to; {
+		if !lists {
+			at = s.knownPairs(line, at)
+		}
 		f := s.next(line, at)
+		if lists {
+			f = withRestOfList(line, f)
+		}
 		if at = f.end; f.start == to {
 			break
 		}

@@ -169,6 +169,7 @@ func newEvents(s *spec, need Need, r *regex, groups int) (_ Decoder, err error) 
 			d.level = i
 		case c.Name == "message" && isText:
 			d.message = i
+			d.colours.keepIn(i + 1)
 		}
 	}
 	d.searches = s.props.hasEvents()
@@ -209,7 +210,7 @@ func newEvents(s *spec, need Need, r *regex, groups int) (_ Decoder, err error) 
 // Decode implements Decoder.
 func (d *events) Decode(rec []byte, out *colbuf.Columns) error {
 	row := out.Rows()
-	rec = d.withNewlines(rec)
+	rec = d.colours.strip(d.withNewlines(rec))
 	d.addEvent(rec, d.extractor.Match(d.own.subject(rec)), out)
 	out.CountBadUTF8(row)
 	return d.err()
@@ -217,6 +218,9 @@ func (d *events) Decode(rec []byte, out *colbuf.Columns) error {
 
 // DecodeChunk implements ChunkDecoder.
 func (d *events) DecodeChunk(b []byte, out *colbuf.Columns) error {
+	if d.colours.areIn(b) {
+		return decodeEach(d, d.records.framing, b, out)
+	}
 	row, spans := out.Rows(), d.records.of(b)
 	heads, loneCR := spans, textscan.HasLoneCR(b)
 	if !d.own.takesRest {
@@ -307,11 +311,12 @@ func (d *events) addedAsStray(p *eventPattern, rec []byte, m []int, out *colbuf.
 	case d.strays == nil, p != nil && !p.takesRest:
 		return false
 	case p == nil, d.inPayload && p.missesMark(m), rec[0] > '9' && NamesItsFields(rec):
-		return d.strays.add(rec, out)
+		return d.strays.add(d.colours.written(rec), out)
 	}
 	isInMessage := func(column int) bool { return !slices.Contains(p.columns, column) }
 	lacksLevel := d.level >= 0 && p.marks != nil && m[2*p.marks[len(p.marks)-1]] < 0
-	return (lacksLevel || slices.ContainsFunc(d.entryFields, isInMessage)) && d.strays.complete(rec, out)
+	return (lacksLevel || slices.ContainsFunc(d.entryFields, isInMessage)) &&
+		d.strays.complete(d.colours.written(rec), out)
 }
 
 // withNewlines returns rec with newlines if its lines end with CR alone.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/format/envelope"
 	"github.com/winnowdb/winnow/exec/format/textfile"
+	"github.com/winnowdb/winnow/exec/text/ansi"
 	"github.com/winnowdb/winnow/exec/text/logtime"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -88,6 +89,9 @@ func (r *reader) recordsOf(text []byte) iter.Seq[[]byte] {
 // explains reports whether rec, which may be cut, has the envelope of r, or else its format. It is false for delimited
 // text, which any line resembles.
 func (r *reader) explains(rec []byte) bool {
+	if r.Envelope == nil && !r.Format.JSON && property.IgnoreColors.Get(r.spec.props) {
+		rec = ansi.Strip(rec)
+	}
 	switch {
 	case r.Envelope.HasBatches():
 		return beginsJSON(rec)

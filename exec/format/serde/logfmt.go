@@ -23,7 +23,7 @@ func newLogfmt(s *spec, need Need) (Decoder, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.texts.Null = ""
+	r.texts.Null, r.colours = "", newColours(s.props)
 	records, err := newSpanner(s)
 	d := &logfmt{textRow: r, keyed: newKeyedColumns(s, need, r, logfields.Joined, 0), records: records}
 	d.strays = newStrays(s, need, nil)
@@ -52,7 +52,8 @@ func (d *logfmt) DecodeChunk(b []byte, out *colbuf.Columns) error {
 }
 
 func (d *logfmt) decode(rec []byte, out *colbuf.Columns) {
-	if d.strays != nil && !beginsWithKey(rec) && d.strays.add(rec, out) {
+	rec = d.colours.strip(rec)
+	if d.strays != nil && !beginsWithKey(rec) && d.strays.add(d.colours.written(rec), out) {
 		return
 	}
 	d.texts.Counts = &out.Counts

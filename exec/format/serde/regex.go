@@ -33,6 +33,12 @@ type regex struct {
 // FurtherFields is appended to a pattern whose records may have additional fields.
 const FurtherFields = `(?:[ \t](.*))?`
 
+// JoinsLists reports whether a table has columns for further fields without a key, which can be lists.
+func JoinsLists[C interface{ GetName() string }](properties map[string]string, columns []C) bool {
+	isNumbered := func(c C) bool { return c.GetName() == logfields.FirstNumbered }
+	return property.RegexFurther.Get(properties) == property.FurtherFields && slices.ContainsFunc(columns, isNumbered)
+}
+
 // compileRegex appends the given suffix to the table's regular expression and compiles the result.
 func compileRegex(s *spec, more string) (*javaregex.Regexp, error) {
 	pattern, ok := s.props.first(property.Regex.Key)
@@ -131,7 +137,10 @@ func newRegex(s *spec, need Need) (Decoder, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.texts.Null = ""
+	r.texts.Null, r.colours = "", newColours(s.props)
+	if newEventPattern(re).takesRest {
+		r.colours.keepIn(re.NumGroups())
+	}
 	d := &regex{textRow: r, re: re, strays: newStrays(s, need, nil)}
 	if d.records, err = newSpanner(s); err != nil {
 		return nil, err
@@ -181,6 +190,7 @@ func (d *regex) needs(group int) bool {
 // Decode implements Decoder. A record that does not match is a row of NULLs.
 func (d *regex) Decode(rec []byte, out *colbuf.Columns) error {
 	row := out.Rows()
+	rec = d.colours.strip(rec)
 	d.addMatch(rec, d.extractor.Match(rec), out)
 	out.CountBadUTF8(row)
 	return cmp.Or(d.extractor.Err(), d.strays.Err())
@@ -188,6 +198,9 @@ func (d *regex) Decode(rec []byte, out *colbuf.Columns) error {
 
 // DecodeChunk implements ChunkDecoder.
 func (d *regex) DecodeChunk(b []byte, out *colbuf.Columns) error {
+	if d.colours.areIn(b) {
+		return decodeEach(d, d.records.framing, b, out)
+	}
 	row, spans := out.Rows(), d.records.of(b)
 	if d.run == nil {
 		d.run = newMatchRun(d.textRow)
@@ -214,7 +227,7 @@ func (d *regex) readsFurther(m []int) bool {
 // addMatch appends the row of rec to out. m holds the offsets of its groups, or is nil if it does not match.
 func (d *regex) addMatch(rec []byte, m []int, out *colbuf.Columns) {
 	if m == nil {
-		if !d.strays.add(rec, out) {
+		if !d.strays.add(d.colours.written(rec), out) {
 			out.AddUnread(rec)
 		}
 		return

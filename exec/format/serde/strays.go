@@ -31,6 +31,7 @@ type strays struct {
 	skipped []int           // the columns whose values always go there
 	view    colbuf.Columns
 	walker  JSONWalker
+	colours *colours
 	err     error
 }
 
@@ -45,7 +46,7 @@ func newStrays(s *spec, need Need, newOwn func(*spec, Need) (Decoder, error)) *s
 	if s.strays == nil || len(need.Columns) == 0 {
 		return nil
 	}
-	d := &strays{spec: s, need: need, filter: newRowFilter(need), newOwn: newOwn}
+	d := &strays{spec: s, need: need, filter: newRowFilter(need), newOwn: newOwn, colours: newColours(s.props)}
 	if s.inPayload {
 		d.skipped = s.skippedIn(need)
 	}
@@ -136,7 +137,13 @@ func (d *strays) fill(decoder Decoder, line []byte, out *colbuf.Columns) {
 
 // find returns the format of line, or nil if it is not a stray.
 func (d *strays) find(line []byte) *strayFormat {
-	if d == nil || len(line) == 0 || line[0] == ' ' || line[0] == '\t' {
+	if d == nil {
+		return nil
+	}
+	if plain := d.colours.strip(line); !MayBeObject(plain) { // the decoder of JSON knows no colour codes
+		line = plain
+	}
+	if len(line) == 0 || line[0] == ' ' || line[0] == '\t' {
 		return nil
 	}
 	if d.formats == nil {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/winnowdb/winnow/exec/text/ansi"
 	"github.com/winnowdb/winnow/exec/text/linestart"
 	"github.com/winnowdb/winnow/exec/text/logtime"
 	"github.com/winnowdb/winnow/exec/text/textscan"
@@ -17,10 +18,13 @@ const startBytes = 512
 // each line that a pattern matches, and ends before the next such line.
 type Entries struct {
 	// If Events is set, a record also begins at any line with a time of its own, and a CR alone ends a line.
-	Events  bool
-	start   *linestart.Pattern
-	buffers *sync.Pool // of *[]uint32, for Count
-	heading string     // no record begins directly after a line that begins with it
+	Events bool
+	// If IgnoresColours is set, the pattern also matches a line without its colour codes.
+	IgnoresColours bool
+	start          *linestart.Pattern
+	buffers        *sync.Pool // of *[]uint32, for Count
+	texts          *sync.Pool // of *ansi.Text
+	heading        string     // no record begins directly after a line that begins with it
 }
 
 // NewEntries returns the framing of records whose first line begins with a match of pattern. If pattern begins with
@@ -28,6 +32,7 @@ type Entries struct {
 func NewEntries(pattern string) (Entries, error) {
 	start, err := linestart.Compile(pattern)
 	f := Entries{start: start, buffers: &sync.Pool{New: func() any { return new([]uint32) }}}
+	f.texts = &sync.Pool{New: func() any { return new(ansi.Text) }}
 	if rest, ok := strings.CutPrefix(pattern, "(?P<heading>"); ok {
 		f.heading, _, _ = strings.Cut(rest, ")")
 	}
@@ -82,7 +87,17 @@ func (f Entries) begins(b []byte, at int, final bool) (yes, known bool) {
 	if f.heading != "" {
 		return f.start.Match(line) && (at == 0 || !bytes.HasPrefix(b[f.lineStart(b, at-1):], []byte(f.heading))), true
 	}
-	return f.start.Match(line) || f.Events && logtime.BeginsEvent(line), true
+	return f.matches(line) || (f.IgnoresColours && ansi.Has(line) && f.matchesWithoutColours(line)), true
+}
+
+func (f Entries) matches(line []byte) bool {
+	return f.start.Match(line) || (f.Events && logtime.BeginsEvent(line))
+}
+
+func (f Entries) matchesWithoutColours(line []byte) bool {
+	text := f.texts.Get().(*ansi.Text)
+	defer f.texts.Put(text)
+	return f.matches(text.Strip(line))
 }
 
 // Begins reports whether the pattern matches the first line of rec. It can be false only for the first record of a file.

@@ -58,6 +58,9 @@ func readingOf(spec *winnowpb.Scan, matters func(key string) bool) []byte {
 	if serde.NullMarkerIsDate(spec.Properties[property.NullFormat.Key]) {
 		b = appendTexts(b, "NULL dates")
 	}
+	if serde.JoinsLists(spec.Properties, spec.DataColumns) { // the statistics of 0.4.0 have the shifted fields
+		b = appendTexts(b, "lists")
+	}
 	return b
 }
 

@@ -32,7 +32,7 @@ var (
 	// OfText lists the properties that apply to all text formats.
 	OfText = settings.ListOf(Strict, BadRows, NullFormat, DecimalSeparator, TimestampFormats, Header, Footer, RecordStart, CommentPrefix, SkipBlank,
 		MaxLine, Encoding, LineDelimiter, RecordDelimiter, SerializationFormat, ColumnFormats, Currency, Exact, Stated, Detect,
-		PayloadSkip)
+		PayloadSkip, IgnoreColors)
 	// OfSerDes lists the properties that apply only to the text formats that declare them.
 	OfSerDes = settings.ListOf(FieldDelimiter, ItemDelimiter, MapKeyDelimiter, Escape, TakesRest, ExtendNesting, ExtendNestingMore, ExtendedBooleans,
 		SeparatorChar, QuoteChar, EscapeChar, Multiline, Padded, Typed, NullForInvalid, Regex, RegexAnyCase, RegexGroups, RegexFurther, LogFields,
@@ -218,6 +218,7 @@ var (
 	RecordStart         = settings.Checked(settings.Text("record.start", "", "^a", "for multi-line records: a regular expression that matches the first line of each record"), "a regular expression", "(")
 	CommentPrefix       = settings.Text("comment.prefix", "", "#", "skip lines that begin with this string")
 	SkipBlank           = settings.Bool("skip.blank.lines", "false", "skip empty lines")
+	IgnoreColors        = settings.Bool("ignore.color.codes", "false", "find the entries and fields of a log in its text without terminal colour codes")
 	MaxLine             = settings.Int("max_line_bytes", 16<<20, 0, 1<<30, "the maximum length of a record, in bytes")
 	Encoding            = settings.Checked(settings.Text("serialization.encoding", "", "ISO-8859-1", "the character encoding of the files, if it is not UTF-8"), "the name of a charset", "runes")
 	LineDelimiter       = settings.Text("line.delim", "", "#", "the line delimiter, as set by LINES TERMINATED BY")

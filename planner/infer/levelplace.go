@@ -1,0 +1,140 @@
+package infer
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/proto/lazyregexp"
+	"github.com/winnowdb/winnow/proto/warning"
+)
+
+// This file lets a log have levels of any name, such as SUCCESS or FEHLER. The known levels show where the log has its
+// level and how it writes it. Any word that is written in the same way at that place is a level too.
+
+// Patterns for the words of each case. A name such as ValueError has none of them.
+const (
+	upperWord = `\p{Lu}{2,}`
+	lowerWord = `\p{Ll}{2,}`
+	titleWord = `\p{Lu}\p{Ll}+`
+)
+
+// wordLevels are the levels of .NET, winston and sbt that are also ordinary words. They need punctuation after them.
+const wordLevels = `fail|http|silly|success|SUCCESS`
+
+// closingMark matches the punctuation after a level.
+var closingMark = lazyregexp.New(`^ *(?:[\])>|\t]|: ?|- )`)
+
+// elementStarts match how an element begins. Unlike elementPatterns, they need no lookahead, which record.start lacks.
+var elementStarts = map[byte]string{
+	bracketsKind: `\[`,
+	parensKind:   `\(`,
+	numberKind:   `\d+\s`,
+	loggerKind:   `[\w.$/@-]+(?:\.\w|\[\d|:| +- )`,
+}
+
+// levelPlace matches the levels of a log that are not known words. The zero value matches none.
+type levelPlace struct {
+	word string
+	// follower is what must come after the word, so that it cannot be the first word of a message.
+	follower string
+	// doubtful matches the lines of a log without times that may begin with a level, but are taken for continuations.
+	doubtful string
+}
+
+// barePlace is for a level that only spaces separate from the message. It leaves out a message that begins with a short
+// name such as SQL, or with a request such as POST /cart.
+var barePlace = levelPlace{word: `\p{Lu}{4,}`, follower: ` +[^ /]`}
+
+// findLevelPlace returns the place that the known levels of the entries show. Each entry must have one.
+func (l *entryLayout) findLevelPlace(entries []head) levelPlace {
+	var closings, cases []string
+	for _, h := range entries {
+		closings = append(closings, h.closing)
+		if c := caseOf(h.level); !slices.Contains(cases, c) {
+			cases = append(cases, c)
+		}
+	}
+	slices.Sort(cases)
+	word := `(?:` + strings.Join(cases, "|") + `)`
+	closing, _ := commonest(closings)
+	mark, next := ` *`+regexp.QuoteMeta(closing), l.startAfterLevel()
+	switch {
+	case l.levels == letterLevels:
+		return levelPlace{}
+	case closing == "" && !slices.Contains(cases, upperWord):
+		// "10:00:00 info paid": the first word of any message looks like the level.
+		return levelPlace{}
+	case closing == "" && next != "":
+		// "10:00:00 INFO [main] paid", or "INFO[0007] paid".
+		return levelPlace{word: upperWord, follower: between + next}
+	case closing == "" && l.anchor == timeKind:
+		// "10:00:00 INFO paid".
+		return barePlace
+	case closing == "":
+		// "INFO paid": a line of a message can begin with SELECT.
+		return levelPlace{}
+	case l.anchor == timeKind:
+		// "10:00:00 [info] paid".
+		return levelPlace{word: word, follower: mark}
+	case next != "":
+		// "INFO:shop.orders:paid".
+		return levelPlace{word: word, follower: mark + between + next}
+	default:
+		// "INFO: paid": a line of a message can begin with DETAIL: or HINT:.
+		return levelPlace{word: `(?:` + wordLevels + `)`, follower: mark, doubtful: `[\[(<]?` + word + mark}
+	}
+}
+
+func caseOf(word string) string {
+	switch word {
+	case strings.ToUpper(word):
+		return upperWord
+	case strings.ToLower(word):
+		return lowerWord
+	}
+	return titleWord
+}
+
+// startAfterLevel returns the pattern for the start of the element that follows the level, or "" if there is none.
+func (l *entryLayout) startAfterLevel() string {
+	if all, at := l.elements(), l.group(levelKind); at < len(all) {
+		return elementStarts[all[at].kind]
+	}
+	return ""
+}
+
+// alternative returns what is added to the pattern of the known levels.
+func (p levelPlace) alternative() string {
+	if p.word == "" {
+		return ""
+	}
+	return `|` + p.word + `(?=` + p.follower + `)`
+}
+
+// recordStart returns l.start without lookahead.
+func (l *entryLayout) recordStart() string {
+	if l.place.word == "" {
+		return l.start()
+	}
+	other := `(?:[\[(<] *)?` + l.place.word
+	if strings.HasPrefix(l.place.follower, ` *`) || l.anchor == levelKind {
+		other += l.place.follower
+	}
+	return strings.Replace(l.start(), l.of(levelKind), `(?:`+levelPattern(l.levels)+`|`+other+`)`, 1)
+}
+
+// noteDoubtfulLevels warns if a line within one of the entries may be an entry of its own.
+func (g *Guess) noteDoubtfulLevels(p levelPlace, entries []line) {
+	if p.doubtful == "" {
+		return
+	}
+	doubtful := regexp.MustCompile(`\n(` + p.doubtful + `.*)`)
+	for _, e := range entries {
+		if m := doubtful.FindStringSubmatch(e.text); m != nil {
+			g.Notes = append(g.Notes, warning.Unsure.Newf("unsure: lines such as %q continue the entry before them; "+
+				"if they begin with a level, create a table and add the word to its record.start", shorten(m[1])))
+			return
+		}
+	}
+}
