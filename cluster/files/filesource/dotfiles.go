@@ -8,11 +8,16 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
-// notingDotFiles passes a listing on. At its end, a note names the files that are hidden only by a leading dot and have
-// the extension of visible ones, as markers, checksums and the files of editors do not. It fails at closed markers.
+// markerName matches the hidden files that describe their neighbours or are still being written.
+var markerName = lazyregexp.New(`(?i)^_(success|started|committed|schema|index|te?mp|winnow|\w*(manifest|metadata))[-_.]`)
+
+// notingDotFiles passes a listing on. At its end, advice names the files that are hidden only by their first character
+// and have the extension of visible ones, as most markers, checksums and files of editors do not. It fails at closed
+// markers.
 func (w *walk) notingDotFiles(listed iter.Seq2[connectors.Object, error]) iter.Seq2[connectors.Object, error] {
 	const mostExtensions = 64
 	type extension struct {
@@ -30,7 +35,10 @@ func (w *walk) notingDotFiles(listed iter.Seq2[connectors.Object, error]) iter.S
 				return
 			}
 			_, name := path.Split(o.Path)
-			plain, hasDot := strings.CutPrefix(name, ".")
+			plain, isHidden := name, connectors.Hidden(name)
+			if isHidden {
+				plain = name[1:]
+			}
 			ext := path.Ext(plain)
 			e := found[ext]
 			if e == nil && ext != "" && len(found) < mostExtensions {
@@ -38,8 +46,9 @@ func (w *walk) notingDotFiles(listed iter.Seq2[connectors.Object, error]) iter.S
 				found[ext] = e
 			}
 			switch {
-			case e == nil || (e.isRead && !hasDot) || !w.wouldRead(o, plain):
-			case hasDot:
+			case e == nil || (e.isRead && !isHidden) || !w.wouldRead(o, plain):
+			case isHidden && markerName().MatchString(name):
+			case isHidden:
 				e.example = cmp.Or(e.example, o.Path)
 				e.dotFiles++
 			default:
@@ -48,9 +57,10 @@ func (w *walk) notingDotFiles(listed iter.Seq2[connectors.Object, error]) iter.S
 		}
 		for _, e := range found {
 			if e.isRead && e.dotFiles > 0 {
-				note := warning.OtherKinds.Newf("a name that begins with a dot hides a file, so data is skipped in %s", e.example)
-				note.More = e.dotFiles - 1
-				w.warn(note.InFile(e.example).AsNote())
+				const text = "a name that begins with _ or a dot hides a file, so data is skipped in %s"
+				advice := warning.HiddenFiles.Newf(text, e.example)
+				advice.More = e.dotFiles - 1
+				w.warn(advice.InFile(e.example))
 			}
 		}
 	}
