@@ -113,6 +113,8 @@ type Table struct {
 	Opened any `json:"-"`
 	// Unlisted names the columns that a statement has added to its copy of such a table, and that * leaves out.
 	Unlisted []string `json:"-"`
+	// PathKeys has the keys of key=value folders that a statement names, and that are no partition columns.
+	PathKeys []Column `json:"-"`
 
 	// AskedPaths restricts $path for the same query as Asked. A listing may leave out the other paths.
 	AskedPaths Prefixes `json:"-"`

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -77,10 +78,11 @@ func inferCommand() *cobra.Command {
 
 // makeTables creates a temporary table for each kind of file found at paths, by calling run for each table. It writes a list of the tables to the given
 // writer. The argument set is nil if the files are on a server. If a table cannot be created, run shows the error. That kind of file is then skipped,
-// unless it is the only kind at its path. sh is the shell that will use the tables, or nil.
+// unless it is the only kind at its path. sh is the shell that will use the tables, or nil. existing returns the names of the
+// tables that there are.
 func makeTables(
 	ctx context.Context, set *connectors.Set, sh *shell.Shell, paths []string, tell io.Writer,
-	run func(sample.Named) error,
+	existing func() ([]string, error), run func(sample.Named) error,
 ) error {
 	tables, notes := sample.Unsorted(paths), []string(nil)
 	if set != nil {
@@ -91,10 +93,21 @@ func makeTables(
 		}
 		defer printWarnings(closed) // also with --quiet
 	}
+	former := sample.Former(tables)
 	if sh != nil {
 		if err := sh.KeepFormerNames(ctx, tables); err != nil {
 			return err
 		}
+	}
+	if slices.ContainsFunc(tables, sample.Named.HasLogs) {
+		taken, err := existing()
+		if err != nil {
+			return err
+		}
+		for _, t := range former {
+			taken = append(taken, t.Name)
+		}
+		sample.NameLogs(tables, taken)
 	}
 	var failed error
 	made := 0
@@ -102,6 +115,9 @@ func makeTables(
 		if err := run(t); err == nil {
 			made++
 			fmt.Fprintf(tell, "table %s: %s\n", t.Name, redact.Text(t.Files()))
+			if t.HasLogs() {
+				fmt.Fprintf(tell, "tables for each log in %s: %s\n", t.Name, strings.Join(t.LogTables, ", "))
+			}
 		} else if failed = err; slices.Contains(paths, t.Location) && t.Exclude == "" || ctx.Err() != nil {
 			return err
 		}

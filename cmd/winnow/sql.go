@@ -18,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/engine"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/cluster/inference/sample"
+	"github.com/winnowdb/winnow/cluster/logsearch"
 	"github.com/winnowdb/winnow/cluster/server/auth"
 	"github.com/winnowdb/winnow/cmd/internal/configfile"
 	"github.com/winnowdb/winnow/cmd/internal/engineflags"
@@ -400,7 +401,8 @@ func (f *sqlFlags) prepare(ctx context.Context, cl client.Client, sh *shell.Shel
 		tell = io.Discard
 	}
 	create := func(t sample.Named) error { return told(sh.Run(ctx, t.Statement())) }
-	if err := makeTables(client.WithSettings(ctx, cl), f.set, sh, f.files, tell, create); err != nil {
+	existing := func() ([]string, error) { return logsearch.Tables(ctx, cl) }
+	if err := makeTables(client.WithSettings(ctx, cl), f.set, sh, f.files, tell, existing, create); err != nil {
 		return err
 	}
 	if f.init == "" {

@@ -62,7 +62,14 @@ func tablesOf(cmd *cobra.Command, e *instance.Engine, paths []string) (tables []
 	ctx, conn := cmd.Context(), e.Connect()
 	conn.SetQuiet()
 	defer func() { err = errors.Join(err, conn.Close(ctx)) }()
-	err = makeTables(ctx, visibility.Unguarded(e.Set), nil, paths, cmd.ErrOrStderr(), func(t sample.Named) error {
+	existing := func() ([]string, error) {
+		snapshot, err := conn.Snapshot(ctx)
+		if err != nil {
+			return nil, err
+		}
+		return snapshot.Database(catalog.DefaultDatabase).Tables.Names(), nil
+	}
+	err = makeTables(ctx, visibility.Unguarded(e.Set), nil, paths, cmd.ErrOrStderr(), existing, func(t sample.Named) error {
 		table, err := definitionOf(ctx, conn, t, cmd.ErrOrStderr())
 		if err != nil {
 			fmt.Fprintln(cmd.ErrOrStderr(), "winnow:", describe(err))

@@ -37,11 +37,16 @@ func (b *binder) table(t *ast.Table, c fromCtx) (relation, error) {
 	if err := b.rename(rel.cols, t.Columns, t.Span()); err != nil {
 		return relation{}, err
 	}
+	scan, isLeaf := rel.node.(*logical.Scan)
+	if isScan && isLeaf {
+		if rel, err = b.withPathKeys(rel, scan); err != nil {
+			return relation{}, err
+		}
+	}
 	if !isScan || t.Sample != nil && t.Sample.Kind == ast.SampleEach {
 		return b.sampled(rel, t.Sample)
 	}
 	if t.Sample != nil {
-		scan := rel.node.(*logical.Scan)
 		if scan.Sample, err = b.sample(t.Sample, rel); err != nil {
 			return relation{}, err
 		}

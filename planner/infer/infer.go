@@ -47,6 +47,7 @@ type Guess struct {
 	Table     []Prop // TBLPROPERTIES
 	Columns   []Column
 	Partition []Column
+	PathKeys  []Column          // the keys of folders that only some paths have; a statement can name them
 	Notes     []warning.Warning // about the table as a whole; those that only describe it have the code warning.Inferred
 	Recoded   bool              // some text is not UTF-8, and is read as Windows-1252
 	Enriched  bool              // Options.Plain would give other columns or rows, for example because an envelope is removed

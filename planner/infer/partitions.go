@@ -2,6 +2,7 @@ package infer
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,8 +13,8 @@ import (
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
-// Partitions infers the partition columns from folder names such as day=2024-05-01/x.gz. A key becomes a column if it appears in every path. Paths are
-// relative to the table's folder.
+// Partitions infers the partition columns from folder names such as day=2024-05-01/x.gz. A key becomes a column if
+// it appears in every path, and otherwise one of g.PathKeys. Paths are relative to the table's folder.
 func (g *Guess) Partitions(paths []string) {
 	var keys []string
 	values := map[string][]cell{}
@@ -23,6 +24,7 @@ func (g *Guess) Partitions(paths []string) {
 			g.setTable("recursive", "true")
 		}
 	}()
+	differ := false
 	for i, p := range paths {
 		var have []string
 		folders := strings.Split(p, "/")
@@ -40,21 +42,16 @@ func (g *Guess) Partitions(paths []string) {
 		deeper = deeper || len(have) < len(folders)-1
 		if i == 0 {
 			keys = have
-		} else if !slices.Equal(keys, have) {
-			deeper = true
-			g.Notes = append(g.Notes, warning.Unsure.New("unsure: the folders have different keys, so they are not partitions: "+paths[0]+" and "+p))
-			return
 		}
+		differ = differ || !slices.Equal(keys, have)
+	}
+	if differ {
+		deeper = true
+		g.setPathKeys(values)
+		return
 	}
 	for _, k := range keys {
-		c := Column{Name: k, Type: "string", Sure: 100}
-		if t := typed(k, values[k]); t.Type == "bigint" && t.Sure == 100 {
-			c.Type = "int"
-			if slices.ContainsFunc(values[k], func(v cell) bool { return len(v.text) > 9 }) {
-				c.Type = "bigint"
-			}
-		}
-		g.Partition = append(g.Partition, c)
+		g.Partition = append(g.Partition, keyColumn(k, values[k]))
 		for i := range g.Columns {
 			if g.Columns[i].Name == k { // a partition column hides it, so it needs a name of its own
 				g.Columns[i].Name = k + "_in_file"
@@ -66,6 +63,42 @@ func (g *Guess) Partitions(paths []string) {
 	}
 	if len(keys) > 0 {
 		g.setTable(property.Partitions.Key, property.PathPartitions)
+	}
+}
+
+func keyColumn(key string, values []cell) Column {
+	c := Column{Name: key, Type: "string", Sure: 100}
+	if t := typed(key, values); t.Type == "bigint" && t.Sure == 100 {
+		c.Type = "int"
+		if slices.ContainsFunc(values, func(v cell) bool { return len(v.text) > 9 }) {
+			c.Type = "bigint"
+		}
+	}
+	return c
+}
+
+const pathKeysNote = "only some paths have the keys "
+
+// setPathKeys sets g.PathKeys. A field of the records keeps its name, and a key that repeats in a path has no one value.
+func (g *Guess) setPathKeys(values map[string][]cell) {
+	var names []string
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		repeats := values[strings.TrimSuffix(key, "_2")+"_2"] != nil // see unusedKey
+		if g.index(key) < 0 && !repeats {
+			g.PathKeys, names = append(g.PathKeys, keyColumn(key, values[key])), append(names, key)
+		}
+	}
+	if names != nil {
+		g.Notes = append(g.Notes, warning.Inferred.New(pathKeysNote+strings.Join(names, ", ")))
+	}
+}
+
+// DropPathKeys is for a stored table, whose statements cannot name g.PathKeys.
+func (g *Guess) DropPathKeys() {
+	for i, n := range g.Notes {
+		if strings.HasPrefix(n.Text, pathKeysNote) {
+			g.Notes[i] = warning.Unsure.New("unsure: " + n.Text + ", so they are not partitions; a query by path can name them")
+		}
 	}
 }
 

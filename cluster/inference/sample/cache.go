@@ -37,6 +37,7 @@ type storedTable struct {
 	Selection filesource.Selection
 	Partial   bool
 	Others    []otherFile
+	Logs      map[string]string
 }
 
 func (c Cache) entry(found *tree, origin uint64, o infer.Options, e effort) cacheEntry {
@@ -118,7 +119,7 @@ func (c cacheEntry) load() *Table {
 	if err != nil {
 		return nil
 	}
-	return &Table{Guess: g, Selection: s.Selection, partial: s.Partial, others: s.Others, cached: true}
+	return &Table{Guess: g, Selection: s.Selection, partial: s.Partial, others: s.Others, logs: s.Logs, cached: true}
 }
 
 // store keeps t, unless its files are not text or could not all be read.
@@ -127,6 +128,6 @@ func (c cacheEntry) store(t *Table) {
 		return
 	}
 	if g, err := t.Encode(); err == nil {
-		c.write(storedTable{g, t.Selection, t.partial, t.others})
+		c.write(storedTable{g, t.Selection, t.partial, t.others, t.logs})
 	}
 }

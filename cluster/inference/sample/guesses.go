@@ -62,6 +62,9 @@ type guessed struct {
 	repeated  []repeatedStep // the steps whose evidence the samples lack
 	isRebuilt bool           // the evidence of those has given another definition, so no more steps are repeated
 
+	pathKeys []catalog.Column // the keys of folders that the statement names; see addPathKey
+	overlap  warning.List     // the advice of checkOverlaps
+
 	opened     *Table   // the first definition of a temporary table that is a name for its path, or nil
 	passed     []string // the further columns that * selects; see passColumn
 	asDeclared bool     // its corrections are taken back; see retreat
@@ -95,7 +98,7 @@ func (g *Guesses) Table(ctx context.Context, set *connectors.Set, path string, o
 	if g.settled {
 		maps.DeleteFunc(bound.Props, property.IsAnyType)
 	}
-	bound.ByPath, bound.Guessed, t.bound = true, guessed, bound
+	bound.ByPath, bound.Guessed, bound.PathKeys, t.bound = true, guessed, t.pathKeys, bound
 	g.keepDownloads(t)
 	return bound, nil
 }
@@ -226,6 +229,12 @@ func (g *Guesses) Check(ctx context.Context, reads func() *Reads, repeats bool) 
 	}
 	if changed {
 		return errCorrected
+	}
+	for _, t := range g.list {
+		mayOverlap := t.bound != nil && len(t.logs) > 0 && t.overlap == nil
+		if repeats && mayOverlap && err == nil {
+			err = g.checkOverlaps(ctx, t)
+		}
 	}
 	return err
 }

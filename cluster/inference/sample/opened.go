@@ -6,9 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/format/csvform"
+	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -27,6 +30,7 @@ func (t *Table) Opened(o infer.Options) (any, error) {
 	guess, err := infer.Decode(encoded)
 	return &Table{
 		Guess: guess, Selection: t.Selection, Name: t.Name, options: o, cached: true, closedBeside: t.closedBeside,
+		logs: t.logs, logTables: t.logTables,
 	}, err
 }
 
@@ -60,7 +64,7 @@ func (g *Guesses) Form(
 		}
 	}
 	bound.Guessed = !known.final && !g.openedFinal && g.rounds < maxRounds
-	known.bound = bound
+	known.bound, bound.PathKeys = bound, known.pathKeys
 	g.keepDownloads(known)
 	return bound, nil
 }
@@ -83,6 +87,30 @@ func (g *Guesses) passColumn(name string) (changed bool) {
 		}
 	}
 	return changed
+}
+
+// addPathKey gives a column to a key that only some paths have. It waits for a statement to miss the name, because
+// that may also be an alias or a column of another table.
+func (g *Guesses) addPathKey(name string) (changed bool) {
+	for _, t := range g.list {
+		if t.bound == nil || t.bound.Has(strings.ToLower(name)) {
+			continue
+		}
+		for _, key := range t.PathKeys {
+			isAdded := slices.ContainsFunc(t.pathKeys, func(c catalog.Column) bool { return c.Name == key.Name })
+			if strings.EqualFold(key.Name, name) && !isAdded {
+				t.pathKeys, changed = append(t.pathKeys, catalog.Column{Name: key.Name, Type: keyType(key)}), true
+			}
+		}
+	}
+	return changed
+}
+
+func keyType(key infer.Column) arrow.DataType {
+	if key.Type == "string" {
+		return datatype.String
+	}
+	return datatype.BigInt
 }
 
 // retreat is for a statement that does not bind. It first makes the temporary tables final, as a field that no file has

@@ -28,6 +28,8 @@ func (g *Guesses) Correct(ctx context.Context, failed error, plan Planner) error
 	g.doubts, g.missedIn = nil, nil
 	if d, ok := errors.AsType[*diag.Error](failed); ok && d.Misfit != nil {
 		return g.correctMisfit(ctx, d)
+	} else if ok && g.addPathKey(d.Missing) {
+		return nil
 	} else if ok && (d.Missing != "" || mayBeUnbound(d)) {
 		if changed, err := g.resample(ctx, d.Missing != ""); changed || err != nil {
 			return err

@@ -31,6 +31,7 @@ func (g *Guesses) Revise(list warning.List, bound, optimised logical.Node) warni
 			continue
 		}
 		t.usage.named = append(t.usage.named, t.columnsIn(bound, referredBy(bound))...)
+		list.AddNew(t.overlap...)
 		if t.opened != nil { // its first definition was reported when it was made
 			list.AddNew(t.corrections(g.starred)...)
 			continue

@@ -81,6 +81,9 @@ type Table struct {
 	Closed       warning.List
 	closedBeside warning.List // see TakeClosed
 
+	logs      map[string]string // the path of each log by its name, if there are several
+	logTables map[string]string // likewise, the name of its table; see TakeLogs
+
 	set     *connectors.Set
 	store   connectors.Store
 	options infer.Options
@@ -228,7 +231,7 @@ func tableOf(
 			t.listed[o.Path] = o
 		}
 	}
-	t.others = found.otherFiles(o)
+	t.others, t.logs = found.otherFiles(o), found.logPaths()
 	t.Closed = found.closedWarnings()
 	folder, _ := connectors.Glob(t.Location)
 	base := strings.TrimSuffix(folder, "/") + "/"
@@ -248,6 +251,7 @@ func tableOf(
 		if err := t.extendByFiles(ctx, files); err != nil {
 			return nil, err
 		}
+		t.DropPathKeys()
 	}
 	for _, o := range spread(files) {
 		f := File{Object: o}

@@ -23,13 +23,22 @@ type Named struct {
 	former         string // see Former; "" for the table of a whole path
 	closed         string // the value of closedProperty
 
+	LogTables  []string // the names of the tables for its logs; see NameLogs
+	logEntries []string // the entries of logsProperty
+	logs       map[string][]connectors.Object
+
 	sorted *place // has the files of this table and no others; it may be nil
 }
 
 // Statement returns the statement that makes n a temporary table.
 func (n Named) Statement() string {
-	return "create temporary table " + ast.QuoteName(n.Name) + " like file " + ast.Quote(n.Location) + n.Properties()
+	return "create temporary table " + ast.QuoteName(n.Name) + n.likeFile()
 }
+
+func (n Named) likeFile() string { return " like file " + ast.Quote(n.Location) + n.Properties() }
+
+// HasLogs reports whether the files of n are those of several logs.
+func (n Named) HasLogs() bool { return n.logs != nil }
 
 // FixedComment marks a temporary table that no statement corrects. Unlike a new property, older servers accept it.
 const FixedComment = "for winnow grep and winnow tail"
@@ -64,6 +73,9 @@ func (n Named) Properties(entries ...string) string {
 	}
 	if n.closed != "" {
 		entries = append(entries, ast.Quote(closedProperty)+"="+ast.Quote(n.closed))
+	}
+	if n.logEntries != nil {
+		entries = append(entries, ast.Quote(logsProperty)+"="+ast.Quote(strings.Join(n.logEntries, ",")))
 	}
 	if len(entries) == 0 {
 		return ""
@@ -236,7 +248,7 @@ func (p *place) tables(ctx context.Context) (tables []Named, notes []string, err
 	}
 	isAlone := len(p.files) == 1 && (!p.single || len(p.closed) == 0)
 	if isAlone || (p.uniform() && !p.single) {
-		whole[0].sorted = p
+		whole[0].sorted, whole[0].logs = p, p.first().logs()
 		return whole, notes, nil
 	}
 	for _, k := range p.kinds {
@@ -246,6 +258,7 @@ func (p *place) tables(ctx context.Context) (tables []Named, notes []string, err
 		}
 		tables = append(tables, Named{
 			Name: p.name(k), Location: sel.Location, Exclude: strings.Join(sel.Exclude, ","), closed: p.closedAgainst(sel),
+			logs: k.logs(),
 		})
 	}
 	if len(tables) == 1 && !p.single && !slices.ContainsFunc(p.strays.files, namedAsProbe) {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/files/estimator"
 	"github.com/winnowdb/winnow/cluster/statement/execution"
+	"github.com/winnowdb/winnow/cluster/statement/pathtables"
 	"github.com/winnowdb/winnow/cluster/statement/systables"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -16,6 +17,9 @@ import (
 func (n *Conn) EstimateScans(ctx context.Context, sql string) ([]estimator.Estimate, error) {
 	_, st, err := n.Session.Parse(sql)
 	if err != nil {
+		return nil, err
+	}
+	if pending, err := pathtables.LogStatements(ctx, n.source, n.Session.Database(), st); pending != nil || err != nil {
 		return nil, err
 	}
 	ctx, done := n.coord.Tracker.WithBudget(ctx)

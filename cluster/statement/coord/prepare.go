@@ -119,6 +119,9 @@ func (n *Conn) describe(
 ) error {
 	switch st := st.(type) {
 	case *ast.Query, *ast.Insert, *ast.MultiInsert:
+		if err := n.createLogTables(ctx, st); err != nil {
+			return err
+		}
 		s := n.newStatement(nil, o, values)
 		ctx := s.Context(ctx)
 		env, err := s.bindEnv(ctx)

@@ -55,6 +55,9 @@ func (n *Conn) RunWith(
 	if st == nil {
 		return n.coord.newResult(execution.NoRows(), nil), nil
 	}
+	if err := n.createLogTables(ctx, st); err != nil {
+		return nil, n.Refuse(ctx, text, err)
+	}
 	return n.run(ctx, o, text, st, params, nil)
 }
 

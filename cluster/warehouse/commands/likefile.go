@@ -56,7 +56,7 @@ func (s *Statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.Cre
 		out.Location = st.Location
 		out.Props = slices.DeleteFunc(out.Props, excludes) // they describe the sampled folder
 	}
-	stated = found.TakeClosed(stated)
+	stated = found.TakeLogs(found.TakeClosed(stated))
 	namesPath := st.Temporary && st.Location == "" && found.Handler == "" && st.Comment != sample.FixedComment
 	if namesPath {
 		if s.opened, err = found.Opened(o); err != nil {
