@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/winnowdb/winnow/connectors"
@@ -60,6 +61,34 @@ func TestAppendBlobIsReadToItsListedLength(t *testing.T) {
 		if got, err := storetest.Read(t.Context(), store, listed[0], 0, 4); !errors.Is(err, connectors.ErrChanged) {
 			t.Errorf("replaced by %q: got %q, %v", other, got, err)
 		}
+	}
+}
+
+func TestBusyAppendBlob(t *testing.T) {
+	server, store := cloudtest.Start(t), newStore()
+	server.Append("a", "one\n")
+	listed, err := connectors.Find(t.Context(), store, "az://b/a")
+	if err != nil {
+		t.Fatal(err)
+	}
+	server.Append("a", "two\n")
+	var hasFailed atomic.Bool
+	server.Before(func(w http.ResponseWriter, r *http.Request) bool {
+		if r.Header.Get("X-Ms-Range") == "" {
+			return false
+		}
+		if !hasFailed.Swap(true) {
+			cloudtest.FailAsAzure(w, http.StatusConflict, "BlobModifiedWhileReading")
+			return true
+		}
+		w.Header().Set("X-Ms-Blob-Type", appendBlob) // but no time of creation
+		w.Header().Set("Content-Range", "bytes 0-3/8")
+		w.WriteHeader(http.StatusPartialContent)
+		fmt.Fprint(w, "one\n")
+		return true
+	})
+	if got, err := storetest.Read(t.Context(), store, *listed, 0, 4); got != "one\n" || err != nil {
+		t.Errorf("got %q, %v", got, err)
 	}
 }
 

@@ -96,7 +96,8 @@ func (c *container) HasVersion(o connectors.Object, response http.Header, size i
 	now := propertiesIn(response)
 	etag, created, canGrow := strings.Cut(o.ETag, createdMark)
 	if canGrow && size > o.Size {
-		return now.blobType == appendBlob && (created == "" || now.created == created)
+		isUndated := created == "" || now.created == "" // Azure does not promise that header in the response to a range
+		return now.blobType == appendBlob && (isUndated || now.created == created)
 	}
 	o.ETag = etag
 	return objectstore.SameVersion(o, now.etag, response, size)

@@ -165,6 +165,9 @@ func (call) Review(_ context.Context, f *awsclient.Failure) {
 	if f.Class == awsclient.Moved {
 		f.Class = awsclient.Final
 	}
+	if awsclient.Code(f.Err) == "BlobModifiedWhileReading" { // Azure's 409 for the read of a busy append blob
+		f.Class = awsclient.Broken
+	}
 }
 
 // IsRefusal reports whether a server has refused a request for its credentials, or for their absence.
