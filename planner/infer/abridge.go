@@ -39,6 +39,7 @@ func Abridged(samples []Sample, size int) []Sample {
 			more = slices.Concat(more, kept, later)
 		}
 		out[i] = Sample{Path: s.Path, Text: text, Whole: s.Whole && len(text) == len(s.Text), familiar: familiar}
+		out[i].Grown = s.Grown
 		if len(more) > 0 {
 			out[i].More = [][]byte{more}
 		}

@@ -3,6 +3,7 @@ package infer
 import (
 	"bytes"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 
@@ -318,14 +319,16 @@ const emptyDockerEvent = `{"log":"\n","stream":"stdout","time":"2000-01-01T00:00
 
 // jsonTable is like prefixTable for events that are JSON objects. The table is nil if the samples do not show it.
 func (w wrapping) jsonTable(samples []Sample) (*Guess, []Sample) {
-	g := &Guess{}
+	g, hasLongEvents := &Guess{}, false
 	events := mapParts(samples, func(part []byte, isStart bool) []byte {
 		if !isStart { // it may be from the middle of a batch
 			part = objectLines(part)
 		}
-		part = objectLines(w.Events(part))
-		g.Records += bytes.Count(part, []byte("\n"))
-		return part
+		lines := objectLines(w.Events(part))
+		n := bytes.Count(lines, []byte("\n"))
+		g.Records += n
+		hasLongEvents = hasLongEvents || len(part)/(n+1) > longEvent
+		return lines
 	})
 	for _, c := range columnsOf(w.columns) {
 		g.Columns = append(g.Columns, Column{Name: c.Name, Type: c.Type, Sure: 100})
@@ -336,9 +339,15 @@ func (w wrapping) jsonTable(samples []Sample) (*Guess, []Sample) {
 			// A scan that has met an intact log reads this one like it, and rows must not depend on that.
 			g = objectTable([]Sample{{Text: []byte(emptyDockerEvent), Whole: true}})
 		}
+		if g == nil && w.Format == envelope.Azure {
+			g = objectTable(cutRecords(samples))
+		}
 		if g == nil {
 			return nil, nil
 		}
+	}
+	if hasLongEvents && w.HasBatches() {
+		g.setTable(property.MaxLine.Key, strconv.Itoa(envelope.MaxBatch))
 	}
 	if w.Format == envelope.CloudWatch {
 		g.addBatchFields(objectTable(events))
@@ -347,6 +356,19 @@ func (w wrapping) jsonTable(samples []Sample) (*Guess, []Sample) {
 		return g, nil
 	}
 	return g, mapParts(events, func(part []byte, _ bool) []byte { return payloadLines(valuesOf(w.Payload, part)) })
+}
+
+// longEvent is the average length in bytes from which some events may exceed the default of property.MaxLine.
+const longEvent = 1 << 20
+
+// cutRecords returns a sample of one line for each sample that ends within the first record of its batch.
+func cutRecords(samples []Sample) (cut []Sample) {
+	for _, s := range samples {
+		if record := envelope.CutRecord(s.Text); record != nil {
+			cut = append(cut, Sample{Path: s.Path, Text: bytes.ReplaceAll(record, []byte("\n"), []byte(" "))})
+		}
+	}
+	return cut
 }
 
 // addBatchFields adds the columns of found that g lacks, before the payload. found may be nil.

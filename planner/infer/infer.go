@@ -32,6 +32,7 @@ type Sample struct {
 	More [][]byte
 	// Misfits is the number of trailing parts, counting Text as the first part, that were added because a scan could not read them.
 	Misfits  int
+	Grown    bool // the sample is from a newer version of the file than the listed one
 	plain    bool // as in Options
 	familiar bool // its first lines begin like lines of earlier samples; see Abridged
 }

@@ -47,7 +47,7 @@ func objectLines(text []byte) (out []byte) {
 func objectTable(samples []Sample) *Guess {
 	files := make([]jsonFile, len(samples))
 	for i, s := range samples {
-		files[i] = jsonFile{Sample: s, jsonLines: readJSONLines(s.Text, true)}
+		files[i] = jsonFile{Sample: s, jsonLines: readJSONLines(s.Text, s.Whole)}
 	}
 	t := &jsonTyper{g: &Guess{What: "JSON", Family: JSONKind, SerDe: "json"}}
 	top := t.survey(files)

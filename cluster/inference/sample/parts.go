@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/format/envelope"
 	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/proto/budget"
@@ -32,8 +33,28 @@ func (e extent) laterOffsets(size int64) []int64 {
 	return []int64{max(size/2, e.firstBytes()), size - e.later}
 }
 
-// sampleFile reads a sample of the file o. The argument e specifies which parts of the file to read.
-func sampleFile(ctx context.Context, store connectors.Store, o connectors.Object, encoding string, e extent) (infer.Sample, error) {
+// longestStart limits how far the start of a sample is extended to include the first event of a batch.
+const longestStart = 32 << 20
+
+// sampleFile reads a sample of the file o, or of its newer version if it is a file of batches that has grown. The
+// argument e specifies which parts of the file to read.
+func sampleFile(
+	ctx context.Context, store connectors.Store, o connectors.Object, encoding string, e extent,
+) (s infer.Sample, err error) {
+	err = connectors.ReadGrowing(ctx, store, o, func(version connectors.Object) (err error) {
+		s, err = sampleVersion(ctx, store, version, encoding, e)
+		if s.Grown = version != o; s.Grown && err == nil && !envelope.OfJSON(s.Text).HasBatches() {
+			return fmt.Errorf("%s: %w", o.Path, connectors.ErrChanged)
+		}
+		return err
+	})
+	return s, err
+}
+
+// sampleVersion is like sampleFile for exactly the version o.
+func sampleVersion(
+	ctx context.Context, store connectors.Store, o connectors.Object, encoding string, e extent,
+) (infer.Sample, error) {
 	s := infer.Sample{Path: o.Path}
 	charset, _ := textfile.LookupCharset(encoding) // the table is refused for an unknown one
 	raw := connectors.ReadInSteps(ctx, store, o, e.firstBytes())
@@ -48,6 +69,11 @@ func sampleFile(ctx context.Context, store connectors.Store, o connectors.Object
 	defer in.Close()
 	start := bytes.NewBuffer(make([]byte, 0, min(e.firstBytes(), compression*o.Size)+bytes.MinRead))
 	_, err = start.ReadFrom(io.LimitReader(in, e.firstBytes()))
+	hasMore := func() bool { return err == nil && int64(start.Len()) == e.firstBytes() }
+	for hasMore() && e.start < longestStart && envelope.LacksEvent(start.Bytes()) {
+		e.start += e.firstBytes()
+		_, err = start.ReadFrom(io.LimitReader(in, e.firstBytes()-int64(start.Len())))
+	}
 	if s.Text = start.Bytes(); err != nil && len(s.Text) == 0 { // the scan reports damage further on
 		if errors.As(err, new(*textfile.DamagedError)) {
 			return s, diag.Errorf(diag.BadFile, "%s: %w", o.Path, err)

@@ -191,7 +191,7 @@ func (c Cache) inferOnce(
 		return nil, err
 	}
 	t, err := tableOf(ctx, set, store, found, o, e)
-	if err == nil {
+	if err == nil && !t.hasGrownSample() {
 		entry.store(t)
 		if (t.samples != nil || t.footers != nil) && !t.unread {
 			t.origin = origin
@@ -361,7 +361,11 @@ func headOf(ctx context.Context, store connectors.Store, files []connectors.Obje
 		return nil, nil
 	}
 	head := make([]byte, min(files[0].Size, headBytes))
-	if _, err := (&objectAt{ctx, store, files[0]}).ReadAt(head, 0); err != nil {
+	err := connectors.ReadGrowing(ctx, store, files[0], func(version connectors.Object) error {
+		_, err := (&objectAt{ctx, store, version}).ReadAt(head, 0)
+		return err
+	})
+	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", files[0].Path, err)
 	}
 	return head, nil
@@ -424,8 +428,16 @@ func (t *Table) sampleFiles(
 	return read, refused
 }
 
+// hasGrownSample reports whether t must stay out of the caches, whose keys name the listed versions of its files.
+func (t *Table) hasGrownSample() bool {
+	return slices.ContainsFunc(t.samples, func(s infer.Sample) bool { return s.Grown })
+}
+
 func (t *Table) setGuess(g *infer.Guess) error {
 	t.Guess, g.Notes = g, slices.Concat(t.notes, g.Notes)
+	if t.hasGrownSample() {
+		t.origin = 0
+	}
 	isCut := func(s infer.Sample) bool { return !s.Whole }
 	t.partial = t.samples != nil && (len(t.below) > len(t.samples) || slices.ContainsFunc(t.samples, isCut))
 	if len(t.Exclude) > 0 {

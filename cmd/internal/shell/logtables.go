@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/inference/sample"
 	"github.com/winnowdb/winnow/cluster/logsearch"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/format/envelope"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/output/render"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -288,6 +289,9 @@ func (src *logTables) create(ctx context.Context, kind sample.Named) error {
 		if e := sample.Envelope(ctx, stores, kind.Location); e != nil {
 			format = "(message string) row format serde 'envelope'"
 			records = ast.Quote(property.Envelope.Key) + "=" + ast.Quote(e.Name)
+			if e.HasBatches() {
+				records += fmt.Sprintf(", %s='%d'", ast.Quote(property.MaxLine.Key), envelope.MaxBatch)
+			}
 		}
 	}
 	properties := kind.Properties(ast.Quote(property.Recursive.Key)+"='true'", records)

@@ -17,10 +17,7 @@ func OfJSON(text []byte) *Format {
 	if bytes.IndexByte(text, '[') < 0 {
 		return nil
 	}
-	values := items(text)
-	if values.rest == nil {
-		values.rest = text
-	}
+	values := batchesOf(text)
 	const tried = 8 // the first batches may be empty
 	for n := 0; n < tried && values.next(); n++ {
 		if f := ofBatch(values.value); f != nil {
@@ -28,6 +25,44 @@ func OfJSON(text []byte) *Format {
 		}
 	}
 	return nil
+}
+
+// batchesOf iterates over the JSON values of a file, which may be the items of an array.
+func batchesOf(text []byte) cursor {
+	values := items(text)
+	if values.rest == nil {
+		values.rest = text
+	}
+	return values
+}
+
+// LacksEvent reports whether the start of a file may be that of a batch, but ends too early to show an event or the
+// keys of the envelope, which can follow the events.
+func LacksEvent(start []byte) bool {
+	batch := batchesOf(start)
+	if !batch.next() || batch.whole {
+		return false
+	}
+	if f := ofBatch(batch.value); f != nil {
+		return len(bytes.TrimSuffix(f.Events(start), []byte(truncated))) == 0
+	}
+	return CutRecord(start) != nil || isArray(fromMember(batch.value, "logevents"))
+}
+
+// CutRecord returns the first record of a batch of Azure Monitor or CloudTrail if text ends within it, and else nil.
+func CutRecord(text []byte) []byte {
+	batch := batchesOf(text)
+	batch.next()
+	if record := items(fromMember(batch.value, "records")); record.next() && !record.whole {
+		return record.value
+	}
+	return nil
+}
+
+// BeginsBatch reports whether text begins with a batch of f, which may be empty or cut. f must have batches.
+func (f *Format) BeginsBatch(text []byte) bool {
+	batch := batchesOf(text)
+	return batch.next() && f.open(&events{}, batch.value)
 }
 
 func ofBatch(batch []byte) *Format {

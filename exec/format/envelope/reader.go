@@ -12,8 +12,8 @@ import (
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
-// maxBatch is the size in bytes that a batch may have even if records must be shorter.
-const maxBatch = 256 << 20
+// MaxBatch is the size in bytes that a batch may have even if records must be shorter.
+const MaxBatch = 256 << 20
 
 // Reader rewrites the text of a file to one event per line. Lines of other forms pass through unchanged.
 type Reader struct {
@@ -30,7 +30,7 @@ type Reader struct {
 
 // NewReader returns a Reader for a format that Rewrites. maxLine is the maximum length of an event in bytes.
 func (f *Format) NewReader(maxLine int) *Reader {
-	limit := max(maxLine, maxBatch)
+	limit := max(maxLine, MaxBatch)
 	lines := textfile.NewReader(textfile.Newline{}, limit)
 	return &Reader{format: f, lines: lines, limit: limit, joiner: joiner{part: f.part, maxLine: maxLine}}
 }
