@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/files/timeindex"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/exec/format/envelope"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/exec/prune/timerange"
@@ -24,6 +25,7 @@ import (
 	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/meter"
+	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -151,6 +153,9 @@ const rawRecord = -1
 // limit is 0. It uses no cache.
 func readColumns(ctx context.Context, set *connectors.Set, t *catalog.Table, columns []int, f *winnowpb.FileRange, limit int64, each func(arrow.Record)) error {
 	spec := &winnowpb.Scan{Format: t.Format.Reader(), Properties: t.Properties(), Table: t.FullName(), Limit: limit}
+	if envelope.Find(property.Envelope.Get(spec.Properties)).HasBatches() {
+		spec.Properties[property.MayGrow] = "true"
+	}
 	node := &winnowpb.Node{Op: &winnowpb.Node_Scan{Scan: spec}}
 	for _, c := range t.Columns {
 		spec.DataColumns = append(spec.DataColumns, &winnowpb.Field{Name: c.Name, Type: datatype.Name(c.Type)})

@@ -99,6 +99,7 @@ const maxBad = 100
 // MergeStats adds the statistics in src to dst. It does not copy src.Summaries.
 func MergeStats(dst, src *winnowpb.Stats) {
 	dst.Files += src.Files
+	dst.FilesGrown += src.FilesGrown
 	dst.FilesSkipped += src.FilesSkipped
 	dst.BytesSkipped += src.BytesSkipped
 	dst.FilesCached += src.FilesCached

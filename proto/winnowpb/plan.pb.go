@@ -6371,7 +6371,8 @@ type Stats struct {
 	Strays        []*Stray               `protobuf:"bytes,26,rep,name=strays,proto3" json:"strays,omitempty"`                                                                                                                 // unused; nodes of version 0.2.0 send it
 	FilesRuledOut map[string]int64       `protobuf:"bytes,27,rep,name=files_ruled_out,json=filesRuledOut,proto3" json:"files_ruled_out,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // unused; nodes of version 0.2.0 send it
 	CodedWarnings []*Warning             `protobuf:"bytes,28,rep,name=coded_warnings,json=codedWarnings,proto3" json:"coded_warnings,omitempty"`
-	Headers       []*Header              `protobuf:"bytes,29,rep,name=headers,proto3" json:"headers,omitempty"` // the distinct ones, for the coordinator to compare; clients do not get them
+	Headers       []*Header              `protobuf:"bytes,29,rep,name=headers,proto3" json:"headers,omitempty"`                          // the distinct ones, for the coordinator to compare; clients do not get them
+	FilesGrown    int64                  `protobuf:"varint,72,opt,name=files_grown,json=filesGrown,proto3" json:"files_grown,omitempty"` // read in a newer version than the listed one, so the output must not be cached
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6607,6 +6608,13 @@ func (x *Stats) GetHeaders() []*Header {
 		return x.Headers
 	}
 	return nil
+}
+
+func (x *Stats) GetFilesGrown() int64 {
+	if x != nil {
+		return x.FilesGrown
+	}
+	return 0
 }
 
 // Header is a line that a table has skipped as the header of a file, or else the first rows of the file.
@@ -7940,7 +7948,7 @@ const file_plan_proto_rawDesc = "" +
 	"\x03Run\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04open\x18\x02 \x03(\tR\x04open\x12\x12\n" +
-	"\x04time\x18\x03 \x01(\tR\x04time\"\xc2\t\n" +
+	"\x04time\x18\x03 \x01(\tR\x04time\"\xe3\t\n" +
 	"\x05Stats\x12\x14\n" +
 	"\x05files\x18\x01 \x01(\x03R\x05files\x12\x1d\n" +
 	"\n" +
@@ -7975,7 +7983,9 @@ const file_plan_proto_rawDesc = "" +
 	"\x06strays\x18\x1a \x03(\v2\x10.winnow.v1.StrayR\x06strays\x12K\n" +
 	"\x0ffiles_ruled_out\x18\x1b \x03(\v2#.winnow.v1.Stats.FilesRuledOutEntryR\rfilesRuledOut\x129\n" +
 	"\x0ecoded_warnings\x18\x1c \x03(\v2\x12.winnow.v1.WarningR\rcodedWarnings\x12+\n" +
-	"\aheaders\x18\x1d \x03(\v2\x11.winnow.v1.HeaderR\aheaders\x1a;\n" +
+	"\aheaders\x18\x1d \x03(\v2\x11.winnow.v1.HeaderR\aheaders\x12\x1f\n" +
+	"\vfiles_grown\x18H \x01(\x03R\n" +
+	"filesGrown\x1a;\n" +
 	"\rBadTextsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1a@\n" +

@@ -29,6 +29,9 @@ const (
 
 // IsWorthCaching reports whether f, the output for split, should be cached.
 func (f *Fragment) IsWorthCaching(split *winnowpb.Split) bool {
+	if f.Stats.FilesGrown > 0 { // its key names the listed versions
+		return false
+	}
 	// Damage that a table tolerates shows only as a warning. The cause may have been a broken connection.
 	if len(f.Stats.WarningList().WithCode(warning.DamagedFile, warning.Unclassified)) > 0 {
 		return false

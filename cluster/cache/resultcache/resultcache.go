@@ -203,7 +203,7 @@ func (k *Writer) Store(plan Digest, listed map[uint32]*splits.Listing, stats *wi
 		}
 	}
 	mayBeMisread := len(stats.WarningList().WithCode(warning.DamagedFile)) > 0 // the network may have done the damage
-	if listed == nil || mayBeMisread {
+	if listed == nil || mayBeMisread || stats.FilesGrown > 0 {
 		k.Stop()
 		return
 	}

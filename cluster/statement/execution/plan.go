@@ -90,6 +90,9 @@ func (s *Statement) planWith(
 	if s.Report != nil && !s.isPart {
 		s.noteGaps(ctx, n)
 	}
+	if isTail := s.archives != nil; !isTail && !s.isPart { // TAIL has its own position in each file
+		allowGrowth(n, p.Plan)
+	}
 	s.files.Planned(p)
 	if !s.isPart {
 		s.sharesGuess = slices.ContainsFunc(optimize.Partitions(p.Logical), func(scan *logical.Scan) bool {

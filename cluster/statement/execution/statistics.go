@@ -82,7 +82,7 @@ func (s *Statement) analyze(
 			"run ANALYZE again later", countOfFiles(r.unsettled), t.FullName()).AsNote())
 	}
 	if r.unstored > 0 {
-		s.Warn(warning.Statistics.Newf("the statistics of %s of %s were not stored: a file is damaged, "+
+		s.Warn(warning.Statistics.Newf("the statistics of %s of %s were not stored: a file is damaged or has grown, "+
 			"the cache is too small or cannot be written", countOfFiles(r.unstored), t.FullName()))
 	}
 	if files, example, remedy := a.Undivided(); files > 0 {

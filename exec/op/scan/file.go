@@ -18,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/text/textvalue"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -146,6 +147,8 @@ func (s *scan) openFirstRange(f *openFile) error {
 		_, end = storedBlock(rng)
 	}
 	f.raw.seek(0, end)
+	isWhole := rng.Length == rng.Size && rng.Block == nil
+	f.raw.mayGrow = isWhole && s.spec.Properties[property.MayGrow] != "" && !serde.IsOwnFile(rng.Path)
 	s.undivided = undividedCache{} // the table may take on another form
 	if err := s.openWhole(f); err != nil {
 		f.close()
@@ -260,6 +263,9 @@ func (s *scan) closeStored(f *openFile) {
 	f.stats.BytesRead = f.raw.total.Load() + mapped
 	if f.found.StartsFile || f.rng.Block.GetCountsFile() {
 		f.stats.Files = 1
+	}
+	if f.hasGrown() {
+		f.stats.FilesGrown = 1
 	}
 	header := s.header.of(s.table, s.reader.HeaderLine())
 	f.found.KeepsUnclosed = s.table.KeepsUnclosed()
@@ -392,19 +398,28 @@ type rangeReader struct {
 	firstStep int64 // if it is set, further requests begin with this size and double up to stepBytes
 	step      int64 // the size of the next one
 	failure   error // the last error of the store
+
+	mayGrow bool        // Read uses readGrowing, which keeps the fields below
+	sum     uint32      // the CRC of the bytes before off
+	last    byte        // the byte before off
+	grown   atomic.Bool // object is newer than the listed version
 }
 
 // seek continues reading at start. The bytes up to end are fetched in one request.
 func (r *rangeReader) seek(start, end int64) {
 	r.Close()
 	r.off, r.want = start, min(r.object.Size, end+beyondRange)
-	r.step = r.firstStep
+	r.step, r.mayGrow, r.sum = r.firstStep, r.mayGrow && start == 0, 0
 }
 
 // Read implements io.Reader.
 func (r *rangeReader) Read(p []byte) (n int, err error) {
 	r.slot.Yield()
-	r.slot.Without(func() { n, err = r.read(p) })
+	if r.mayGrow {
+		r.slot.Without(func() { n, err = r.readGrowing(p) })
+	} else {
+		r.slot.Without(func() { n, err = r.read(p) })
+	}
 	if err != nil && err != io.EOF {
 		r.failure = err
 	}

@@ -233,6 +233,9 @@ func (s *scan) settle() {
 // complete, where applicable.
 func (s *scan) learned() {
 	f, l := s.file, &s.learning
+	if f.hasGrown() {
+		return
+	}
 	if f.summarize {
 		s.summaries.keep(func(one *summarizer) bool { return one.ofTime || !f.misread })
 		f.stats.Summaries = s.summaries.finish(s.spec.ScanId, f.rng)

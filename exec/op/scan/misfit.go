@@ -85,7 +85,9 @@ func (s *scan) checkFit(chunk textfile.Chunk, before colbuf.Counts, first int) e
 		}
 		if onlyInRejected = onlyInRejected || s.fitsWithPredicates(chunk); !onlyInRejected {
 			err := s.misfit(f, records, what)
-			err.Misfit.OfValue = true
+			if err.Misfit != nil {
+				err.Misfit.OfValue = true
+			}
 			return err
 		}
 		s.learning.unfit = append(s.learning.unfit, i)
@@ -109,6 +111,10 @@ func (s *scan) checkFit(chunk textfile.Chunk, before colbuf.Counts, first int) e
 }
 
 func (s *scan) misfit(f *openFile, records []byte, what string) *diag.Error {
+	if f.hasGrown() { // samples and their corrections belong to the listed version
+		return diag.Errorf(diag.Changed, "%s has grown since it was listed, and %s", f.rng.Path, what).
+			WithHint("run the statement again")
+	}
 	err := diag.Errorf(diag.BadValue, "%s %s", f.rng.Path, what)
 	err.Misfit = &diag.Misfit{Location: s.spec.Path, File: f.rng.Path, Records: bytes.Clone(records)}
 	return err

@@ -112,6 +112,9 @@ func ClosedShape(column string) string { return "json.closed." + column }
 // Copied is a key that only plans have. It lists the indexes of the data columns that a write takes from a star.
 const Copied = "winnow.copied.columns"
 
+// MayGrow is a key that only plans have. It lets a scan read a newer version of a file than the listed one.
+const MayGrow = "winnow.may.grow"
+
 // The values of JSONRecords.
 const (
 	RecordsAreLines  = "lines"
