@@ -13,6 +13,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -20,6 +21,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/format/envelope"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/exec/op/scan"
@@ -61,6 +63,8 @@ type Table struct {
 	holds    map[uint64]*hold
 	names    map[string]time.Time       // when each path was last listed
 	families map[string]layout.Rotation // by path
+	// positions has the files that are followed by their events, by path. A position is nil if Skip has not read the file.
+	positions map[string]*eventPosition
 
 	oldFiles int // that Old has searched
 	oldBytes int64
@@ -90,7 +94,7 @@ const (
 func New(set *connectors.Set, now func() time.Time, warn warning.Func) *Table {
 	return &Table{
 		set: set, now: now, warn: warn, versions: map[version]*known{}, latest: map[identity]*known{}, holds: map[uint64]*hold{},
-		names: map[string]time.Time{}, families: map[string]layout.Rotation{},
+		names: map[string]time.Time{}, families: map[string]layout.Rotation{}, positions: map[string]*eventPosition{},
 	}
 }
 
@@ -121,11 +125,21 @@ func (t *Table) Skip(ctx context.Context) error {
 	if t.remote {
 		room = mostHotRemote
 	}
-	for _, f := range files {
+	var batches *envelope.Format
+	if t.format != nil && t.format.Envelope.HasBatches() {
+		batches = t.format.Envelope
+	}
+	for i, f := range files {
 		s := &stream{cold: true, file: f, live: !f.rotated, grew: true, read: f.ModTime}
 		t.note(f, s)
+		if batches != nil && f.Size > 0 {
+			t.positions[f.Path] = nil
+		}
 		finished := textfile.HasCompressedName(f.Path) || f.IsArchived()
-		if room == 0 || t.format == nil || finished {
+		// Azure writes to a blob for each interface until its hour ends.
+		isCurrentBlob := batches == envelope.Azure && i < mostHot && files[0].ModTime.Sub(f.ModTime) < time.Hour
+		hasRoom := room > 0 || isCurrentBlob
+		if !hasRoom || t.format == nil || finished {
 			continue
 		}
 		room--
@@ -151,8 +165,18 @@ func (t *Table) warm(ctx context.Context, f *file, s *stream) error {
 		t.note(f, nil)
 		return nil
 	}
-	if err = text.inspect(); err != nil || text.cut == serde.Uncut || !text.plain && !f.grows() {
+	if err = text.inspect(); err != nil {
 		return err
+	}
+	if text.isFollowedByEvents() {
+		at := new(eventPosition)
+		if _, err = text.passEvents(at, math.MaxInt64, func(*winnowpb.FileRange) error { return nil }); err == nil {
+			t.positions[f.Path] = at
+		}
+		return err
+	}
+	if text.cut == serde.Uncut || (!text.plain && !f.grows()) {
+		return nil
 	}
 	if err = s.warm(text, f.Size); err == nil {
 		t.hot = append(t.hot, s)
@@ -177,6 +201,10 @@ func (t *Table) note(f *file, s *stream) *known {
 
 // see records that the known file version k still exists, and now appears as f.
 func (t *Table) see(k *known, f *file) {
+	if k.Path != f.Path && t.positions[k.Path] != nil { // it was renamed
+		t.positions[f.Path] = t.positions[k.Path]
+		delete(t.positions, k.Path)
+	}
 	k.file, k.seen, t.latest[f.identity()] = f, t.now(), k
 	if k.stream != nil {
 		if k.stream.seen = k.seen; !t.unlisted(f) {
@@ -271,6 +299,7 @@ func (t *Table) forget(emit Emit) error {
 		maps.DeleteFunc(t.latest, func(_ identity, k *known) bool { return gone(k.seen) })
 		maps.DeleteFunc(t.names, func(_ string, seen time.Time) bool { return gone(seen) })
 		maps.DeleteFunc(t.families, func(name string, _ layout.Rotation) bool { _, ok := t.names[name]; return !ok })
+		maps.DeleteFunc(t.positions, func(name string, _ *eventPosition) bool { return t.names[name].IsZero() })
 	}
 	return nil
 }

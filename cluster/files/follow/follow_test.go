@@ -132,6 +132,9 @@ func TestScripts(t *testing.T) {
 			"add a 4 stdout F c\n5 stdout P d\n", "want 1 stdout P a|2 stdout P b|4 stdout F c",
 			"move a a.1", "want", "wait 6s", "want 5 stdout P d",
 		}},
+		"renamed batches": {map[string]string{"envelope.format": "azure"}, []string{
+			`add a {"records":[{"n":1}]}`, "skip", "move a b", "want", `add b {"records":[{"n":2}]}`, `want {"n":2}`,
+		}},
 		"entries": {entries, []string{
 			"add a 0\n", "skip", "add a 1\n a\n", "want", "add a  b\n2\n", "want 1\n a\n b", "wait 1s", "want 2", "add a 3\n", "move a a.1", "want 3",
 		}},

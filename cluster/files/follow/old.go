@@ -118,7 +118,9 @@ func (t *Table) old(ctx context.Context, f *file, related []connectors.Object, e
 	if isTwin, err := t.isTwin(ctx, f, related); isTwin || err != nil {
 		return err
 	}
-	if t.TasksRead && t.format != nil && !f.grows() {
+	position := t.positions[f.Path]
+	isFixed := !f.grows() && position == nil
+	if t.TasksRead && t.format != nil && isFixed {
 		if done, err := t.oldRanges(ctx, f, emit, enough); done || err != nil {
 			return err
 		}
@@ -128,9 +130,14 @@ func (t *Table) old(ctx context.Context, f *file, related []connectors.Object, e
 		return err
 	}
 	defer text.close()
+	present := text.Size
 	text.Size = min(text.Size, f.Size) // the rest is new
 	if err := text.inspect(); err != nil {
 		return err
+	}
+	if text.isFollowedByEvents() {
+		text.Size = present // the listed size may end within an event
+		return text.oldEvents(position, emit)
 	}
 	if text.cut == serde.Uncut {
 		return emit(f.whole())

@@ -38,7 +38,9 @@ func (t *Table) read(text *text, emit Emit) error {
 			return err
 		}
 	}
-	if own != nil && own.cold && f.grows() && f.Size == before.Size { // only its time has changed
+	hasPosition := t.positions[f.Path] != nil
+	isCold := own != nil && own.cold && !hasPosition
+	if isCold && f.grows() && f.Size == before.Size { // only its time has changed
 		t.note(f, own)
 		return nil
 	}
@@ -58,6 +60,9 @@ func (t *Table) read(text *text, emit Emit) error {
 	if err := text.inspect(); err != nil {
 		return t.unreadable(f, own, quiet, err)
 	}
+	if !f.outside && (hasPosition || text.isFollowedByEvents()) {
+		return t.readEvents(text, quiet, emit)
+	}
 	if text.cut != serde.Cuttable {
 		return t.readWhole(text, own, quiet, emit)
 	}
@@ -75,6 +80,9 @@ func (t *Table) read(text *text, emit Emit) error {
 			t.note(f, s)
 			return nil
 		}
+	}
+	if own != nil && text.envelope.HasBatches() && !f.grows() {
+		t.warnOfRepeats(f)
 	}
 	s := &stream{}
 	t.hot = append(t.hot, s)

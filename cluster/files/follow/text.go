@@ -103,12 +103,29 @@ func (t *text) warnIfUnread(w warning.Warning) {
 	}
 }
 
-// inspect reads the start of the file to set t.form and t.head.
-func (t *text) inspect() (err error) {
+// inspect reads the start of the file to set t.form and t.head. A file of batches may have grown since it was listed.
+func (t *text) inspect() error {
 	if t.format == nil {
 		t.cut = serde.Uncut
 		return nil
 	}
+	if !t.format.Envelope.HasBatches() {
+		return t.readHead()
+	}
+	return t.readGrowing(t.readHead)
+}
+
+// readGrowing is connectors.ReadGrowing for a function that reads t.file.
+func (t *text) readGrowing(read func() error) error {
+	listed, f := t.file, *t.file
+	defer func() { t.file = listed }()
+	return connectors.ReadGrowing(t.ctx, t.store, t.Object, func(version connectors.Object) error {
+		f.Object, t.file = version, &f
+		return read()
+	})
+}
+
+func (t *text) readHead() (err error) {
 	defer t.close()
 	if t.begin, err = t.skipNuls(); err != nil {
 		return err
