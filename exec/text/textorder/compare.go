@@ -65,44 +65,81 @@ func onClock(s logtime.Stamp, zone *time.Location) logtime.Stamp {
 // Compare returns the sign of x - y, where x has the order of r and y is any string. equalIsGreater says with which
 // sign the caller's operator counts equality, as >= and < do with the positive one.
 func (r *Reader) Compare(x, y []byte, equalIsGreater bool) (int, Verdict) {
-	asText := bytes.Compare(x, y)
 	if !r.keepsText && isOwnPrefix(x, y) {
-		return asText, Right
+		// "2024-05" is the beginning of a time like "2024-05-01 10:30:00+02:00", so the texts decide.
+		return bytes.Compare(x, y), Right
 	}
 	b := &r.bound
 	if !bytes.Equal(y, b.text) {
 		r.setBound(y)
 	}
 	if key, isPlain := appendPlainKey(r.buffer[:0], x); isPlain && b.isDate {
+		// "2024-05-01T10:30:00Z" is nearly its own sort key, so it need not be parsed.
 		r.buffer = key
 		return bytes.Compare(key, b.key), Right
 	}
 	s, isTime := r.Time(x)
-	if !isTime && b.isDate && isDecimal(x) { // a Unix time
+	if !isTime && b.isDate && isDecimal(x) {
+		// "1714559400" is a Unix time if it meets a date such as "2024-05-01".
 		s, isTime = logtime.Parse(x)
 	}
+	areAlike := isTime && b.isTime && s.NoYear == b.time.NoYear
 	switch {
-	case isTime && b.isTime && s.NoYear == b.time.NoYear:
-		isPrefix := r.Zone == nil && !b.time.Zoned && hasT(x) && hasT(y) // so y means the clock of x
-		if isLocal := r.Zone != nil && !s.Zoned; isPrefix || isLocal {
-			s.Offset = b.time.Offset
-		}
+	case areAlike && r.Zone != nil && !s.Zoned:
+		// "2024-05-01 10:30:00" has no offset, so it is in the zone of a bound that counts from now.
+		s.Offset = b.time.Offset
 		return r.compareTimes(s, b.time)
-	case isTime && s.NoYear && (b.isTime || logtime.IsClock(y)), b.isDate && logtime.IsClock(x):
+	case areAlike && r.Zone == nil && !b.time.Zoned && hasT(x) && hasT(y):
+		// "2024-05-01T10:00:00" is the beginning of a time like "2024-05-01T10:30:00+02:00", so it means that clock.
+		s.Offset = b.time.Offset
+		return r.compareTimes(s, b.time)
+	case areAlike:
+		// "2024-05-01 10:30:00+02:00" is 08:30 in UTC, so it is before "2024-05-01 09:00:00".
+		return r.compareTimes(s, b.time)
+	case isTime && s.NoYear && (b.isTime || logtime.IsClock(y)):
+		// "Mar 3 10:00" has no year, so it is neither before nor after "2024-03-03" or "10:00".
 		return 0, Incomparable
-	case b.isDate && len(y) >= len(time.DateTime) && !r.keepsText && !hasDigit(x):
+	case b.isDate && logtime.IsClock(x):
+		// "10:00" has no day, so it is neither before nor after "2024-03-03".
+		return 0, Incomparable
+	case b.isTimestamp() && !r.keepsText && !hasDigit(x):
+		// "never" is no time, so it is neither before nor after "2024-03-03 10:00:00".
 		return 0, NoTime
 	}
-	isGreater := func(sign int) bool { return sign > 0 || (sign == 0 && equalIsGreater) }
-	differs := func(x, y float64) bool { return isGreater(cmp.Compare(x, y)) != isGreater(asText) }
-	value := measureOf(x)
+	return bytes.Compare(x, y), b.judgeText(x, isTime, equalIsGreater)
+}
+
+// isTimestamp reports whether b has a date and a clock with seconds.
+func (b *bound) isTimestamp() bool { return b.isDate && len(b.text) >= len(time.DateTime) }
+
+// judgeText returns the verdict on a comparison of x with b as text. isTime says that x is a time.
+func (b *bound) judgeText(x []byte, isTime, equalIsGreater bool) Verdict {
+	y, value := b.text, measureOf(x)
+	differs := func(m, n float64) bool { return !agree(cmp.Compare(m, n), bytes.Compare(x, y), equalIsGreater) }
 	areAligned := value.kind == number && value.group == b.value.group && value.rank > 0 && len(x) == len(y)
-	meetsOtherNotation := (isTime && hasDigit(y)) || (b.isDate && hasDigit(x) && value.kind == unreadable)
-	haveYearsFirst := beginsWithYear(x) && beginsWithYear(y) // as has 9999-99-99
-	if (!areAligned && value.mayBe(differs, b.value)) || (meetsOtherNotation && !haveYearsFirst) {
-		return asText, Doubtful
+	switch {
+	case !areAligned && value.mayBe(differs, b.value):
+		// "9" is after "10" as text, but not by value. Numbers of one width, such as "09" and "10", need no test.
+		return Doubtful
+	case beginsWithYear(x) && beginsWithYear(y):
+		// "9999-99-99" is no date, but it has its intended place after "2024-03-03".
+		return Right
+	case isTime && hasDigit(y):
+		// The time "3 Mar 2024" meets a bound in an unknown notation, such as "week 9".
+		return Doubtful
+	case b.isDate && hasDigit(x) && value.kind == unreadable:
+		// A value in an unknown notation, such as "week 9", meets the date "2024-03-03".
+		return Doubtful
 	}
-	return asText, Right
+	return Right
+}
+
+// agree reports whether an operator has the same result for two signs. equalIsGreater is as for Reader.Compare.
+func agree(a, b int, equalIsGreater bool) bool {
+	if equalIsGreater {
+		return (a >= 0) == (b >= 0)
+	}
+	return (a > 0) == (b > 0)
 }
 
 func hasT(text []byte) bool { return len(text) > len(time.DateOnly) && text[len(time.DateOnly)] == 'T' }
