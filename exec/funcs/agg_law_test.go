@@ -49,6 +49,7 @@ func lawArgs() map[string][][]string {
 		"athena:corr": pair, "athena:regr_slope": pair, "athena:regr_intercept": pair,
 		TruncatedList: {{"string", "*string: ,", "*string: ...", "*int: 1"}}, PercentileOfOrder: {{"date", "*double: 0.3"}},
 
+		GroupOrderCheck:     {{"string", "*string: s", "*string: max"}},
 		"histogram_numeric": {{"double", "*int: 1000"}},
 		"collect_list":      {{"bigint"}, {"string"}, {"struct<a:int,b:string>"}, {"timestamp"}},
 		"collect_set":       {{"bigint"}, {"string"}, {"array<string>"}}, "array_agg": {{"string"}},

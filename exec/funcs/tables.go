@@ -51,7 +51,8 @@ func hiveFamilies() []family[Scalar] {
 }
 
 func aggregateFamilies() []family[Aggregate] {
-	inPlans := slices.Concat(athenaAggregates, athenaMaxima, severalBest, truncatedLists, percentilesOfOrder)
+	inPlans := slices.Concat(athenaAggregates, athenaMaxima, severalBest, truncatedLists, percentilesOfOrder,
+		groupOrderChecks)
 	return append(hiveAggregates(), family[Aggregate]{internal, inPlans})
 }
 

@@ -22,6 +22,8 @@ var textOrders = []Scalar{
 		"-1, 0 or 1 as s is before, at or after the other string, with a warning if the operator would judge their " +
 		"values otherwise. If local is true, times without an offset are in the session's zone",
 		Traits: Traits{Nulls: NullIfFirst, Order: isoOrderBy(2)}},
+	{Name: ArrayOrderCheck, Bind: bindArrayOrderCheck, Traits: Traits{NeverFails: always},
+		Doc: ArrayOrderCheck + "(a, column, chosen): like " + GroupOrderCheck + ", for the elements of a"},
 	{Name: ISOTime, Bind: bindISOTime, Doc: ISOTime + "(s, order, exactly): s, in ISO 8601 if it is a time that " +
 		"CAST cannot read, or cannot read exactly",
 		Traits: Traits{NeverFails: always, Nulls: NullIfFirst, Order: orderedAs(Order{NeedsISO: true, KeepsISO: true})}},

@@ -31,7 +31,10 @@ type aggregateForm struct {
 }
 
 // aggregateCall binds a call of f, whose arguments have the context p. The caller passes its column and t to resultOf.
-func (p *exprContext) aggregateCall(f *funcs.Aggregate, e *ast.Call) (call logical.AggCall, t arrow.DataType, err error) {
+// If check is not nil, it may be set to another call over the same rows, whose column is for meaning.Checked.
+func (p *exprContext) aggregateCall(
+	f *funcs.Aggregate, e *ast.Call, check *logical.AggCall,
+) (call logical.AggCall, t arrow.DataType, err error) {
 	b := p.b
 	form, err := p.aggregateForm(f, e)
 	if err != nil {
@@ -44,10 +47,11 @@ func (p *exprContext) aggregateCall(f *funcs.Aggregate, e *ast.Call) (call logic
 	if err := b.widenReals(e, form.args); err != nil {
 		return call, nil, err
 	}
-	args, err := meaning.Arguments(form.args, funcs.UsesOf(f.Name), func(args []funcs.Arg) ([]arrow.DataType, error) {
+	casts := func(args []funcs.Arg) ([]arrow.DataType, error) {
 		bound, err := f.Bind(args)
 		return bound.Casts, err
-	})
+	}
+	args, checked, err := meaning.AggregateArguments(form.args, funcs.UsesOf(f.Name), casts, check != nil)
 	if err == nil {
 		args, err = mapAll(args, meaning.Present)
 	}
@@ -71,6 +75,9 @@ func (p *exprContext) aggregateCall(f *funcs.Aggregate, e *ast.Call) (call logic
 	}
 	if call.Filter, err = p.aggregateFilter(f, e, call.Args); err != nil {
 		return call, nil, err
+	}
+	if checked != nil {
+		*check = b.orderCheck(checked, call.Filter)
 	}
 	if f.UsesOrder && len(form.keys) > 0 {
 		call.Name = funcs.Ordering{Keys: form.order, Distinct: call.Distinct}.Of(f).Name

@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -41,19 +42,29 @@ func (g *grouping) active() bool { return g.explicit || len(g.calls) > 0 }
 
 // aggregate adds a call and returns its column. Equal calls share one column.
 func (g *grouping) aggregate(f *funcs.Aggregate, e *ast.Call) (expr.Expr, error) {
-	call, t, err := g.s.sourcePlace("the arguments of aggregate "+dialect.PlainName(f.Name)).aggregateCall(f, e)
+	var check logical.AggCall
+	call, t, err := g.s.sourcePlace("the arguments of aggregate "+dialect.PlainName(f.Name)).aggregateCall(f, e, &check)
 	if err != nil {
 		return nil, err
 	}
+	x := g.column(call)
+	if check.Name != "" {
+		x = meaning.Checked(x, g.column(check))
+	}
+	return resultOf(x, t, e.Span())
+}
+
+// column adds call, unless g has an equal one, and returns its column.
+func (g *grouping) column(call logical.AggCall) expr.Expr {
 	hash := expr.Hash(call.Args...) + expr.Hash(call.Filter)
 	for _, i := range g.byHash[hash] {
 		if c := g.calls[i]; sameCall(c, call) {
-			return resultOf(c.Out.Column(e.Span()), t, e.Span())
+			return c.Out.Column(call.At)
 		}
 	}
 	g.byHash[hash] = append(g.byHash[hash], len(g.calls))
 	g.calls = append(g.calls, call)
-	return resultOf(call.Out.Column(e.Span()), t, e.Span())
+	return call.Out.Column(call.At)
 }
 
 func sameCall(a, b logical.AggCall) bool {

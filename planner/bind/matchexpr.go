@@ -275,10 +275,11 @@ func (m matchContext) aggregate(p *exprContext, f *funcs.Aggregate, e *ast.Call)
 		m.inside.hasColumn = true
 		call.Args, call.Star = nil, true
 	}
-	over, t, err := m.enter(p, p.clause).framedAggregate(f, &call)
+	bound, t, err := m.enter(p, p.clause).aggregateCall(f, &call, nil)
 	if err != nil {
 		return nil, err
 	}
+	over := overFrame(bound)
 	for _, param := range p.params {
 		if col, ok := param.(*expr.Column); ok && (windowCall{call: over}).reads(map[uint32]bool{col.ID: true}) {
 			return nil, diag.At(e.Span(), diag.Syntax, "an aggregate cannot read the parameter of a lambda around it")

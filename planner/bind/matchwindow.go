@@ -42,7 +42,7 @@ func (w *windows) overPattern(e *ast.Call, def *ast.Window, keys windowCall, p *
 		return nil, nil
 	}
 	var call logical.WindowCall
-	t, err := p.windowed(e, &call)
+	t, err := p.windowed(e, &call, nil)
 	if err != nil {
 		return nil, err
 	}

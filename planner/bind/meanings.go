@@ -25,16 +25,45 @@ func mapAll(list []expr.Expr, f func(expr.Expr) (expr.Expr, error)) (out []expr.
 	return out, nil
 }
 
-// sortedBy sorts the rows of the query q. If they are groups, the keys after the first only break ties.
-func sortedBy(n logical.Node, keys []logical.SortKey, q *ast.Query, areGroups bool) (logical.Node, error) {
-	selecting := len(keys)
+// sortedBy sorts the rows of the query q. The keys after the first only break ties, and there may be none.
+func sortedBy(n logical.Node, keys []logical.SortKey, q *ast.Query) (logical.Node, error) {
+	selecting := 1
 	if q.Limit == nil && q.Offset == nil {
 		selecting = 0
-	} else if areGroups {
-		selecting = 1
 	}
 	keys, err := meaning.SortKeys(keys, selecting)
 	return &logical.Sort{Input: n, Keys: keys}, err
+}
+
+// orderCheck returns the call of funcs.GroupOrderCheck with the given arguments.
+func (b *binder) orderCheck(args []expr.Expr, filter expr.Expr) logical.AggCall {
+	out := b.field("", "order check", datatype.Bool)
+	return logical.AggCall{Name: funcs.GroupOrderCheck, Args: args, Filter: filter, Out: out, At: args[0].Span()}
+}
+
+// windowOrder returns the sort keys of the window of c, and the calls that check them. A key decides only among the rows
+// of a partition that tie in the earlier keys.
+func (b *binder) windowOrder(c windowCall) (keys []logical.SortKey, checks []windowCall, err error) {
+	tied := c.partitionBy
+	for i, k := range c.orderBy {
+		args, err := meaning.SortCheck(k.Expr)
+		if err != nil {
+			return nil, nil, err
+		}
+		if args != nil && len(tied) > 0 {
+			check := windowCall{call: overFrame(b.orderCheck(args, nil)), partitionBy: tied}
+			check.call.Frame = logical.Frame{Unit: logical.Rows, End: logical.FrameBound{Kind: logical.UnboundedFollowing}}
+			checks, k.Expr = append(checks, check), args[0]
+		}
+		own, err := meaning.SortKeys([]logical.SortKey{k}, 1-i)
+		if err != nil {
+			return nil, nil, err
+		}
+		for _, k := range own {
+			keys, tied = append(keys, k), append(slices.Clip(tied), k.Expr)
+		}
+	}
+	return keys, checks, nil
 }
 
 // groupedByValue makes n group mixed keys by their values. Such a key is shown in one of the spellings that its group

@@ -161,7 +161,7 @@ func (b *binder) ordered(n logical.Node, q *ast.Query, c queryCtx) (logical.Node
 	}
 	if len(keys) > 0 {
 		var err error
-		if n, err = sortedBy(n, keys, q, false); err != nil {
+		if n, err = sortedBy(n, keys, q); err != nil {
 			return nil, err
 		}
 	}

@@ -49,7 +49,7 @@ func (s *block) project(order []orderKey) (logical.Node, error) {
 		return nil, err
 	}
 	if len(keys) > 0 {
-		if out, err = sortedBy(out, keys, s.order, s.sel.GroupBy != nil); err != nil {
+		if out, err = sortedBy(out, keys, s.order); err != nil {
 			return nil, err
 		}
 	}

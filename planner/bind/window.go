@@ -98,7 +98,13 @@ func (w *windows) add(e *ast.Call, p *exprContext) (expr.Expr, error) {
 		}
 		c.orderBy = append(c.orderBy, w.s.sortKey(k, o))
 	}
-	if c.orderBy, err = meaning.SortKeys(c.orderBy, len(c.orderBy)); err != nil {
+	var checks []windowCall
+	if def.Pattern != nil {
+		c.orderBy, err = meaning.SortKeys(c.orderBy, len(c.orderBy))
+	} else {
+		c.orderBy, checks, err = p.b.windowOrder(c)
+	}
+	if err != nil {
 		return nil, err
 	}
 	p.neighbour = func(e *ast.Call) (expr.Expr, error) {
@@ -112,22 +118,37 @@ func (w *windows) add(e *ast.Call, p *exprContext) (expr.Expr, error) {
 			return x, err
 		}
 	}
-	t, err := p.windowed(e, &c.call)
+	var check logical.AggCall
+	t, err := p.windowed(e, &c.call, &check)
 	if err != nil {
 		return nil, err
 	}
 	if err := p.frame(def, &c); err != nil {
 		return nil, err
 	}
+	if check.Name != "" {
+		own := windowCall{overFrame(check), c.partitionBy, c.orderBy}
+		own.call.Frame = c.call.Frame
+		checks = append(checks, own)
+	}
+	x := w.column(c, e.Span())
+	for _, check := range checks {
+		x = meaning.Checked(x, w.column(check, e.Span()))
+	}
+	return resultOf(x, t, e.Span())
+}
+
+// column adds c, unless w has an equal call, and returns its column.
+func (w *windows) column(c windowCall, at diag.Span) expr.Expr {
 	hash := c.windowHash() + expr.Hash(c.call.Exprs()...)
 	for _, i := range w.byHash[hash] {
 		if known := w.calls[i]; c.sameAs(known) {
-			return resultOf(known.call.Out.Column(e.Span()), t, e.Span())
+			return known.call.Out.Column(at)
 		}
 	}
 	w.byHash[hash] = append(w.byHash[hash], len(w.calls))
 	w.calls = append(w.calls, c)
-	return resultOf(c.call.Out.Column(e.Span()), t, e.Span())
+	return c.call.Out.Column(at)
 }
 
 func hasRangeOffset(f *ast.Frame) bool {
@@ -228,30 +249,29 @@ func (c windowCall) windowHash() uint64 {
 }
 
 // windowed binds the function of e and its arguments into call, and returns the type to which the result is cast.
-func (p *exprContext) windowed(e *ast.Call, call *logical.WindowCall) (t arrow.DataType, err error) {
+// check is as for aggregateCall.
+func (p *exprContext) windowed(e *ast.Call, call *logical.WindowCall, check *logical.AggCall) (t arrow.DataType, err error) {
 	agg := p.b.aggregateNamed(e.Name.Name())
 	if agg == nil {
 		err = p.windowFunction(e, call)
 		return call.Out.T, err
 	}
-	*call, t, err = p.framedAggregate(agg, e)
+	c, t, err := p.aggregateCall(agg, e, check)
+	if err == nil {
+		*call = overFrame(c)
+	}
 	return t, err
 }
 
-// framedAggregate is aggregateCall for a frame or a match.
-func (p *exprContext) framedAggregate(f *funcs.Aggregate, e *ast.Call) (logical.WindowCall, arrow.DataType, error) {
-	c, t, err := p.aggregateCall(f, e)
-	if err != nil {
-		return logical.WindowCall{}, nil, err
-	}
+// overFrame returns c as a call for a frame or a match.
+func overFrame(c logical.AggCall) logical.WindowCall {
 	for i, x := range c.Args {
 		if c.Filter != nil && (expr.CanFail(x) || expr.ChecksCasts(x)) { // a window computes the arguments of all rows
 			whens := []expr.When{{Cond: c.Filter, Then: x}}
 			c.Args[i] = &expr.Case{Whens: whens, Else: expr.Null(x.Type()), T: x.Type(), At: x.Span()}
 		}
 	}
-	call := logical.WindowCall{Name: c.Name, Args: c.Args, Distinct: c.Distinct, Filter: c.Filter, Out: c.Out, At: c.At}
-	return call, t, nil
+	return logical.WindowCall{Name: c.Name, Args: c.Args, Distinct: c.Distinct, Filter: c.Filter, Out: c.Out, At: c.At}
 }
 
 // windowFunction is windowed for a function that is no aggregate.

@@ -161,7 +161,7 @@ func (b *builder) argument(x expr.Expr, t arrow.DataType, use funcs.Use) expr.Ex
 		return x
 	}
 	if needsKey := isUntyped(x) || (HasMixed(x) && isNested(x)) || datatype.Contains(t, isTimeText); !needsKey {
-		return b.checked(x)
+		return b.checked(x, use)
 	}
 	switch use {
 	case funcs.Compared:

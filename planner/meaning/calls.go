@@ -72,7 +72,7 @@ func NewCall(name string, args []expr.Expr, at diag.Span) (expr.Expr, error) {
 	if f == nil || !slices.ContainsFunc(args, Has) {
 		return expr.NewCall(name, args, at)
 	}
-	var b builder
+	b := builder{choice: &choice{}}
 	args = b.forTimeFunction(f.Name, args)
 	uses := funcs.UsesOf(f.Name)
 	given := expr.Args(args)
@@ -100,6 +100,6 @@ func NewCall(name string, args []expr.Expr, at diag.Span) (expr.Expr, error) {
 			x = b.cast(x, ofText.Type)
 		}
 	}
-	x = b.unkeyed(x)
+	x = b.unkeyed(b.checkedRow(x, uses(given, len(given)-1)))
 	return x, b.err
 }

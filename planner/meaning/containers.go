@@ -18,6 +18,7 @@ type builder struct {
 	onlyArranges bool // the sort keys do not decide which values the result has
 	sharesName   bool // several strings are ordered against each other, so one check must see them all
 	inLambda     bool
+	choice       *choice // nil if the caller cannot add a check to its function
 }
 
 func (b *builder) orElse(x expr.Expr) func(expr.Expr, error) expr.Expr {
@@ -162,7 +163,11 @@ func (b *builder) mapMeanings(x expr.Expr, f func(expr.Expr) expr.Expr) expr.Exp
 	case !isNested(x):
 		return f(x)
 	}
-	return b.mapParts(x, func(part expr.Expr, _ int) expr.Expr { return b.mapMeanings(part, f) })
+	defer func(outer bool) { b.onlyArranges = outer }(b.onlyArranges)
+	return b.mapParts(x, func(part expr.Expr, i int) expr.Expr {
+		b.onlyArranges = b.onlyArranges || i > 0 // a later field only breaks ties
+		return b.mapMeanings(part, f)
+	})
 }
 
 func asMixed(t arrow.DataType) *datatype.Mixed {

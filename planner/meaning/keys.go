@@ -83,9 +83,12 @@ func (b *builder) keyed(x expr.Expr, descending bool) expr.Expr {
 	if x.Type().ID() == arrow.STRUCT {
 		fields = b.fields(x)
 	}
+	outer := b.onlyArranges
 	for i, f := range fields {
+		b.onlyArranges = outer || i > 0 // a later field only breaks ties
 		fields[i].value = b.sortKey(f.value, descending)
 	}
+	b.onlyArranges = outer
 	return b.structFor(b.present(x), append(fields, field{original, x})...)
 }
 

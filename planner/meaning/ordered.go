@@ -70,16 +70,6 @@ func afterTimes(o *datatype.Ordered, descending bool) string {
 	return "~"
 }
 
-// checked returns x unchanged, but lets the statement check the order of the strings in it that are ordered as text.
-func (b *builder) checked(x expr.Expr) expr.Expr {
-	return b.mapMeanings(x, func(x expr.Expr) expr.Expr {
-		if !isOrdered(x) || isTimeText(x.Type()) {
-			return x
-		}
-		return b.labelled(b.orderKey(x, b.named(x), ""), x.Type())
-	})
-}
-
 // AreOrderedTexts reports whether args are strings that NewCall compares by their order, two at a time.
 func AreOrderedTexts(args []expr.Expr) bool {
 	isOther := func(x expr.Expr) bool { return isTyped(x) || (HasMixed(x) && !isUntyped(x)) }

@@ -12,16 +12,16 @@ import (
 
 // projectArguments computes the keys and arguments of an aggregate in a projection below it, if the aggregate has a DISTINCT call and its expressions
 // parse strings. The input rows of such an aggregate pass through an exchange. Without the projection, the whole strings would be sent, and parsed both
-// before and after the exchange. It also applies orderKeysFirst.
+// before and after the exchange. It also applies orderKeysFirst and checkPairs.
 func projectArguments(_ context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		switch n := n.(type) {
 		case *logical.Aggregate:
-			return argumentsFirst(env, n), nil
+			return checkPairs(argumentsFirst(env, n))
 		case *logical.Join:
 			return orderKeysFirst(env, n), nil
 		}
-		return n, nil
+		return checkPairs(n)
 	})
 }
 
@@ -97,4 +97,29 @@ func orderKeysFirst(env *Env, j *logical.Join) logical.Node {
 		return j
 	}
 	return inOrder(out.With(inputs...), j.Fields())
+}
+
+// checkPairs lets a comparison of two strings that are ordered as text check only the two strings of each row against
+// each other. That is not for a join, which does not look at all pairs.
+func checkPairs(n logical.Node) (logical.Node, error) {
+	isTextKey := func(x expr.Expr) bool {
+		key, ok := x.(*expr.Call)
+		return ok && key.Name == funcs.OrderKey && expr.Equal(key.Args[1], expr.String(datatype.TextOrder))
+	}
+	var b expr.Builder
+	changed := false
+	byPair := func(e expr.Expr) expr.Expr {
+		call, ok := e.(*expr.Call)
+		if !ok || len(call.Args) != 2 || !datatype.Equal(call.T, datatype.Bool) || !allOf(call.Args, isTextKey) {
+			return e
+		}
+		changed = true
+		x, y := expr.Children(call.Args[0]), expr.Children(call.Args[1])
+		check := b.Call(funcs.ArrayOrderCheck, b.Call("array", x[0], y[0]), x[2], expr.String(""))
+		return b.Call("if", check, b.Call(call.Name, x[0], y[0]), expr.Null(call.T))
+	}
+	if out := logical.MapExprs(n, func(e expr.Expr) expr.Expr { return expr.Rewrite(e, byPair) }); changed {
+		return out, b.Err
+	}
+	return n, nil
 }

@@ -21,22 +21,28 @@ type witnesses struct {
 // Observe notes a string that is ordered as text.
 func (r *Reader) Observe(text []byte) {
 	if m := measureOf(text); m.kind != unreadable || (!r.keepsText && hasDigit(text) && !beginsWithYear(text)) {
-		r.witness(m.group, text)
+		r.witnesses.add(m.group, text)
 	}
 }
 
-func (r *Reader) witness(g group, text []byte) {
+type witnessList []witnesses
+
+// add copies text if it is the first or the last of its group g so far.
+func (l *witnessList) add(g group, text []byte) {
 	const maxGroups, maxBytes = 200, 64
 	text = text[:min(len(text), maxBytes)]
-	at := slices.IndexFunc(r.witnesses, func(w witnesses) bool { return w.group == g })
+	list := *l
+	at := slices.IndexFunc(list, func(w witnesses) bool { return w.group == g })
 	switch {
-	case at < 0 && len(r.witnesses) < maxGroups:
-		r.witnesses = append(r.witnesses, witnesses{g, text, text})
+	case at < 0 && len(list) < maxGroups:
+		*l = slices.Grow(list, 1)[:len(list)+1]
+		w := &(*l)[len(list)] // after Candidates.Reset, it still has its memory
+		*w = witnesses{g, append(w.first[:0], text...), append(w.last[:0], text...)}
 	case at < 0, g.kind >= yearless: // one example is enough
-	case bytes.Compare(text, r.witnesses[at].first) < 0:
-		r.witnesses[at].first = text
-	case bytes.Compare(text, r.witnesses[at].last) > 0:
-		r.witnesses[at].last = text
+	case bytes.Compare(text, list[at].first) < 0:
+		list[at].first = append(list[at].first[:0], text...)
+	case bytes.Compare(text, list[at].last) > 0:
+		list[at].last = append(list[at].last[:0], text...)
 	}
 }
 

@@ -54,7 +54,7 @@ type Reader struct {
 	series    logtime.Series
 	bound     bound // the last second operand of Compare
 	buffer    []byte
-	witnesses []witnesses
+	witnesses witnessList
 }
 
 func isDigit(c byte) bool { return c-'0' <= 9 }
@@ -130,7 +130,7 @@ func (o Order) firstMonthFor(text []byte) time.Month {
 // decides on which side of the times the words are.
 func (r *Reader) AppendKey(dst, text []byte, wordPrefix string) []byte {
 	if key, ok := appendPlainKey(dst, text); ok && !r.keepsText {
-		r.witness(group{kind: dated}, text)
+		r.witnesses.add(group{kind: dated}, text)
 		return key
 	}
 	s, isTime := r.Time(text)
@@ -141,7 +141,7 @@ func (r *Reader) AppendKey(dst, text []byte, wordPrefix string) []byte {
 		}
 		return append(dst, text...)
 	}
-	r.witness(r.groupOf(s, text), text)
+	r.witnesses.add(r.groupOf(s, text), text)
 	return appendTime(dst, s, r.firstMonthFor(text))
 }
 
