@@ -49,7 +49,7 @@ func ColumnTypes(t *catalog.Table) func(catalog.Column) arrow.DataType {
 		}
 		namesTime := slices.Contains([]string{"time", "timestamp", "ts", "log_time"}, c.Name)
 		isPlain := namesTime && datatype.Equal(typ, datatype.String) && asMixed(typ) == nil
-		if isPlain && isLog(props()) {
+		if isPlain && IsLog(props()) {
 			typ = logTime(props(), c.Name)
 		}
 		if asOrdered(typ) != nil && (t.ColumnIndex(c.Name) < 0 || property.TimeColumn.Get(props()) == c.Name) {
@@ -59,8 +59,8 @@ func ColumnTypes(t *catalog.Table) func(catalog.Column) arrow.DataType {
 	}
 }
 
-// isLog is false for the tables that Hive could read, which keep Hive's results.
-func isLog(props map[string]string) bool {
+// IsLog is false for the tables that Hive could read, which keep Hive's results.
+func IsLog(props map[string]string) bool {
 	return property.Exact.Get(props) || props[property.RecordStart.Key] != "" ||
 		props[property.LogFields.Key] != "" || props[property.RegexFurther.Key] != ""
 }
