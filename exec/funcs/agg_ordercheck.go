@@ -27,7 +27,7 @@ var groupOrderChecks = []Aggregate{{
 type orderCheck struct {
 	ctx       *Ctx
 	column    string
-	end       int // as for Candidates.Misordered
+	end       int // end is 1 for max, -1 for min, and 0 if the whole order counts
 	groups    []textorder.Candidates
 	held      int64 // the bytes of the groups' candidates
 	hasWarned bool

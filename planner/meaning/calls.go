@@ -72,7 +72,7 @@ func NewCall(name string, args []expr.Expr, at diag.Span) (expr.Expr, error) {
 	if f == nil || !slices.ContainsFunc(args, Has) {
 		return expr.NewCall(name, args, at)
 	}
-	b := builder{choice: &choice{}}
+	b := builder{choice: &orderChoice{}}
 	args = b.forTimeFunction(f.Name, args)
 	uses := funcs.UsesOf(f.Name)
 	given := expr.Args(args)

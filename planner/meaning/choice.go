@@ -10,9 +10,9 @@ import (
 // This file checks strings that are ordered as text only against those that they compete with: the strings of one
 // group, one partition of a window, or one row. Elsewhere all strings of a statement are checked against each other.
 
-// choice collects the arguments among whose strings a function chooses.
-type choice struct {
-	among  []expr.Expr // strings, or one array of them
+// orderChoice collects the arguments among whose strings a function chooses.
+type orderChoice struct {
+	among  []expr.Expr // among has the strings, or one array of them
 	column string
 }
 
@@ -20,7 +20,7 @@ func isOrderedAsText(t arrow.DataType) bool { return asOrdered(t) != nil && !isT
 
 // checkArguments returns the arguments of a check of x. use is that of the function's last argument: max(x, 3) and
 // sort_array choose more than one end of the order.
-func (c *choice) checkArguments(x expr.Expr, use funcs.Use) []expr.Expr {
+func (c *orderChoice) checkArguments(x expr.Expr, use funcs.Use) []expr.Expr {
 	chosen := map[funcs.Use]string{funcs.Minimized: "min", funcs.Maximized: "max", funcs.ElementMaximized: "max"}
 	return []expr.Expr{x, expr.String(c.column), expr.String(chosen[use])}
 }
@@ -30,7 +30,7 @@ func (c *choice) checkArguments(x expr.Expr, use funcs.Use) []expr.Expr {
 func AggregateArguments(args []expr.Expr, uses funcs.Uses, casts Signature, canCheck bool) (_, check []expr.Expr, _ error) {
 	var b builder
 	if canCheck {
-		b.choice = &choice{}
+		b.choice = &orderChoice{}
 	}
 	args = b.arguments(args, uses, casts)
 	if canCheck && b.choice.among != nil {
@@ -46,7 +46,7 @@ func SortCheck(x expr.Expr) ([]expr.Expr, error) {
 		return nil, nil
 	}
 	var b builder
-	return (&choice{column: b.named(x).Column}).checkArguments(b.plain(x), funcs.ElementsSorted), b.err
+	return (&orderChoice{column: b.named(x).Column}).checkArguments(b.plain(x), funcs.ElementsSorted), b.err
 }
 
 // Checked returns x, which now depends on the result of a check.
@@ -68,9 +68,9 @@ func (b *builder) checkedRow(x expr.Expr, use funcs.Use) expr.Expr {
 
 // checked returns x unchanged, but lets the statement check the order of the strings in it that are ordered as text.
 func (b *builder) checked(x expr.Expr, use funcs.Use) expr.Expr {
-	choosesElement := use == funcs.ElementsSorted || use == funcs.ElementMaximized
-	if list, ok := x.Type().(*arrow.ListType); ok && choosesElement && b.choice != nil && isOrderedAsText(list.Elem()) {
-		*b.choice = choice{[]expr.Expr{b.plain(x)}, asOrdered(list.Elem()).Column}
+	choosesElement := b.choice != nil && (use == funcs.ElementsSorted || use == funcs.ElementMaximized)
+	if list, ok := x.Type().(*arrow.ListType); ok && choosesElement && isOrderedAsText(list.Elem()) {
+		*b.choice = orderChoice{[]expr.Expr{b.plain(x)}, asOrdered(list.Elem()).Column}
 		return x
 	}
 	return b.mapMeanings(x, func(x expr.Expr) expr.Expr {
@@ -80,7 +80,7 @@ func (b *builder) checked(x expr.Expr, use funcs.Use) expr.Expr {
 		case b.choice == nil, use == funcs.Compared, b.inLambda, b.onlyArranges:
 			return b.labelled(b.orderKey(x, b.named(x), ""), x.Type())
 		}
-		*b.choice = choice{append(b.choice.among, b.plain(x)), b.named(x).Column}
+		*b.choice = orderChoice{append(b.choice.among, b.plain(x)), b.named(x).Column}
 		return x
 	})
 }

@@ -18,7 +18,7 @@ type builder struct {
 	onlyArranges bool // the sort keys do not decide which values the result has
 	sharesName   bool // several strings are ordered against each other, so one check must see them all
 	inLambda     bool
-	choice       *choice // nil if the caller cannot add a check to its function
+	choice       *orderChoice // choice is nil if the caller cannot add a check to its function
 }
 
 func (b *builder) orElse(x expr.Expr) func(expr.Expr, error) expr.Expr {

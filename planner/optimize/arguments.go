@@ -110,7 +110,8 @@ func checkPairs(n logical.Node) (logical.Node, error) {
 	changed := false
 	byPair := func(e expr.Expr) expr.Expr {
 		call, ok := e.(*expr.Call)
-		if !ok || len(call.Args) != 2 || !datatype.Equal(call.T, datatype.Bool) || !allOf(call.Args, isTextKey) {
+		isComparison := ok && len(call.Args) == 2 && datatype.Equal(call.T, datatype.Bool)
+		if !isComparison || !allOf(call.Args, isTextKey) {
 			return e
 		}
 		changed = true
