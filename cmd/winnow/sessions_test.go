@@ -1,11 +1,17 @@
 package main
 
 import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/tools/txtar"
 
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // session runs the statements of a session in the warehouse in dir, and returns the session with its actual results.
@@ -19,6 +25,42 @@ func session(t *testing.T, dir, text string) string {
 		st.codes = codesOf(st.got.warnings)
 	}
 	return script.String()
+}
+
+// TestSkippingFilesKeepsOffsets has one file for each time. Statistics skip most of them, but not one that gives advice.
+func TestSkippingFilesKeepsOffsets(t *testing.T) {
+	dir := t.TempDir()
+	for day := 1; day <= 9; day++ {
+		const record = `{"day":%d,"ts":"2024-05-0%[1]dT10:00:00Z","p":{"at":"2024-05-0%[1]d 00:30:00+02:00"}}` + "\n"
+		name := fmt.Sprintf("t/%c.json", 'a'+day)
+		enginetest.Write(t, dir, txtar.File{Name: name, Data: fmt.Appendf(nil, record, day)})
+		if err := os.Chtimes(filepath.Join(dir, name), time.Time{}, time.Unix(1.72e9, 0)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	conn := enginetest.Connect(t, t.TempDir())
+	enginetest.SortedRows(t, conn, "set time zone 'Europe/Berlin'")
+	enginetest.SortedRows(t, conn, "create external table t like file '"+filepath.Join(dir, "t")+"'")
+	enginetest.SortedRows(t, conn, "analyze table t compute statistics for columns")
+	for _, c := range []struct {
+		where, days string
+		skipped     int64
+		advises     bool
+	}{
+		{"p.at >= '2024-05-08 00:00:00'", "9", 7, true},
+		{"p.at >= timestamp '2024-05-08 00:00:00'", "9", 7, true},
+		{"p.at >= '2024-05-08 12:00:00'", "9", 8, false},
+		{"unix_timestamp(ts) between 1714730400 and 1714730401", "3", 8, false},
+	} {
+		days, summary, err := enginetest.Rows(conn, "select day from t where "+c.where)
+		if err != nil {
+			t.Fatal(err)
+		}
+		advises := len(summary.Stats.WarningList().WithCode(warning.SuspiciousSQL)) > 0
+		if strings.TrimSpace(days) != c.days || summary.Stats.FilesSkipped != c.skipped || advises != c.advises {
+			t.Errorf("%v: got the days %q, %d skipped files, advice %v", c, days, summary.Stats.FilesSkipped, advises)
+		}
+	}
 }
 
 // TestReportInS3 writes a report over the last one, in a store that cannot move files.

@@ -30,7 +30,7 @@ func Written(e Expr) string {
 		call, ok := x.(*Call)
 		switch {
 		case !ok:
-		case call.Name == funcs.ISOTime, call.Name == funcs.JSONAs,
+		case call.Name == funcs.ISOTime, call.Name == funcs.OffsetCheck, call.Name == funcs.JSONAs,
 			call.Name == CastName && datatype.Equal(call.T, call.Args[0].Type()):
 			return call.Args[0]
 		case call.Name == "getfield":

@@ -28,7 +28,7 @@ func (b *binder) comparedBy(m *exprBuilder, rule meaning.WordRule, op ast.Op, ar
 	if op == ast.OpEq || op == ast.OpNe {
 		args = b.equatedWithWords(m, op, args)
 	} else if m.Err == nil {
-		args, m.Err = meaning.BesideDates(args, b.isNestedJSON)
+		args, m.Err = meaning.BesideDates(string(op), args, b.isNestedJSON)
 		b.meanings = b.meanings || slices.ContainsFunc(args, meaning.Has)
 		if meaning.AreOrderedTexts(args) {
 			return args

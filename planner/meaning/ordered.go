@@ -76,9 +76,9 @@ func AreOrderedTexts(args []expr.Expr) bool {
 	return slices.ContainsFunc(args, isOrdered) && !slices.ContainsFunc(args, isOther)
 }
 
-// BesideDates returns the operands of a test of order. The strings that mayBeTimes selects count as times if they meet a
-// date, although no sample has shown any.
-func BesideDates(args []expr.Expr, mayBeTimes func(expr.Expr) bool) ([]expr.Expr, error) {
+// BesideDates returns the operands of a test of order, which has three if it is BETWEEN. The strings that mayBeTimes
+// selects count as times if they meet a date, although no sample has shown any.
+func BesideDates(operator string, args []expr.Expr, mayBeTimes func(expr.Expr) bool) ([]expr.Expr, error) {
 	var b builder
 	if slices.ContainsFunc(args, isDate) {
 		args = logical.MapList(args, func(x expr.Expr) expr.Expr {
@@ -87,8 +87,31 @@ func BesideDates(args []expr.Expr, mayBeTimes func(expr.Expr) bool) ([]expr.Expr
 			}
 			return x
 		})
+		for i := 1; i < len(args); i++ {
+			own := operator
+			if isLowerBound := len(args) == 3 && i == 1; isLowerBound {
+				own = mirrored(operator)
+			}
+			args[0], args[i] = b.offsetChecked(args[0], own, args[i]), b.offsetChecked(args[i], mirrored(own), args[0])
+		}
 	}
 	return args, b.err
+}
+
+// mirrored returns the operator for swapped operands.
+func mirrored(operator string) string {
+	return strings.NewReplacer("<", ">", ">", "<").Replace(operator)
+}
+
+// offsetChecked returns x, with advice on its offset if it is a time as text and bound is a fixed timestamp.
+func (b *builder) offsetChecked(x expr.Expr, operator string, bound expr.Expr) expr.Expr {
+	isFixed := len(expr.Columns(bound)) == 0 && !eventtime.UsesNow(bound)
+	if !isTimeText(x.Type()) || !datatype.IsTimestamp(bound.Type()) || !isFixed {
+		return x
+	}
+	o := b.named(x)
+	return b.labelled(b.call(funcs.OffsetCheck, b.plain(x), b.cast(bound, datatype.String), expr.String(o.Order),
+		expr.String(o.Column), expr.String(operator)), x.Type())
 }
 
 // against returns the two operands for an operator such as <. A plain string may be only the beginning of a time, so it
@@ -101,7 +124,7 @@ func (b *builder) against(operator string, args []expr.Expr) []expr.Expr {
 		return args
 	}
 	if at == 1 {
-		operator = strings.NewReplacer("<", ">", ">", "<").Replace(operator)
+		operator = mirrored(operator)
 	}
 	args = []expr.Expr{expr.Int(0), expr.Int(0)}
 	args[at] = b.call(funcs.OrderAgainst, b.plain(x), b.plain(other), expr.String(o.Order), expr.String(o.Column),
@@ -188,13 +211,19 @@ func (b *builder) besideTimes(args []expr.Expr, use funcs.Use) []expr.Expr {
 }
 
 // forTimeFunction returns the arguments of a function. One that reads only the clock can do without the year that
-// syslog lacks, and unix_timestamp takes an instant, since it reads only one notation.
+// syslog lacks, and the functions of Unix times take an instant, so that no offset is lost.
 func (b *builder) forTimeFunction(function string, args []expr.Expr) []expr.Expr {
 	if len(args) != 1 || !isTimeText(args[0].Type()) {
 		return args
 	}
-	if strings.HasSuffix(function, "unix_timestamp") && isTime(args[0]) {
+	switch name := dialect.PlainName(function); {
+	case !isTime(args[0]):
+	case strings.HasSuffix(name, "unix_timestamp"):
 		return []expr.Expr{b.cast(b.inISO(args[0], false), datatype.TimestampLTZ)}
+	case name == "to_unixtime":
+		return []expr.Expr{b.cast(b.inISO(args[0], false), datatype.WithDigits(datatype.TimestampTZ, 9))}
+	case name == "to_epoch_milli":
+		return []expr.Expr{b.inISO(args[0], true)}
 	}
 	if !isLogTime(args[0]) || !slices.Contains([]string{"hour", "minute", "second"}, dialect.PlainName(function)) {
 		return args

@@ -93,6 +93,7 @@ var all = []Feature{
 	{"a warning of keys that a write leaves behind", Next, readsProperty(property.Copied)},
 	{"logs with colour codes", Next, readsProperty(property.IgnoreColors.Key)},
 	{"lists among the extra fields of a log", Next, mayJoinLists},
+	{"advice on a bound without an offset", Next, calls(funcs.OrderAgainst)},
 	Clouds,
 	WholeFiles,
 }

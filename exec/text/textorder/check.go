@@ -140,6 +140,14 @@ func (c Check) Warning(x, y []byte) warning.Warning {
 		OfColumn(c.Column)
 }
 
+// ShiftAdvice is the warning for the verdict Shifted on the time x and the bound y.
+func (c Check) ShiftAdvice(x, y []byte) warning.Warning {
+	const text = "the bound %.60q has no offset, so it is taken as UTC, and the clock of times like %.60q in %s would " +
+		"select other rows: for an instant, write the bound as a string that ends in Z or an offset; for the clock as " +
+		"written, compare substr(%[3]s, 1, %d) with a string in the same spelling"
+	return warning.SuspiciousSQL.Newf(text, y, x, c.Column, len(y)).OfColumn(c.Column)
+}
+
 // datePattern returns the pattern of an ambiguous date, with the day first.
 func datePattern(text []byte) string {
 	var pattern []byte

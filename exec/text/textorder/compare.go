@@ -16,6 +16,7 @@ type Verdict uint8
 const (
 	Right        Verdict = iota
 	Doubtful             // the values may have another order
+	Shifted              // the bound has no offset, and the clock on which the time is written would give another result
 	NoTime               // a word is neither before nor after a full timestamp
 	Incomparable         // a time without a year meets a date or a clock
 )
@@ -84,17 +85,26 @@ func (r *Reader) Compare(x, y []byte, equalIsGreater bool) (int, Verdict) {
 		s, isTime = logtime.Parse(x)
 	}
 	areAlike := isTime && b.isTime && s.NoYear == b.time.NoYear
+	boundLacksZone := areAlike && r.Zone == nil && !b.time.Zoned
 	switch {
 	case areAlike && r.Zone != nil && !s.Zoned:
 		// "2024-05-01 10:30:00" has no offset, so it is in the zone of a bound that counts from now.
 		s.Offset = b.time.Offset
 		return r.compareTimes(s, b.time)
-	case areAlike && r.Zone == nil && !b.time.Zoned && hasT(x) && hasT(y):
+	case boundLacksZone && hasT(x) && hasT(y):
 		// "2024-05-01T10:00:00" is the beginning of a time like "2024-05-01T10:30:00+02:00", so it means that clock.
 		s.Offset = b.time.Offset
 		return r.compareTimes(s, b.time)
+	case boundLacksZone && s.Offset != 0 && !s.NoYear:
+		// "2024-05-01 10:30:00+02:00" is before "2024-05-01 09:00:00" in UTC, but after it on its own clock.
+		sign, verdict := r.compareTimes(s, b.time)
+		s.Offset = 0
+		if asWritten, _ := r.compareTimes(s, b.time); !agree(sign, asWritten, equalIsGreater) {
+			verdict = Shifted
+		}
+		return sign, verdict
 	case areAlike:
-		// "2024-05-01 10:30:00+02:00" is 08:30 in UTC, so it is before "2024-05-01 09:00:00".
+		// "2024-05-01 10:30:00+02:00" and "1 May 2024 08:30:00 GMT" are the same instant.
 		return r.compareTimes(s, b.time)
 	case isTime && s.NoYear && (b.isTime || logtime.IsClock(y)):
 		// "Mar 3 10:00" has no year, so it is neither before nor after "2024-03-03" or "10:00".

@@ -167,11 +167,15 @@ func (o Order) groupOf(s logtime.Stamp, text []byte) group {
 	return group{kind: dated}
 }
 
+// MayLoseOffset reports whether text may have an offset that CAST ignores.
+func MayLoseOffset(text []byte) bool {
+	return len(text) > len(time.DateTime) && text[len(time.DateOnly)] == ' '
+}
+
 // AppendISO appends text, in ISO 8601 if it is a time that CAST could not read. If exactly is set, it does so too if
 // CAST would ignore the offset, as it does after a space.
 func (r *Reader) AppendISO(dst, text []byte, exactly bool) []byte {
-	mayLoseOffset := exactly && len(text) > len(time.DateTime) && text[len(time.DateOnly)] == ' '
-	if _, isReadable := datatype.ParseTimestamp(text); isReadable && !mayLoseOffset {
+	if _, isReadable := datatype.ParseTimestamp(text); isReadable && !(exactly && MayLoseOffset(text)) {
 		return append(dst, text...)
 	}
 	s, isTime := r.Time(text)

@@ -1,6 +1,7 @@
 package textorder
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -26,7 +27,11 @@ func TestCompare(t *testing.T) {
 		verdict     Verdict
 	}{
 		{"time", "2024-05-01T10:30:00Z", "2024-05-01 10:30:00", 0, Right},
-		{"time", "2024-05-01T01:30:00+02:00", "2024-05-01 00:00:00", -1, Right},
+		{"time", "2024-05-01T01:30:00+02:00", "2024-05-01 00:00:00", -1, Shifted},
+		{"time", "2024-05-01 01:30:00+02:00", "2024-05-01 00:00:00Z", -1, Right},
+		{"time", "2024-05-01 12:00:00+02:00", "2024-05-01 10:00:00", 0, Right},
+		{"time", "2024-05-01 10:00:00+02:00", "2024-05-01 10:00:00", -1, Shifted},
+		{"time", "2024-05-01 09:00:00-02:00", "2024-05-01 10:00:00", 1, Shifted},
 		{"time", "2024-05-01T01:30:00+02:00", "2024-05-01", 1, Right},
 		{"time", "2024-05-01T10:30:00Z", "2024-05-01 11", -1, Right},
 		{"time", "2024-05-01T10:30:00Z", "9999-99-99 99:99:99", -1, Right},
@@ -109,10 +114,47 @@ func TestWarnsExactlyIfOrdersDiffer(t *testing.T) {
 	}
 }
 
+// TestCandidatesShowAWrongChoice holds however the numbers are spread over tasks.
+func TestCandidatesShowAWrongChoice(t *testing.T) {
+	byValue := func(a, b string) int {
+		x, _ := strconv.ParseFloat(a, 64)
+		y, _ := strconv.ParseFloat(b, 64)
+		return cmp.Compare(x, y)
+	}
+	for seed := range uint64(2000) {
+		r := rand.New(rand.NewPCG(seed, 0))
+		texts, tasks := make([]string, 1+r.IntN(6)), make([]Candidates, 1+r.IntN(3))
+		for i := range texts {
+			texts[i] = fmt.Sprintf("%.*f", r.IntN(3), (r.Float64()-0.1)*[]float64{1, 12, 150}[r.IntN(3)])
+			tasks[r.IntN(len(tasks))].Add([]byte(texts[i]))
+		}
+		var merged Candidates
+		for _, task := range tasks {
+			for text := range task.All {
+				merged.Add(text)
+			}
+		}
+		slices.Sort(texts)
+		for end, isRight := range map[int]bool{
+			-1: byValue(texts[0], slices.MinFunc(texts, byValue)) == 0,
+			0:  slices.IsSortedFunc(texts, byValue),
+			1:  byValue(texts[len(texts)-1], slices.MaxFunc(texts, byValue)) == 0,
+		} {
+			if x, y := merged.Misordered(end); (x == nil) != isRight {
+				t.Fatalf("%q, end %d: got %q and %q", texts, end, x, y)
+			}
+		}
+	}
+}
+
 func TestNoAllocationPerRow(t *testing.T) {
 	r, key, bound := newReader(t, "time"), make([]byte, 0, 64), []byte("2024-05-01 10")
 	for _, text := range [][]byte{[]byte("2024-05-01T10:30:00Z"), []byte("May  1 10:00:00"), []byte("12 KiB")} {
+		var c Candidates
 		row := func() {
+			c.Reset()
+			c.Add(text)
+			c.Misordered(0)
 			r.AppendKey(key, text, "~")
 			r.Compare(text, bound, true)
 		}
