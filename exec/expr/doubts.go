@@ -14,9 +14,9 @@ import (
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
-// This file watches calls that may be of no use in any row: they parse no time, read Unix times in the wrong unit, or
-// seek NULL among empty strings. One good row refutes that (see warning.Doubt), so sound times cost one test for each
-// batch. Unlike the checks of implicit.go, a watch does not restrict the optimizer.
+// This file watches calls that may be of no use in any row: they parse no time, read Unix times in the wrong unit, seek
+// NULL among empty strings, or keys in plain text. One good row refutes that (see warning.Doubt), so sound values cost
+// one test for each batch. Unlike the checks of implicit.go, a watch does not restrict the optimizer.
 
 // watch is the state of a watched call. The zero value watches nothing.
 type watch struct {
@@ -72,6 +72,14 @@ func (c *Call) IsNullTest() bool { return c.Name == "isnull" || c.Name == "isnot
 // WatchEmptyStrings watches the null test c, which the binder has just made.
 func (c *Call) WatchEmptyStrings() { c.watchAs(Print(c.Args[0])) }
 
+// WatchJSON watches c, which reads a key of the text called name.
+func (c *Call) WatchJSON(name string) { c.watchAs(name) }
+
+// TakeWatch gives c the watch of the call that it replaces.
+func (c *Call) TakeWatch(replaced *Call) { c.watch = replaced.watch }
+
+func (c *Call) readsJSON() bool { return c.Name == funcs.JSONAs || c.Name == funcs.JSONAt }
+
 // IsWatched reports whether c gives advice only if it is evaluated.
 func (c *Call) IsWatched() bool { return c.watch.subject != "" }
 
@@ -90,7 +98,7 @@ func TrustFallbacks(all []Expr, valuesOf func(column uint32) []Expr) {
 					visit(valuesOf(e.ID), true)
 				}
 			case *Call:
-				if e.IsWatched() && !e.IsNullTest() {
+				if e.IsWatched() && !e.IsNullTest() && !e.readsJSON() {
 					watched = append(watched, e)
 					trusted[e.watch.subject] = trusted[e.watch.subject] || expectsNull
 				}
@@ -132,6 +140,8 @@ func (c *Call) judge(report warning.Func, args []funcs.Vec, result arrow.Array) 
 			return
 		case seeksNull:
 			supports = texts.ValueLen(i) == 0
+		case c.readsJSON(): // the call itself warns of malformed JSON
+			refutes, supports = funcs.BeginsLikeJSON(texts.Value(i)), example < 0 && !funcs.IsBlank(texts.Value(i))
 		default:
 			isNull := func(arg funcs.Vec) bool { return arg.Null(i) }
 			refutes = result.NullN() < result.Len()
@@ -156,6 +166,9 @@ func (c *Call) advice(values arrow.Array, example int) string {
 		return c.watch.unit.Advice(subject, values, example)
 	case c.IsNullTest():
 		return fmt.Sprintf("the empty fields of %s are empty strings, not NULL: test nullif(%[1]s, '') instead", subject)
+	case c.readsJSON():
+		return fmt.Sprintf("%s is NULL in all rows, because the dot follows text that is not JSON, such as %.60q: "+
+			"use regexp_extract or str_to_map", subject, datatype.Text(values, example))
 	default:
 		return fmt.Sprintf("%s is NULL for all its values, such as %.60q: "+
 			"parse them with a pattern that fits, or accept that with try(…)", subject, datatype.Text(values, example))

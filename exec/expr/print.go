@@ -15,6 +15,7 @@ var infix = map[string]string{
 	"+": " + ", "-": " - ", "*": " * ", "/": " / ", "%": " % ", "div": " DIV ", "&": " & ", "|": " | ", "^": " ^ ",
 	"=": " = ", "<>": " <> ", "<": " < ", "<=": " <= ", ">": " > ", ">=": " >= ", "<=>": " <=> ",
 	"and": " AND ", "or": " OR ", "like": " LIKE ", "rlike": " RLIKE ",
+	funcs.JSONArrow: " -> ", funcs.JSONTextArrow: " ->> ",
 }
 
 // Print returns e as SQL, for EXPLAIN and messages. Nested operator expressions are enclosed in parentheses.

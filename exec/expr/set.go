@@ -66,6 +66,7 @@ func Hash(list ...Expr) (hash uint64) {
 		}
 	}
 	for _, e := range list {
+		e = unlabelled(e)
 		switch e := e.(type) {
 		case *Column:
 			mix(uint64(e.ID))

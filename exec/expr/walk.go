@@ -105,7 +105,7 @@ func IsVolatile(e Expr) bool {
 // Equal reports whether a and b are structurally equal, ignoring their spans. Columns are compared by ID. Volatile calls are not treated specially, so
 // rand() equals rand(). A tentative condition equals its original.
 func Equal(a, b Expr) bool {
-	if a == b {
+	if a, b = unlabelled(a), unlabelled(b); a == b {
 		return true
 	}
 	switch a := a.(type) {
@@ -124,4 +124,19 @@ func Equal(a, b Expr) bool {
 		return ok && datatype.Equal(a.T, b.T) && slices.EqualFunc(Children(a), Children(b), Equal)
 	}
 	return false
+}
+
+// unlabelled returns e without the casts to and from datatype.Extracted, so that j ->> '$.a' equals the call for which
+// it stands.
+func unlabelled(e Expr) Expr {
+	c, ok := e.(*Call)
+	if !ok || c.Name != CastName {
+		return e
+	}
+	_, to := c.T.(*datatype.Extracted)
+	_, from := c.Args[0].Type().(*datatype.Extracted)
+	if (to || from) && datatype.Equal(c.T, c.Args[0].Type()) {
+		return unlabelled(c.Args[0])
+	}
+	return e
 }

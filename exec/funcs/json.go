@@ -26,7 +26,7 @@ func ParsesJSON(function string) bool {
 	switch dialect.PlainName(function) {
 	case "get_json_object", "json_tuple", "json_extract", "json_extract_scalar", "json_parse", "json_read", "json_size",
 		"json_array_length", "json_array_get", "json_array_contains", "is_json_scalar", "json_exists", "json_value",
-		"json_query", JSONByPath, JSONTable:
+		"json_query", JSONByPath, JSONTable, JSONArrow, JSONTextArrow:
 		return true
 	}
 	return false

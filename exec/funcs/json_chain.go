@@ -9,6 +9,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // JSONAt is a function that only plans use. Its arguments are JSON text and constant steps. It returns the text that
@@ -19,7 +20,7 @@ const JSONAt = "json at"
 const (
 	NameStep  = "." // a key in any case, as in a.b
 	KeyStep   = "=" // a key as it is written, as in a['b']
-	IndexStep = "#" // a position in an array, counted from 0
+	IndexStep = "#" // a position in an array, counted from 0, or from the end if it is negative
 )
 
 // chainStep is a parsed step of JSONAt.
@@ -52,11 +53,11 @@ func bindJSONAt(args []Arg) (Bound, error) {
 func followChain(steps []chainStep) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		docs := bytesOf(args[0])
-		var keyBuffer []byte
+		finder := stepFinder{c: c}
 		return textRows(c, datatype.String, args[:1], n, func(dst []byte, i int) ([]byte, bool) {
 			text, start := docs.at(i), len(dst)
 			for _, step := range steps {
-				text = step.find(text, &keyBuffer)
+				text = finder.find(step, text)
 				if len(text) == 0 || text[0] == 'n' {
 					return dst[:start], false
 				}
@@ -71,12 +72,22 @@ func followChain(steps []chainStep) Kernel {
 	}
 }
 
+// stepFinder follows steps in the rows of one batch.
+type stepFinder struct {
+	c         *Ctx
+	keyBuffer []byte
+	hasWarned bool
+}
+
 // find returns the value in doc to which the step leads. It returns nil if there is none, or if doc is not JSON.
-func (step chainStep) find(doc []byte, keyBuffer *[]byte) (value []byte) {
+func (f *stepFinder) find(step chainStep, doc []byte) (value []byte) {
 	s := jsonScanner{b: doc, allowsNaN: true}
 	var isValid bool
 	if step.isIndex {
 		index := 0
+		if counter := s; step.index < 0 { // it counts from the end
+			counter.elements(func(span) bool { index--; return true })
+		}
 		isValid = s.elements(func(v span) bool {
 			if index == step.index {
 				value = doc[v.from:v.to]
@@ -87,8 +98,8 @@ func (step chainStep) find(doc []byte, keyBuffer *[]byte) (value []byte) {
 	} else {
 		isValid = s.members(func(key []byte, escaped bool, v span) bool {
 			if escaped {
-				*keyBuffer = appendUnescaped((*keyBuffer)[:0], key)
-				key = *keyBuffer
+				f.keyBuffer = appendUnescaped(f.keyBuffer[:0], key)
+				key = f.keyBuffer
 			}
 			takesOtherCase := step.anyCase && value == nil
 			if string(key) == step.key || (takesOtherCase && strings.EqualFold(asString(key), step.key)) {
@@ -98,7 +109,30 @@ func (step chainStep) find(doc []byte, keyBuffer *[]byte) (value []byte) {
 		})
 	}
 	if !isValid || len(bytes.TrimSpace(doc[s.i:])) > 0 {
+		f.warnIfMalformed(doc)
 		return nil
 	}
 	return value
+}
+
+// warnIfMalformed warns if doc was meant as an object or array, but has single quotes or is cut, for example.
+func (f *stepFinder) warnIfMalformed(doc []byte) {
+	if f.hasWarned || !BeginsLikeJSON(doc) {
+		return
+	}
+	if s := (jsonScanner{b: doc, allowsNaN: true}); !s.skip() || len(bytes.TrimSpace(doc[s.i:])) > 0 {
+		const text = "text that is not valid JSON, such as %.60q, has NULL for all its keys and items: use regexp_extract"
+		f.c.Warn(warning.SuspiciousSQL.Newf(text, doc).OfColumn(JSONAt)) // a list keeps one warning for each column
+		f.hasWarned = true
+	}
+}
+
+// BeginsLikeJSON reports whether text begins like an object, or an array of objects or strings, in any kind of quotes.
+func BeginsLikeJSON(text []byte) bool {
+	s := jsonScanner{b: text}
+	if first := s.next(); first != '{' && first != '[' {
+		return false
+	}
+	s.i++
+	return strings.IndexByte(`"'{}]`, s.next()) >= 0
 }

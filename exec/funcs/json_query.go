@@ -29,10 +29,11 @@ type jsonScratch struct {
 	finder jsonFinder
 	writer jsonWriter
 	path   pathRun
+	steps  stepFinder
 }
 
 func newJSONScratch(c *Ctx) jsonScratch {
-	return jsonScratch{finder: jsonFinder{c: c}, writer: jsonWriter{c: c}, path: pathRun{c: c}}
+	return jsonScratch{finder: jsonFinder{c: c}, writer: jsonWriter{c: c}, path: pathRun{c: c}, steps: stepFinder{c: c}}
 }
 
 // pathParser parses a JSON path for a SQL function, and returns the JSONQuery that evaluates it.

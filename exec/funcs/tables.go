@@ -46,6 +46,7 @@ func hiveFamilies() []family[Scalar] {
 		{internal, lets},
 		{internal, jsonProblems},
 		{internal, slices.Concat(subqueryChecks, partOrders, computedIntervals, regexGroups, sortElements, parseJSONAs, jsonMembers, eventTimes)},
+		{internal, jsonArrows},
 		{internal, slices.Concat(serverSettings, assignments, writtenValues, textOrders)},
 	}
 }

@@ -1,5 +1,7 @@
 package ast
 
+import "strings"
+
 // Op is an operator, spelled as Print writes it.
 type Op string
 
@@ -19,6 +21,8 @@ const (
 	OpBitAnd   Op = "&"
 	OpBitOr    Op = "|"
 	OpConcat   Op = "||"
+	OpJSON     Op = "->"
+	OpJSONText Op = "->>"
 	OpEq       Op = "=" // also written ==
 	OpNe       Op = "<>"
 	OpNullEq   Op = "<=>"
@@ -303,6 +307,14 @@ type Call struct {
 type Truncation struct {
 	Filler string
 	Count  bool
+}
+
+// IsArrow reports whether op extracts from JSON.
+func (op Op) IsArrow() bool { return op == OpJSON || op == OpJSONText }
+
+// IsJSONPath reports whether a string after such an operator is a path, rather than a key such as $ref.
+func IsJSONPath(s string) bool {
+	return s == "$" || strings.HasPrefix(s, "$.") || strings.HasPrefix(s, "$[")
 }
 
 // Lambda is x -> body or (x, y) -> body, only as an argument of a call.

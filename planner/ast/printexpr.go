@@ -41,6 +41,8 @@ func opPrec(op Op) int {
 		return precMul
 	case OpBitXor:
 		return precXor
+	case OpJSON, OpJSONText:
+		return precPostfix
 	}
 	return precEqual
 }
@@ -78,7 +80,8 @@ func (p *printer) expr(e Expr, least int) {
 	if e == nil {
 		return
 	}
-	if prec(e) < least {
+	// Without parentheses, an arrow could be read as a lambda, or a sum after it as its index.
+	if arrow, ok := e.(*Binary); prec(e) < least || (ok && arrow.Op.IsArrow()) {
 		p.WriteByte('(')
 		defer p.WriteByte(')')
 	}
@@ -131,7 +134,10 @@ func (p *printer) binary(e *Binary) {
 	left := Expr(e)
 	for {
 		b, ok := left.(*Binary)
-		if !ok || len(spine) > 0 && opPrec(b.Op) < leftLeast(spine[len(spine)-1].Op) {
+		if !ok || b.Op.IsArrow() != e.Op.IsArrow() { // an arrow has its own parentheses
+			break
+		}
+		if len(spine) > 0 && opPrec(b.Op) < leftLeast(spine[len(spine)-1].Op) {
 			break
 		}
 		spine = append(spine, b)

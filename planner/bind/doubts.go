@@ -92,3 +92,14 @@ func (b *binder) isDelimitedText(x expr.Expr) bool {
 	isDelimited := func(p place) bool { return !p.table.hasJSON }
 	return isColumn && datatype.IsText(x.Type()) && slices.ContainsFunc(b.placesOf(x), isDelimited)
 }
+
+// watchParsing watches x, a result of parsedAs, from which the member called name is read.
+func watchParsing(x expr.Expr, name string) {
+	call, isCall := x.(*expr.Call)
+	switch {
+	case isCall && call.Name == funcs.JSONAs:
+		call.WatchJSON(name)
+	case isCall && isCast(call):
+		watchParsing(call.Args[0], name)
+	}
+}

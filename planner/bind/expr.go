@@ -76,6 +76,10 @@ func (p *exprContext) exprByKind(e ast.Expr) (expr.Expr, error) {
 	case *ast.Unary:
 		return p.unary(e)
 	case *ast.Binary:
+		if e.Op.IsArrow() {
+			x, _, err := p.arrow(e)
+			return x, err
+		}
 		p.b.noteSample(e)
 		return p.binary(e)
 	case *ast.Logical:
@@ -327,7 +331,7 @@ func (p *exprContext) binary(e *ast.Binary) (expr.Expr, error) {
 	chain := []*ast.Binary{e}
 	for {
 		left, ok := chain[len(chain)-1].L.(*ast.Binary)
-		if !ok {
+		if !ok || left.Op.IsArrow() {
 			break
 		}
 		chain = append(chain, left)

@@ -63,9 +63,6 @@ func withUsage(err error, e ast.Expr) error {
 		if slices.Contains(bareUnits, d.Missing) && slices.ContainsFunc(e.Args, isRefused) {
 			return hinted(err, habit.CallHint(function, ""))
 		}
-		if slices.ContainsFunc(e.Args, func(arg ast.Expr) bool { return isRefused(arg) && isJSONArrow(arg) }) {
-			return hinted(err, habit.SyntaxHint("->", 0))
-		}
 	case *ast.Binary:
 		function = string(e.Op)
 	case *ast.Extract:
@@ -75,14 +72,4 @@ func withUsage(err error, e ast.Expr) error {
 		return err
 	}
 	return hinted(err, cmp.Or(d.Hint, habit.CallHint(function, d.Msg)))
-}
-
-// isJSONArrow reports whether e is like PostgreSQL's j->'key', which is a lambda in an argument.
-func isJSONArrow(e ast.Expr) bool {
-	lambda, ok := e.(*ast.Lambda)
-	if !ok {
-		return false
-	}
-	key, ok := lambda.Body.(*ast.Literal)
-	return ok && key.Kind == ast.LitString
 }

@@ -42,7 +42,8 @@ func (b *binder) comparedBy(m *exprBuilder, rule meaning.WordRule, op ast.Op, ar
 		use = funcs.Equated
 	}
 	args = logical.MapList(args, func(x expr.Expr) expr.Expr { // a constant shows whether it is a word
-		if !datatype.IsText(x.Type()) || len(expr.Columns(x)) > 0 {
+		_, isExtracted := x.Type().(*datatype.Extracted) // folding would drop that meaning
+		if !datatype.IsText(x.Type()) || isExtracted || len(expr.Columns(x)) > 0 {
 			return x
 		}
 		return expr.Fold(x, b.env.Session)

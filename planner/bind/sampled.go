@@ -159,6 +159,9 @@ func (b *binder) member(x expr.Expr, name ast.Ident) (expr.Expr, error) {
 	if x, err = b.parsedAs(x, t, rule); err != nil {
 		return nil, err
 	}
+	if hasNoObjects := !datatype.IsNested(shape) && shape.ID() != arrow.NULL; hasNoObjects && b.ownText() {
+		watchParsing(x, places[0].name()+"."+name.Name)
+	}
 	if field, err = of(x); err != nil {
 		return nil, err
 	}

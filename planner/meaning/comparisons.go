@@ -42,6 +42,9 @@ func (b *builder) compared(args []expr.Expr, use funcs.Use, rule WordRule) []exp
 	if use == funcs.Compared && AreOrderedTexts(args) {
 		return b.comparedKeys(args)
 	}
+	if use == funcs.Equated {
+		b.checkQuoted(args)
+	}
 	args = b.besideTimes(b.likeOthers(args), use)
 	first := slices.IndexFunc(args, HasMixed)
 	if first < 0 {

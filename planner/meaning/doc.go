@@ -1,4 +1,4 @@
-// Package meaning has the coercion rules for strings with a meaning: datatype.Mixed and datatype.Ordered.
+// Package meaning has the coercion rules for strings with a meaning: datatype.Mixed, Ordered and Extracted.
 //
 // A column of numbers with a few words is a string, so that no word is lost. The other rows must still give the answers
 // that they would give without the words. So each use of such a string gets one of these forms:

@@ -61,6 +61,9 @@ func (b *builder) sortKey(x expr.Expr, descending bool) expr.Expr {
 		if o := asOrdered(x.Type()); o != nil {
 			return b.orderKey(x, b.named(x), afterTimes(o, descending))
 		}
+		if !HasMixed(x) {
+			return x
+		}
 		value, word := b.valueAndWord(x)
 		rank, filler := b.call("isnull", value), "0"
 		if descending {

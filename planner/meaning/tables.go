@@ -122,7 +122,8 @@ func Declare(t *catalog.Table, c catalog.Column, source arrow.DataType) {
 		return
 	}
 	mapPaths(source, c.Name, func(leaf arrow.DataType, path string) arrow.DataType {
-		if _, stated := property.Mostly.For(path).Text(t.Props); stated || !datatype.HasMeaning(leaf) {
+		isPlain := asMixed(leaf) == nil && asOrdered(leaf) == nil
+		if _, stated := property.Mostly.For(path).Text(t.Props); stated || isPlain {
 			return leaf
 		}
 		if t.Props == nil {

@@ -18,9 +18,11 @@ func areUntyped(args []expr.Expr) bool {
 	return !slices.ContainsFunc(args, func(x expr.Expr) bool { return !isUntyped(x) })
 }
 
-// like returns x, if it is untyped, as a string of values of the type t.
+// like returns x, if it is untyped or extracted, as a string of values of the type t.
 func (b *builder) like(x expr.Expr, t arrow.DataType) expr.Expr {
-	switch {
+	switch _, isExtracted := x.Type().(*datatype.Extracted); {
+	case isExtracted:
+		return b.extractedLike(x, t)
 	case !isUntyped(x):
 		return x
 	case t.ID() == arrow.BOOL:

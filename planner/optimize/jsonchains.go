@@ -56,12 +56,13 @@ func joinChain(e expr.Expr) expr.Expr {
 	if !ok {
 		return e
 	}
-	args := parsed.Args[:1]
-	if before, ok := args[0].(*expr.Call); ok && before.Name == funcs.JSONAt {
-		args = before.Args
+	args, watched := parsed.Args[:1], parsed // a watch examines the first argument
+	if before, ok := args[0].(*expr.Call); ok && before.Name == funcs.JSONAt && !parsed.IsWatched() {
+		args, watched = before.Args, before
 	}
 	b := expr.Builder{At: lookup.At}
 	if chain := b.Call(funcs.JSONAt, append(slices.Clip(args), expr.String(step))...); b.Err == nil {
+		chain.(*expr.Call).TakeWatch(watched)
 		return chain
 	}
 	return e
@@ -81,7 +82,7 @@ func chainStep(call *expr.Call) (step string, ok bool) {
 	}
 	switch index, isInteger := literal.Value.(*array.Int64); {
 	case isInteger && call.Name == "index":
-		return funcs.IndexStep + strconv.FormatInt(index.Value(0), 10), true
+		return funcs.IndexStep + strconv.FormatInt(index.Value(0), 10), index.Value(0) >= 0
 	case isInteger && dialect.PlainName(call.Name) == "element_at":
 		return funcs.IndexStep + strconv.FormatInt(index.Value(0)-1, 10), index.Value(0) > 0
 	}

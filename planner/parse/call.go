@@ -1,8 +1,6 @@
 package parse
 
 import (
-	"strings"
-
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -87,7 +85,7 @@ func (p *parser) restOfCall(t token, first ast.Expr) ast.Expr {
 	id := ast.Ident{Pos: ast.Pos(t.span()), Name: t.text}
 	c := &ast.Call{Name: ast.QName{Pos: id.Pos, Parts: []ast.Ident{id}}, Args: []ast.Expr{first}}
 	if p.accept(",") {
-		c.Args = append(c.Args, list(p, p.argument)...)
+		p.argumentList(c)
 	}
 	p.expect(")")
 	p.behindCall(c)
@@ -216,7 +214,7 @@ func (p *parser) arguments(c *ast.Call) {
 		c.Star = p.d.TrinoWords && c.Name.Name() == "count"
 		return
 	}
-	c.Args = list(p, p.argument)
+	p.argumentList(c)
 	if c.Name.Name() == "listagg" && p.accept("on", "overflow") {
 		c.Truncate = p.overflow()
 	}
@@ -241,11 +239,14 @@ func (p *parser) overflow() *ast.Truncation {
 }
 
 // argument reads an expression, a star, or a lambda.
-func (p *parser) argument() ast.Expr {
+func (p *parser) argument() ast.Expr { return p.argumentOrLambda(false) }
+
+// argumentOrLambda is like argument. If takesLambda is set, x -> 'k' is a lambda too.
+func (p *parser) argumentOrLambda(takesLambda bool) ast.Expr {
 	if e := p.star(); e != nil {
 		return e
 	}
-	if n := p.lambdaParams(); n > 0 {
+	if n := p.lambdaParams(takesLambda); n > 0 {
 		return p.lambda(n)
 	}
 	start := p.here()
@@ -327,7 +328,7 @@ func (p *parser) starParts(start int, s *ast.Star) ast.Expr {
 
 // columns parses COLUMNS('pattern'), COLUMNS(*) or COLUMNS(name -> condition). The keyword and the opening parenthesis have already been consumed.
 func (p *parser) columns(t token) ast.Expr {
-	match := p.argument()
+	match := p.argumentOrLambda(true)
 	s, isStar := match.(*ast.Star)
 	if !isStar {
 		s = &ast.Star{Match: match}
@@ -338,10 +339,10 @@ func (p *parser) columns(t token) ast.Expr {
 }
 
 // lambdaParams returns the number of parameters of the lambda at the current position, or 0 if there is no lambda.
-func (p *parser) lambdaParams() int {
+func (p *parser) lambdaParams(takesLambda bool) int {
 	if isName(p.peek()) && p.ahead(1).is("->") {
-		if body := p.ahead(2); body.kind == kString && strings.HasPrefix(body.text, "$") {
-			return 0 // j -> '$.a' reads JSON
+		if p.atJSONArrow(takesLambda) {
+			return 0
 		}
 		return 1
 	}
@@ -352,6 +353,9 @@ func (p *parser) lambdaParams() int {
 		switch t := p.ahead(n + 1); {
 		case t.is(",") && n < 2*maxDepth:
 		case t.is(")") && p.ahead(n+2).is("->"):
+			if n == 1 && !takesLambda {
+				return 0 // (j) -> 'a' reads JSON
+			}
 			return (n + 1) / 2
 		default:
 			return 0

@@ -1,8 +1,6 @@
 package parse
 
 import (
-	"strings"
-
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -314,7 +312,7 @@ func (p *parser) postfix() ast.Expr {
 			call := p.plainCall(at, "at_timezone", e, p.primary()).(*ast.Call)
 			call.Pos = p.from(start)
 			e = call
-		case p.atJSONArrow():
+		case p.at("->"), p.at("->>"):
 			e = p.jsonArrow(start, e)
 		case p.at("::", "interval") && !p.ahead(3).is("to") && isString(e):
 			p.i += 2
@@ -331,23 +329,4 @@ func (p *parser) postfix() ast.Expr {
 func isString(e ast.Expr) bool {
 	lit, ok := e.(*ast.Literal)
 	return ok && lit.Kind == ast.LitString
-}
-
-// atJSONArrow reports whether -> '$.path' or ->> '$.path' is next: DuckDB's and PostgreSQL's syntax for extracting from a JSON string.
-func (p *parser) atJSONArrow() bool {
-	path := p.ahead(1)
-	return (p.at("->") || p.at("->>")) && path.kind == kString && strings.HasPrefix(path.text, "$")
-}
-
-// jsonArrow parses the arrow and the path after e: -> returns JSON, ->> returns text.
-func (p *parser) jsonArrow(start int, e ast.Expr) ast.Expr {
-	name := "json_extract"
-	op := p.next()
-	if op.text == "->>" {
-		name = "json_extract_scalar"
-	}
-	path := p.primary()
-	call := p.plainCall(op, name, e, path).(*ast.Call)
-	call.Pos = p.from(start)
-	return call
 }

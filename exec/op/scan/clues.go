@@ -187,7 +187,7 @@ func (s *scan) sourceOf(e expr.Expr) (from serde.Sought, ok bool) {
 	case "lower", "upper":
 		from.Cased = true
 		return from, ok && ofString
-	case "get_json_object", "json_extract_scalar", funcs.JSONAt:
+	case "get_json_object", "json_extract_scalar", funcs.JSONAt, funcs.JSONTextArrow:
 		from.AtPath = true
 		return from, ok && ofString && !from.Cased
 	}

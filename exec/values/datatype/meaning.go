@@ -63,6 +63,14 @@ type Ordered struct {
 	HasDefaults bool
 }
 
+// Extracted is the result of a JSON arrow. It is plain text, except that it is read as JSON where it meets a boolean.
+type Extracted struct {
+	arrow.StringType
+	Text arrow.DataType // String or JSON
+	// Quoted is set if all values are JSON. Strings then lose their quotes where they meet a number or a time.
+	Quoted bool
+}
+
 // The values of Ordered.Order that say nothing about the notation.
 const (
 	TimeOrder = "time"
@@ -75,16 +83,18 @@ func IsPlainOrder(order string) bool {
 	return order == TimeOrder || order == TextOrder || order == AnyOrder
 }
 
-func (m *Mixed) String() string { return Name(cmp.Or(m.Text, String)) }
-func (*Ordered) String() string { return "string" }
+func (m *Mixed) String() string     { return Name(cmp.Or(m.Text, String)) }
+func (e *Extracted) String() string { return Name(e.Text) }
+func (*Ordered) String() string     { return "string" }
 
 func isMeaning(t arrow.DataType) bool {
 	_, mixed := t.(*Mixed)
 	_, ordered := t.(*Ordered)
-	return mixed || ordered
+	_, extracted := t.(*Extracted)
+	return mixed || ordered || extracted
 }
 
-// HasMeaning reports whether t is or contains a Mixed or Ordered.
+// HasMeaning reports whether t is or contains a Mixed, Ordered or Extracted.
 func HasMeaning(t arrow.DataType) bool { return Contains(t, isMeaning) }
 
 // WithoutMeaning returns t with plain strings in their place.
@@ -95,6 +105,9 @@ func WithoutMeaning(t arrow.DataType) arrow.DataType {
 	return MapLeaves(t, func(leaf arrow.DataType) arrow.DataType {
 		if m, ok := leaf.(*Mixed); ok && m.Text != nil {
 			return m.Text
+		}
+		if e, ok := leaf.(*Extracted); ok {
+			return e.Text
 		}
 		if isMeaning(leaf) {
 			return String
@@ -127,6 +140,12 @@ func WithMeanings(common, a, b arrow.DataType) arrow.DataType {
 	if !IsText(common) {
 		return common
 	}
+	if _, isExtracted := b.(*Extracted); isExtracted {
+		a, b = b, a
+	}
+	if e, isExtracted := a.(*Extracted); isExtracted {
+		return e.joined(common, b)
+	}
 	if o, isOrdered := a.(*Ordered); isOrdered {
 		return o.joined(b)
 	}
@@ -134,6 +153,15 @@ func WithMeanings(common, a, b arrow.DataType) arrow.DataType {
 		return o.joined(a)
 	}
 	return a.(*Mixed).joined(b)
+}
+
+// joined returns common, the type of a column with the values of e and values of the type t, with its meaning.
+func (e *Extracted) joined(common, t arrow.DataType) arrow.DataType {
+	other, isExtracted := t.(*Extracted)
+	if !isExtracted && isMeaning(t) {
+		return WithMeanings(WithoutMeaning(common), t, e.Text)
+	}
+	return &Extracted{Text: WithoutMeaning(common), Quoted: e.Quoted && isExtracted && other.Quoted}
 }
 
 // joined returns the type of a string column with the values of o and values of the type t.

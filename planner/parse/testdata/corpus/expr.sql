@@ -15,6 +15,7 @@ select extract(year from a), extract(dow from a), floor(a to day), ceil(a to mon
 select trim(both 'x' from a), trim(leading from a), trim('x' from a), trim(a), substring(a from 2 for 3), substring(a from 2), substr(a, 2), position('a' in b), `position`((a in (b)), c);
 select current_date, current_timestamp, current_date(), if(a, 1, 2), map('a', 1)['a'], array(1, 2)[0], struct(1, 2).col1, (a).b, a.b.c[0].d['k'], (a + b).c, d.f(x);
 select transform(a, x -> x + 1), reduce(a, 0, (x, y) -> x + y, x -> x), filter(a, x -> x is not null and x > 1);
+select j -> 'a' ->> -1, (j -> 0) + 1, j ->> (i + 1), (a || b) -> '$.a', (j -> 'a')[0], lower((j -> k)), transform(a, (x -> 'k')), transform(a, x -> x -> 0);
 select ?, ? + ?;
 select date, user, timestamp from t where date = '1' and user.name > 2;
 select t.1st, 2nd, _x, `1_2` from t;
