@@ -7,6 +7,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/format/csvform"
 	"github.com/winnowdb/winnow/exec/slots"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -71,6 +72,26 @@ func (g *Guess) PartialNotes() warning.List {
 	return warning.List{warning.Unsure.New(text + someOfList(names))}
 }
 
+// threePlaces matches the numbers whose mark may also separate thousands.
+var threePlaces = lazyregexp.New(`\d[.,]\d{3}\b`)
+
+// columnsWith returns the names of the columns that have a value that fits, with commas between them.
+func (t *delimitedTable) columnsWith(fits func(string) bool) string {
+	var names []string
+	for i, header := range t.detector.Columns {
+		if slices.ContainsFunc(cellsOfParts(t.parts[header]), func(c cell) bool { return fits(c.text) }) {
+			names = append(names, t.Columns[i].Name)
+		}
+	}
+	return strings.Join(names, ",")
+}
+
+// Concerns reports whether a note of a Guess is about one of the columns, or about none in particular.
+func Concerns(note warning.Warning, columns []string) bool {
+	isAmong := func(name string) bool { return slices.Contains(columns, name) }
+	return note.Column == "" || slices.ContainsFunc(strings.Split(note.Column, ","), isAmong)
+}
+
 // someOfList joins the first few items with commas, for use in a note.
 func someOfList(items []string) string {
 	const shown = 6
@@ -122,6 +143,9 @@ func (t *delimitedTable) setProperties() {
 	}
 	if d.Skip > 0 {
 		t.setTable(property.Header.Key, fmt.Sprint(d.Skip))
+	}
+	if usual := t.usualFields(); usual > 0 {
+		t.setTable(property.UsualFields.Key, fmt.Sprint(usual))
 	}
 	if t.totals {
 		t.setTable(property.Footer.Key, "1")
@@ -176,10 +200,11 @@ func (t *delimitedTable) addNotes(usual delimitedFile) {
 		"line %d looks like units and is left out with the header: skip => %d in read_csv keeps it", line(l.Titles+1), line(l.Titles)-1)
 	note(l.Header != nil && len(l.Header) > len(rows[l.Titles%len(rows)].Fields), warning.Inferred,
 		"the rows have one more field than the header, so the first field is treated as a row name")
-	note(t.longer, warning.Unsure,
+	note(t.longer && t.usualFields() == 0, warning.Unsure, // otherwise the scan counts those rows
 		"unsure: some rows have more fields than others or than the header; these get columns of their own, but the values may be shifted")
-	note(t.doubt != "", warning.Unsure,
-		"%s", t.doubt)
+	if t.doubt != "" {
+		t.Notes = append(t.Notes, warning.Unsure.New(t.doubt).OfColumn(t.columnsWith(threePlaces().MatchString)))
+	}
 	if last := len(l.Header) - 1; last > 0 && l.Header[last] == "" && csvform.EndsEmpty(rows[min(l.Skip(), len(rows)):], last+1) {
 		note(true, warning.Inferred,
 			"the header and the first rows end with a separator, which adds the column %s", csvform.Unnamed(last))

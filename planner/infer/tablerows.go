@@ -37,8 +37,9 @@ type delimitedTable struct {
 	doubt     string // a note on numbers such as 1.234
 	// Counts of rows that are not ordinary data.
 	repeated int
-	filled   int  // number of files with rows
-	longer   bool // some have more fields than the header, or than most
+	filled   int   // number of files with rows
+	longer   bool  // some have more fields than the header, or than most
+	widths   []int // the usual number of fields in each file with rows, or 0 if many rows differ from it
 }
 
 // reading identifies a file together with the dialect and the number of skipped rows with which it is parsed. It is the key for cached rows.
@@ -225,12 +226,38 @@ func (t *delimitedTable) read(f delimitedFile) {
 		return
 	}
 	t.filled++
+	t.widths = append(t.widths, prevailingWidth(rows))
 	for _, r := range rows {
 		t.noteRow(r, form, len(names))
 	}
 	for i, cells := range t.cellsOf(rows, len(names)) {
 		t.parts[names[i]] = append(t.parts[names[i]], part{cells: cells, point: form.Point})
 	}
+}
+
+// prevailingWidth returns the number of fields that at least four in five rows have, or 0.
+func prevailingWidth(rows []csvform.Row) int {
+	width, others := csvform.UsualWidth(rows), 0
+	for _, r := range rows {
+		if len(r.Fields) != width {
+			others++
+		}
+	}
+	if others*5 > len(rows) {
+		return 0
+	}
+	return width
+}
+
+// usualFields returns the number of fields of most rows if the last columns are only for a few longer ones, or else 0.
+func (t *delimitedTable) usualFields() int {
+	if !t.longer || len(t.widths) == 0 || t.detector.Skip > 0 {
+		return 0
+	}
+	if usual := slices.Min(t.widths); usual > 1 && usual == slices.Max(t.widths) && usual < len(t.detector.Columns) {
+		return usual
+	}
+	return 0
 }
 
 // noteRow records what is unusual about a row of a file that has width columns.

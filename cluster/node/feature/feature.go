@@ -94,6 +94,7 @@ var all = []Feature{
 	{"logs with colour codes", Next, readsProperty(property.IgnoreColors.Key)},
 	{"lists among the extra fields of a log", Next, mayJoinLists},
 	{"advice on a bound without an offset", Next, calls(funcs.OrderAgainst)},
+	{"records with more than the usual fields", Next, readsProperty(property.UsualFields.Key)},
 	Clouds,
 	WholeFiles,
 }

@@ -189,7 +189,7 @@ func (d *delimitedChunk) stride() int {
 
 // countFields counts the records with more or fewer fields than the table has columns, and those with one field.
 func (d *delimitedChunk) countFields(rows int, out *colbuf.Columns) {
-	columns, extra, single, few := len(d.place), 0, 0, 0
+	columns, extra, single, few := len(d.place)-d.surplus, 0, 0, 0
 	switch {
 	case !d.even:
 		for r := range rows {

@@ -161,7 +161,7 @@ func (d *quotedChunk) addRun(s *textscan.QuotedScanner, text []byte, records int
 		})
 		d.all = len(d.sel) == records
 	}
-	if isUsual := d.width > 1 && s.AllHave(d.width); !isUsual {
+	if isUsual := d.width > 1 && d.surplus == 0 && s.AllHave(d.width); !isUsual {
 		for _, r := range d.sel {
 			d.countFields(d.correctFields(text, int(r)), out)
 		}

@@ -123,6 +123,7 @@ type csv struct {
 	opencsv  bool            // with cutter: escapes, and spaces before quotes, follow the rules of opencsv
 	lost     []int           // the fields of the current record, once for each escape that they have lost
 	width    int             // fields of a record; the columns after them are NULL
+	surplus  int             // see spec.surplus
 	trailing bool            // see fileForm
 	place    []int
 	where    []colbuf.Condition
@@ -156,7 +157,8 @@ func newCSV(s *spec, need Need) (Decoder, error) {
 	}
 	return newQuotedChunk(framing, &csv{
 		csvChars: chars, isSpecial: chars.specialBytes(), width: len(s.types), texts: t,
-		typed: csvTyped(s.props), epoch: csvEpoch(s.props), spark: csvSpark(s.props), null: s.props[property.NullFormat.Key],
+		surplus: s.surplus(len(s.types)),
+		typed:   csvTyped(s.props), epoch: csvEpoch(s.props), spark: csvSpark(s.props), null: s.props[property.NullFormat.Key],
 		place: places(len(s.types), need), where: colbuf.NewConditions(need.Columns, need.Where),
 	}), nil
 }
@@ -237,12 +239,12 @@ func (d *csv) countLost(n int, out *colbuf.Columns) {
 
 // countFields updates the counters of irregular records in out if n, the number of fields in a record, differs from the number of columns.
 func (d *csv) countFields(n int, out *colbuf.Columns) {
-	switch {
-	case n > d.width:
+	switch usual := d.width - d.surplus; {
+	case n > usual:
 		out.Counts.ExtraFields++
-	case n > 1 && n < d.width:
+	case n > 1 && n < usual:
 		out.Counts.FewFields++
-	case n < d.width && (d.width > 1 || d.cutter != nil):
+	case n < usual && (usual > 1 || d.cutter != nil):
 		out.Counts.NoDelimiter++
 	}
 }

@@ -68,10 +68,11 @@ func (d *delimited) Decode(rec []byte, out *colbuf.Columns) error {
 	if len(d.parts) == 1 && f.done && len(d.place) > 1 {
 		out.Counts.NoDelimiter++
 	}
-	if !f.done {
+	usual := len(d.place) - d.surplus
+	if !f.done || len(d.parts) > usual {
 		out.Counts.ExtraFields++
 	}
-	if n := len(d.parts); n > 1 && n < len(d.place) {
+	if n := len(d.parts); n > 1 && n < usual {
 		out.Counts.FewFields++
 	}
 	d.row(out)

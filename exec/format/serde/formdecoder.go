@@ -39,6 +39,7 @@ func (t *Table) newFormDecoder(need Need) (Decoder, error) {
 		csvChars: csvChars{form.Sep, form.Quote, form.Escape}, cutter: &csvform.Cutter{Dialect: form.Dialect}, width: len(form.columns), trailing: form.trailing,
 		texts: texts, typed: delimited || csvTyped(s.props), epoch: csvEpoch(s.props),
 		place: places(len(s.types), need), where: colbuf.NewConditions(need.Columns, need.Where),
+		surplus: s.surplus(len(form.columns)),
 	}}
 	d.isSpecial = d.specialBytes()
 	d.opencsv = t.followsOpenCSV() && form.Escape != 0 && !form.Padded
@@ -46,7 +47,7 @@ func (t *Table) newFormDecoder(need Need) (Decoder, error) {
 		d.quoted, _ = newQuotedChunk(t.Framing, d.csv).(ChunkDecoder)
 	}
 	if form.point != ',' && !form.Padded && (texts.Exact || delimited) && !slices.ContainsFunc(need.Columns, func(c int) bool { return c >= d.width }) {
-		l := &lazyOptions{Parser: texts, seps: []byte{form.Sep}, types: s.types[:d.width:d.width]}
+		l := &lazyOptions{Parser: texts, seps: []byte{form.Sep}, types: s.types[:d.width:d.width], surplus: d.surplus}
 		if form.trailing {
 			l.types = append(l.types, datatype.String)
 		}
@@ -138,7 +139,7 @@ func (c *formCounter) Decode(rec []byte, out *colbuf.Columns) error {
 
 // DecodeChunk implements ChunkDecoder.
 func (c *formCounter) DecodeChunk(b []byte, out *colbuf.Columns) error {
-	each := c.width - 1
+	each := c.width - c.surplus - 1
 	if c.trailing {
 		each++
 	}

@@ -40,13 +40,15 @@ func separatorBytes(p props) []byte {
 // lazyOptions holds the options of LazySimpleSerDe.
 type lazyOptions struct {
 	textvalue.Parser
-	seps  []byte
-	rest  bool // the last field goes to the end of the record, delimiters included
-	types []arrow.DataType
+	seps    []byte
+	rest    bool // the last field goes to the end of the record, delimiters included
+	types   []arrow.DataType
+	surplus int // see spec.surplus
 }
 
 func newLazyOptions(s *spec) (*lazyOptions, error) {
 	l := &lazyOptions{types: s.types, rest: property.TakesRest.Get(s.props), seps: separatorBytes(s.props)}
+	l.surplus = s.surplus(len(s.types))
 	for i, keys := range [][]string{{property.FieldDelimiter.Key, property.SerializationFormat.Key}, property.ItemDelimiter.Keys(), property.MapKeyDelimiter.Keys()} {
 		if text, ok := s.props.first(keys...); ok {
 			l.seps[i] = delimiter(text)

@@ -133,6 +133,11 @@ type spec struct {
 	inPayload bool        // likewise, and the records are payloads
 }
 
+// surplus returns how many of the given number of fields a record should not have; see property.UsualFields.
+func (s *spec) surplus(fields int) int {
+	return max(0, fields-cmp.Or(int(property.UsualFields.Get(s.props)), fields))
+}
+
 func (f *Format) spec(in Spec) (*spec, error) {
 	s := &spec{Spec: in, props: newProps(in.Props)}
 	s.logTimes = s.props.has(property.OtherFormats.Key) // a column may have its type from another format

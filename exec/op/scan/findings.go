@@ -66,8 +66,13 @@ func (s *scan) warnOfFields(f *openFile, warn warning.Func) {
 		const text = "%d of %d records of %s have fewer fields than the table has columns"
 		warn(warning.FewFields.Newf(text, few, examined, path).Counting(few))
 	}
+	usual := property.UsualFields.Get(s.spec.Properties)
 	switch allHaveMore := found.ExtraFields >= examined; { // op.HeaderWarning tells whether such a file is shifted
-	case found.ExtraFields == 0, allHaveMore && !s.table.HasForms(): // the table declares only the first fields
+	case found.ExtraFields == 0, allHaveMore && !s.table.HasForms() && usual == 0: // the table declares only the first fields
+	case usual > 0:
+		const text = "%d of %d records of %s have more than the usual %d fields: " +
+			"their values may be shifted, and continue in further columns as far as the table has any"
+		warn(warning.ExtraFields.Newf(text, found.ExtraFields, examined, path, usual).Counting(found.ExtraFields))
 	case allHaveMore && s.table.HasNumberedColumns():
 		warn(warning.UnknownColumns.Newf("records of %s end with fields that the table has no columns for", path))
 	default:

@@ -32,7 +32,7 @@ var (
 	// OfText lists the properties that apply to all text formats.
 	OfText = settings.ListOf(Strict, BadRows, NullFormat, DecimalSeparator, TimestampFormats, Header, Footer, RecordStart, CommentPrefix, SkipBlank,
 		MaxLine, Encoding, LineDelimiter, RecordDelimiter, SerializationFormat, ColumnFormats, Currency, Exact, Stated, Detect,
-		PayloadSkip, IgnoreColors)
+		PayloadSkip, UsualFields, IgnoreColors)
 	// OfSerDes lists the properties that apply only to the text formats that declare them.
 	OfSerDes = settings.ListOf(FieldDelimiter, ItemDelimiter, MapKeyDelimiter, Escape, TakesRest, ExtendNesting, ExtendNestingMore, ExtendedBooleans,
 		SeparatorChar, QuoteChar, EscapeChar, Multiline, Padded, Typed, NullForInvalid, Regex, RegexAnyCase, RegexGroups, RegexFurther, LogFields,
@@ -216,6 +216,8 @@ var (
 			"with columns too, but no line is skipped; with events, each line of a log that has its own time is a row; "+
 			"with format, files and lines of other formats fill the columns by name; "+
 			"with payload, so does the line that a JSON record has under log or message")
+	UsualFields = settings.Int("winnow.usual.fields", 0, 0, 1<<20, "delimited text: the number of fields "+
+		"that a record should have, if the last columns are only for the surplus of longer records")
 	Header              = settings.Int("skip.header.line.count", 0, 0, maxSkip, "the number of lines to skip at the start of each file")
 	Footer              = settings.Int("skip.footer.line.count", 0, 0, maxSkip, "the number of lines to skip at the end of each file")
 	RecordStart         = settings.Checked(settings.Text("record.start", "", "^a", "for multi-line records: a regular expression that matches the first line of each record"), "a regular expression", "(")
