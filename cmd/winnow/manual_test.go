@@ -192,7 +192,7 @@ func (w workspace) runPage(t *testing.T, page []byte, each func(input, got, show
 		failed = false
 		switch {
 		case shown:
-			printed = strings.ReplaceAll(printed, w.dir, readerFolder)
+			printed = strings.ReplaceAll(withWholeDir(printed, w.dir), w.dir, readerFolder)
 			each(string(page[blocks[i-1][4]:blocks[i-1][5]]), printed, string(body))
 			out = slices.Concat(out, page[at:m[4]], []byte(printed))
 			at = m[5]

@@ -324,7 +324,22 @@ func (s *stage) stable(text string) string {
 	if s.logins {
 		text = grantTime.ReplaceAllString(text, "…")
 	}
-	return strings.NewReplacer(s.names...).Replace(text)
+	return strings.NewReplacer(s.names...).Replace(withWholeDir(text, s.dir))
+}
+
+// cutLocation matches a location whose start the note on an inferred table has left out.
+var cutLocation = regexp.MustCompile(`…[^…\n]* is read as `)
+
+// withWholeDir restores dir in such locations, so that no result depends on its length.
+func withWholeDir(text, dir string) string {
+	return cutLocation.ReplaceAllStringFunc(text, func(cut string) string {
+		for i := range len(dir) + 1 {
+			if rest, ok := strings.CutPrefix(cut, "…"+dir[i:]+"/"); ok {
+				return dir + "/" + rest
+			}
+		}
+		return cut
+	})
 }
 
 func lines(texts []string) string {

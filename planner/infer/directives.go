@@ -79,6 +79,7 @@ func directives(s Sample) *Guess {
 	for i, c := range g.Columns {
 		if isBool[i] && c.Type == "string" {
 			g.setTable(property.Notation.For(c.Name).Key, property.BoolNotation)
+			g.Columns[i].Note, g.Columns[i].Tell = "", false // it can be used as a boolean
 		}
 	}
 	return g

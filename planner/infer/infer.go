@@ -50,6 +50,7 @@ type Guess struct {
 	Partition []Column
 	PathKeys  []Column          // the keys of folders that only some paths have; a statement can name them
 	Notes     []warning.Warning // about the table as a whole; those that only describe it have the code warning.Inferred
+	XML       string            // the result of xmlDefinition
 	Recoded   bool              // some text is not UTF-8, and is read as Windows-1252
 	Enriched  bool              // Options.Plain would give other columns or rows, for example because an envelope is removed
 	Records   int               // in the sample
@@ -143,6 +144,7 @@ func Infer(samples []Sample, o Options) *Guess {
 		samples = withEntries
 	}
 	g, note := judgeAll(samples, o)
+	g.XML = xmlDefinition(samples[0].Text)
 	if g.Recoded = recoded; note != "" {
 		g.Notes = append(g.Notes, warning.MixedFormats.New(note))
 	}

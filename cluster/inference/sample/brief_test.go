@@ -1,8 +1,10 @@
 package sample
 
 import (
+	"slices"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -20,6 +22,28 @@ func TestWithoutSchemas(t *testing.T) {
 		table.Report("a (1).log", false, func(w warning.Warning) { all.Add(w) })
 		if got := strings.Join(WithoutSchemas(all).Texts(), "\n"); got != want {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestSummaryFitsInTwoLines(t *testing.T) {
+	deep := infer.Column{Name: "a", Type: strings.Repeat("struct<a:", 40) + "int" + strings.Repeat(">", 40)}
+	many := slices.Repeat([]infer.Column{{Name: "größe", Type: "bigint"}}, 500)
+	for _, location := range []string{"a.log", "s3://bucket/" + strings.Repeat("ö/", 200) + "a.log"} {
+		for _, format := range []string{"JSON", strings.Repeat("a log ", 50)} {
+			for _, columns := range [][]infer.Column{{deep}, many, many[:1]} {
+				table := Table{Guess: &infer.Guess{What: format, Columns: columns}}
+				note := warning.Inferred.New(table.summary(location))
+				isWhole := len(columns) == 1 && columns[0].Type == "bigint"
+				switch text := note.String(); {
+				case utf8.RuneCountInString(text) > 160, !strings.Contains(text, "a.log is read as "):
+					t.Errorf("too long, or without the end of the location: %s", text)
+				case strings.Contains(text, "DESCRIBE") == isWhole:
+					t.Errorf("DESCRIBE is for the columns that are left out: %s", text)
+				case len(WithoutSchemas(warning.List{note})) > 0:
+					t.Errorf("a terminal gets %s", text)
+				}
+			}
 		}
 	}
 }

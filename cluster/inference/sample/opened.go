@@ -143,7 +143,8 @@ func tooManyKeys(key string) string {
 		ast.Quote("$."+key))
 }
 
-// corrections returns the warnings about what a statement has learnt since the table was opened.
+// corrections returns the warnings about what a statement has learnt since the table was opened, and the doubts
+// about the columns that it reads.
 func (t *guessed) corrections(starred bool) (all warning.List) {
 	read := slices.Concat(t.usage.read...)
 	isRead := func(name string) bool { return slices.Contains(read, name) }
@@ -154,10 +155,13 @@ func (t *guessed) corrections(starred bool) (all warning.List) {
 		const text = "the files of %s have keys that * leaves out: %s; name them, as in select *, %s"
 		all.Add(warning.UnknownColumns.Newf(text, t.bound.Name, shortList(names), ast.QuoteName(names[0])))
 	}
-	for _, c := range t.narrowedTo(read).Columns {
-		isKnown := func(old infer.Column) bool { return old.Name == c.Name && old.Type == c.Type }
-		if c.Tell && !c.Harmless && !t.asDeclared && !slices.ContainsFunc(t.opened.Columns, isKnown) {
-			all.Add(warning.Unsure.Newf("%s: %s %s", t.bound.Name, c.Name, c.Note))
+	table := t.Table
+	if t.asDeclared {
+		table = t.opened
+	}
+	for _, c := range table.narrowedTo(read).Columns {
+		if c.Tell {
+			all.Add(doubtCode(c).Newf("%s: %s %s", t.bound.Name, c.Name, c.Note))
 		}
 	}
 	return all

@@ -72,6 +72,8 @@ func (g *Guesses) Correct(ctx context.Context, failed error, plan Planner) error
 			"records, query its files by path or through CREATE TEMPORARY TABLE … LIKE FILE"))
 	} else if name != "" && slices.ContainsFunc(g.list, func(t *guessed) bool { return t.MapOfKeys() != "" }) {
 		return d.WithHint("%s", joinHints(d.Hint, tooManyKeys(name)))
+	} else if i := slices.IndexFunc(g.list, func(t *guessed) bool { return t.XML != "" }); name != "" && i >= 0 {
+		return d.WithHint("%s", joinHints(d.Hint, g.list[i].xmlAdvice()))
 	}
 	return failed
 }

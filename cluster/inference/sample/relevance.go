@@ -51,8 +51,8 @@ func (t *guessed) warningsFor(u usage) (all warning.List) {
 	if len(u.read) > 0 {
 		table = t.narrowedTo(slices.Concat(u.read...))
 	}
-	table.Report(t.path, slices.ContainsFunc(u.named, t.missesRowsWith), all.Add)
-	return all.WithCode(warning.Unsure, warning.OtherKinds)
+	table.reportNotes(t.path, slices.ContainsFunc(u.named, t.missesRowsWith), all.Add)
+	return all.WithCode(warning.Inferred, warning.Unsure, warning.OtherKinds)
 }
 
 // narrowedTo returns a copy of t with the notes that matter to a reader of some columns.
@@ -64,7 +64,7 @@ func (t *Table) narrowedTo(columns []string) *Table {
 	guess.Notes = slices.DeleteFunc(slices.Clone(guess.Notes), func(w warning.Warning) bool {
 		isCountedByScan := len(guess.Columns) > 0 && infer.IsAboutMalformed(w)
 		isAboutUnused := guess.PartialNotes() == nil && slices.Contains(t.PartialNotes(), w)
-		return isCountedByScan || isAboutUnused
+		return isCountedByScan || isAboutUnused || !infer.Concerns(w, columns)
 	})
 	return &table
 }

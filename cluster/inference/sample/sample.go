@@ -273,6 +273,19 @@ func (t *Table) Create() (*ast.CreateTable, error) {
 // Report tells how the files at location are read: in a note, and in a warning for each doubt and for whatever is left
 // out or changed. Files of other kinds get only a note, unless the statement misses their rows.
 func (t *Table) Report(location string, missesRows bool, warn warning.Func) {
+	warn(warning.Inferred.New(t.summary(location)))
+	t.reportNotes(location, missesRows, warn)
+}
+
+// ReportOpened is like Report, but leaves the doubts about columns to the statements that read them.
+func (t *Table) ReportOpened(location string, missesRows bool, warn warning.Func) {
+	warn(warning.Inferred.New(t.summary(location)))
+	plain := t.narrowedTo(nil)
+	plain.Notes = t.Notes // corrections repeats only the notes of single columns
+	plain.reportNotes(location, missesRows, warn)
+}
+
+func (t *Table) reportNotes(location string, missesRows bool, warn warning.Func) {
 	var remarks, doubts []string
 	var others []warning.Warning
 	for _, n := range t.allNotes() {
@@ -287,7 +300,12 @@ func (t *Table) Report(location string, missesRows bool, warn warning.Func) {
 			others = append(others, n.Code.New(location+": "+n.Text))
 		}
 	}
-	warn(warning.Inferred.New(strings.Join(append([]string{t.summary(location)}, firstNotes(remarks)...), "; ")))
+	if t.XML != "" { // the remarks are about a format that the files do not have
+		remarks = []string{t.xmlAdvice()}
+	}
+	if len(remarks) > 0 {
+		warn(warning.Inferred.New(location + ": " + strings.Join(firstNotes(remarks), "; ")))
+	}
 	for _, w := range others {
 		if w.Code == warning.OtherKinds && !missesRows {
 			w = w.AsNote()
@@ -306,36 +324,33 @@ func firstNotes(notes []string) []string {
 	return notes
 }
 
-// summary returns the format and the columns in one line.
-func (t *Table) summary(location string) string {
-	var names []string
-	for _, c := range slices.Concat(t.Columns, t.Partition) {
-		if len(names) == 12 {
-			names = append(names, "…")
-			break
-		}
-		names = append(names, c.Name+" "+c.Type)
-	}
-	return fmt.Sprintf("%s is read as %s (%s)", location, t.What, strings.Join(names, ", "))
-}
-
 // allNotes returns the notes about the table and its columns. Values that do not fit are left to the scan, which knows
 // whether the statement reads them.
 func (t *Table) allNotes() []warning.Warning {
 	notes := slices.Clone(t.Notes)
 	for _, c := range t.Columns {
-		code := warning.Unsure
-		if c.Harmless {
-			code = warning.Inferred
-		}
 		if c.Tell {
-			notes = append(notes, code.New(c.Name+" "+c.Note))
+			notes = append(notes, doubtCode(c).New(c.Name+" "+c.Note))
 		}
 	}
 	if empty := strings.Join(t.withoutValues(), ", "); empty != "" {
 		notes = append(notes, warning.Inferred.New("unsure: columns without a value in the sample are strings: "+empty))
 	}
 	return notes
+}
+
+// xmlAdvice says how to read files of XML.
+func (t *Table) xmlAdvice() string {
+	return fmt.Sprintf("the columns of XML are not inferred, so declare a table: create external table %s %s location %s",
+		ast.QuoteName(t.Name), t.XML, ast.Quote(t.Location))
+}
+
+// doubtCode returns the code for the note of c.
+func doubtCode(c infer.Column) warning.Code {
+	if c.Harmless {
+		return warning.Inferred
+	}
+	return warning.Unsure
 }
 
 // withoutValues returns the names of up to maxNamed columns that have no value in the sample. It returns nil if the sample covers all of the data.

@@ -170,7 +170,7 @@ func TestWorkbookChoice(t *testing.T) {
 		files       map[string][]byte
 		sheet, says string
 	}{
-		{map[string][]byte{"a.xlsx": book, "~$a.xlsx": []byte("ann")}, "", "'S3' of a workbook, with a header (b bigint); it also has the sheets 'S2', 'S4', 'S1'"},
+		{map[string][]byte{"a.xlsx": book, "~$a.xlsx": []byte("ann")}, "", "'S3' of a workbook, with a header (b bigint)\n: it also has the sheets 'S2', 'S4', 'S1'"},
 		{map[string][]byte{"a.xlsm": book}, "s1", "(a bigint)"},
 		{map[string][]byte{"a.xlsx": book}, "S2", "has no data on the sheets 'S2'"},
 		{map[string][]byte{"a.xlsx": book}, "May", `has no worksheet "May"`},

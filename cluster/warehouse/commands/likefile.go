@@ -79,7 +79,11 @@ func (s *Statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.Cre
 	}
 	isFooter := func(p ast.Property) bool { return p.Key == property.Footer.Key }
 	settlesTotals := found.Handler == "" && slices.ContainsFunc(stated, isFooter)
-	found.Report(location, found.MissesRows(), func(w warning.Warning) {
+	report := found.Report
+	if namesPath {
+		report = found.ReportOpened
+	}
+	report(location, found.MissesRows(), func(w warning.Warning) {
 		if w.Code != warning.TotalRow || !settlesTotals {
 			s.Warn(w)
 		}
