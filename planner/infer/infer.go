@@ -80,6 +80,7 @@ type Column struct {
 	Stated     bool     // the user has chosen the type
 	Tell       bool     // a query by path shows Note too
 	Harmless   bool     // that Note is no warning, since no value contradicts the type
+	Misread    bool     // that Note says that the column lacks the values that its name promises
 	Partial    bool     // some files lack it
 	Sure       int      // percent of the values in the sample that are of the type
 	Note       string   // why it may have another type; "" if nothing suggests that

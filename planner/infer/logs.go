@@ -457,6 +457,7 @@ func (l *Log) table(entries []line) *Guess {
 		g.further(groups[len(l.Columns)-1], logfields.Spaced)
 	}
 	g.timeFrom(l.times)
+	g.markMisreadColumns()
 	return g
 }
 

@@ -42,6 +42,7 @@ var (
 	CorruptRows       = changed("CORRUPT_ROWS", "records that do not have the table's format were read as NULL")
 	ExtraFields       = changed("EXTRA_FIELDS", "some records have more fields than the table has columns")
 	FewFields         = changed("FEW_FIELDS", "some records have fewer fields than the table has columns")
+	FormatMismatch    = changed("FORMAT_MISMATCH", "the lines of a log only almost fit its format, so a column lacks its values")
 	FunctionFailed    = changed("FUNCTION_FAILED", "a function returned NULL, because its pattern or expression failed")
 	HeaderAsData      = changed("HEADER_AS_DATA", "a header was read as a row")
 	HeaderMismatch    = changed("HEADER_MISMATCH", "the header of a file does not match the columns of its table")

@@ -52,7 +52,7 @@ func (t *guessed) warningsFor(u usage) (all warning.List) {
 		table = t.narrowedTo(slices.Concat(u.read...))
 	}
 	table.reportNotes(t.path, slices.ContainsFunc(u.named, t.missesRowsWith), all.Add)
-	return all.WithCode(warning.Inferred, warning.Unsure, warning.OtherKinds)
+	return all.WithCode(warning.Inferred, warning.Unsure, warning.OtherKinds, warning.FormatMismatch)
 }
 
 // narrowedTo returns a copy of t with the notes that matter to a reader of some columns.

@@ -347,7 +347,10 @@ func (t *Table) xmlAdvice() string {
 
 // doubtCode returns the code for the note of c.
 func doubtCode(c infer.Column) warning.Code {
-	if c.Harmless {
+	switch {
+	case c.Misread:
+		return warning.FormatMismatch
+	case c.Harmless:
 		return warning.Inferred
 	}
 	return warning.Unsure
