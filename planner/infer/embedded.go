@@ -20,7 +20,7 @@ import (
 
 // isVague reports whether the columns of g follow only from punctuation.
 func (g *Guess) isVague() bool {
-	isFields := g.SerDe == regexSerDe && g.start() == ""
+	isFields := g.SerDe == regexSerDe && g.start() == "" && g.Family != prefixedFamily
 	return g.SerDe == "lines" || isFields || g.delimited && g.Columns[0].Name == "column1"
 }
 

@@ -61,6 +61,8 @@ func (g *Guess) takeFormat(wider *Guess) bool {
 		keepsColumns = keepsColumns && (at == i || (at >= 0 && byName))
 	}
 	switch {
+	case wider.fixed && (g.delimited || g.SerDe == "lines") && g.Columns[0].Name == wider.Columns[0].Name:
+		g.SerDe, g.Props, g.Table, g.delimited = wider.SerDe, wider.Props, wider.Table, false
 	case keepsColumns:
 		g.Log, g.SerDe, g.Props = wider.Log, wider.SerDe, wider.Props
 	case g.delimited || wider.delimited || !(g.byKey() || g.CanDetectFormats()):

@@ -64,7 +64,7 @@ type Guess struct {
 	hasStrays bool              // some sampled lines may have other formats
 	delimited bool              // the records are fields between delimiters
 	spaced    bool              // they are words between spaces, without a header
-
+	fixed     bool              // its pattern stands for a delimiter or for whole lines, and so matches any format
 }
 
 // Prop is one property.
@@ -167,6 +167,9 @@ func judgeAll(samples []Sample, o Options) (g *Guess, note string) {
 	if o.AllFields && o.Corrects {
 		g.nameRareFields()
 	}
+	if o.AllFields && (o.Corrects || o.Stored) && o.DetectsFormats() {
+		g.addKeys(joined(alike), o.Corrects)
+	}
 	isUniform := g.misfits == nil && !g.hasStrays && len(alike) == len(samples)
 	mayGainColumns := o.AllFields || o.Corrects || !isUniform
 	if o.DetectsFormats() && g.detectFormats(alike) && mayGainColumns {
@@ -254,7 +257,11 @@ func mayBeOther(s Sample) bool { return bytes.ContainsAny(bytes.TrimSpace(s.Text
 
 // judge infers the table for samples without an envelope.
 func judge(samples []Sample, o Options) *Guess {
-	return declaredBy(func(some []Sample) *Guess { return firstFormat(some, o) }, samples, o).withColoursOf(samples)
+	g := declaredBy(func(some []Sample) *Guess { return firstFormat(some, o) }, samples, o)
+	if o.DetectsFormats() {
+		g = withWholeObjects(g, samples, o)
+	}
+	return g.withColoursOf(samples)
 }
 
 // firstFormat infers the table for samples by trying the supported formats one after the other. Formats that are rarely detected by mistake come first.

@@ -27,7 +27,7 @@ func (o Options) DetectsFormats() bool {
 // CanDetectFormats reports whether a table with the format of g can also read files of other formats.
 func (g *Guess) CanDetectFormats() bool {
 	f, _ := g.serDe()
-	return !g.isVague() && f.DetectsFormats()
+	return !g.isVague() && !g.fixed && f.DetectsFormats()
 }
 
 // NamesFields reports whether files with the format of g can fill the columns of another table by name.

@@ -78,9 +78,14 @@ func (g *Guess) addPayload(e *envelope.Format, samples []Sample, o Options) {
 	if e.Prefix == "" {
 		g.endEnvelope(e, at, p)
 	}
+	g.nested = p.SerDe == "json"
+	g.addColumnsOf(p)
+}
+
+// addColumnsOf makes p the format of the payloads of g.
+func (g *Guess) addColumnsOf(p *Guess) {
 	g.What += " with " + p.What
 	g.Notes = append(g.Notes, p.Notes...)
-	g.nested = p.SerDe == "json"
 	g.detect = append(g.detect, p.detect...)
 	g.set(property.Payload.Key, p.SerDe)
 	for _, prop := range p.Props { // the last value of a key counts

@@ -16,7 +16,7 @@ import (
 
 // findField is like search followed by add, for a table that detects formats. The samples are tried first.
 func (t *guessed) findField(ctx context.Context, name string, in searchScope) (changed bool, err error) {
-	if !t.options.DetectsFormats() || t.samples == nil || !t.CanDetectFormats() || t.hasColumn(name) {
+	if !t.options.DetectsFormats() || t.samples == nil || t.hasColumn(name) || !t.CanDetectFormats() && !t.MayGainKeys() {
 		return false, nil
 	}
 	all := *t.Table
@@ -24,7 +24,7 @@ func (t *guessed) findField(ctx context.Context, name string, in searchScope) (c
 	if err := all.setGuess(infer.Infer(all.samples, all.options).AllowFractions()); err != nil {
 		return false, err
 	}
-	if !all.hasColumn(name) && t.partial {
+	if !all.hasColumn(name) && t.partial && t.CanDetectFormats() {
 		trial, err := all.OpenWith(name, t.options.Encoding)
 		if err != nil {
 			return false, err

@@ -95,6 +95,7 @@ var all = []Feature{
 	{"lists among the extra fields of a log", Next, mayJoinLists},
 	{"advice on a bound without an offset", Next, calls(funcs.OrderAgainst)},
 	{"records with more than the usual fields", Next, readsProperty(property.UsualFields.Key)},
+	{"JSON objects after a prefix", Next, readsObjects},
 	Clouds,
 	WholeFiles,
 }
@@ -256,6 +257,11 @@ func readsOwnTime(part proto.Message) bool {
 func detectsFormats(part proto.Message) bool {
 	scan, ok := part.(*winnowpb.Scan)
 	return ok && property.DetectsFormat(scan.Properties)
+}
+
+func readsObjects(part proto.Message) bool {
+	scan, ok := part.(*winnowpb.Scan)
+	return ok && serde.ReadsObjects(scan.Properties)
 }
 
 func readsProperty(key string) func(proto.Message) bool {

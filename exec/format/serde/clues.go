@@ -188,6 +188,7 @@ func (t *Table) columnSpelling(column int) (p spelling, ok bool) {
 		if property.RegexFurther.Get(props) != "" {
 			p.unsure = inPairs
 		}
+		p.json, p.numbers = ReadsObjects(props), ReadsObjects(props)
 	case "logfmt":
 		p.unsure = inPairs
 	case "delimited":

@@ -141,8 +141,9 @@ func (t *Table) readerFor(in *Inferred) (*reader, error) {
 	if err != nil {
 		return nil, err
 	}
+	hasPayloads := in.Format == EnvelopeName || ReadsObjects(m.props)
 	for _, name := range names {
-		if ofPayload := slices.Contains(names, writtenKey(s.props, name)); ofPayload && in.Format != EnvelopeName {
+		if ofPayload := slices.Contains(names, writtenKey(s.props, name)); ofPayload && !hasPayloads {
 			delete(m.props, property.Mapping.For(name).Key)
 		}
 	}
@@ -202,7 +203,7 @@ func (r *reader) needsWholeFile() bool { return r.matched != nil && !r.splittabl
 
 // hasPayloads reports whether the records of r hold lines that another program wrote.
 func (r *reader) hasPayloads() bool {
-	return r.shipped || (r.Envelope != nil && r.Envelope.Payload != "")
+	return r.shipped || ReadsObjects(r.spec.props) || (r.Envelope != nil && r.Envelope.Payload != "")
 }
 
 // EachStray calls found for each line that a scan of text would read in a format other than that of its file. The text

@@ -52,8 +52,9 @@ func newFormats() []*Format {
 			Name:    "regex",
 			Classes: []string{"org.apache.hadoop.hive.serde2.RegexSerDe", "org.apache.hadoop.hive.contrib.serde2.RegexSerDe"},
 			keys: []string{property.Regex.Key, property.RegexAnyCase.Key, property.RegexGroups.Key, property.RegexFurther.Key,
-				property.RegexOthers.Key},
-			check: checkRegex, decoder: newRegex, where: true,
+				property.RegexOthers.Key, property.Payload.Key, property.Mapping.Key, property.JSONRest.Key,
+				property.JSONStrings.Key},
+			check: checkRegex, decoder: newRegexOrPrefixed, where: true,
 		},
 		{
 			Name: "json",

@@ -65,6 +65,9 @@ func (s *spec) match(in *Inferred, names []string) (*matched, error) {
 	p := maps.Clone(s.props)
 	maps.DeleteFunc(p, func(key, _ string) bool { return ofOwnFormat.Find(key) != nil })
 	maps.Copy(p, newProps(in.Props))
+	if ReadsObjects(s.props) && in.Format == "regex" && takesRest(property.Regex.Get(p)) {
+		p[property.Payload.Key] = "json"
+	}
 	m := &matched{format: f, own: len(in.Columns)}
 	if m.spec, err = f.spec(Spec{Columns: slices.Clone(in.Columns), Props: p}); err != nil {
 		return nil, err

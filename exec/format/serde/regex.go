@@ -91,8 +91,12 @@ func checkRegex(s *spec) error {
 	if err != nil {
 		return err
 	}
+	if payload := property.Payload.Get(s.props); payload != "" && property.Envelope.Get(s.props) == "" &&
+		(payload != "json" || re.NumGroups() == 0) {
+		return diag.Errorf(diag.Config, "property %q: RegexSerDe reads only json, from its last group", property.Payload.Key)
+	}
 	n, further := re.NumGroups(), property.RegexFurther.Get(s.props) != "" || s.props.hasEvents()
-	further = further || s.props.detects(property.DetectFormat)
+	further = further || s.props.detects(property.DetectFormat) || ReadsObjects(s.props)
 	if _, err := otherPatterns(s); err != nil {
 		return err
 	}
@@ -111,7 +115,7 @@ func takesRest(pattern string) bool {
 }
 
 func checkPrimitive(s *spec, name string) error {
-	if s.props.detects(property.DetectFormat) { // files of JSON fill the others
+	if s.props.detects(property.DetectFormat) || ReadsObjects(s.props) { // JSON fills the others
 		return nil
 	}
 	for i, t := range s.types {

@@ -328,7 +328,7 @@ func (t *Table) Pushes(p colbuf.Predicate) bool {
 
 // NewColumns returns empty columns for need.Columns.
 func (t *Table) NewColumns(need Need) *colbuf.Columns {
-	return newColumns(t.Types, need, t.own.Format.fields || t.choice != nil)
+	return newColumns(t.Types, need, t.own.Format.fields || t.choice != nil || ReadsObjects(t.own.spec.props))
 }
 
 // newColumns implements NewColumns for a table with the types all. skipsFields says that decoders obey Need.Fields.

@@ -175,10 +175,7 @@ func (d *strays) standsAlone(in *Inferred, line []byte) bool {
 // prepare waits for the first line that may be a stray, since most scans meet none.
 func (d *strays) prepare() {
 	d.formatOf, d.formats = inference.OfLines(), map[*Inferred]*strayFormat{}
-	d.spare = newColumns(d.spec.types, d.need, true)
-	for i, c := range d.spare.Cols {
-		c.Number = d.spec.origin(d.need.Columns[i]) + 1
-	}
+	d.spare = d.spec.spareColumns(d.need)
 	if d.newOwn == nil {
 		return
 	}
@@ -187,6 +184,15 @@ func (d *strays) prepare() {
 	if own, err := d.newOwn(&alone, d.need); d.check(err) {
 		d.own = own
 	}
+}
+
+func (s *spec) spareColumns(need Need) *colbuf.Columns {
+	need.Mem = nil
+	spare := newColumns(s.types, need, true)
+	for i, c := range spare.Cols {
+		c.Number = s.origin(need.Columns[i]) + 1
+	}
+	return spare
 }
 
 // format returns the decoder for a definition, or nil after an error.

@@ -278,7 +278,8 @@ var (
 		[]string{"cri", "docker", "cloudwatch", "otlp", "azure", "timed", "aws_tail", "compose", "timed_compose"},
 		"the SerDe envelope: how a container runtime or a log service has wrapped the events")
 	Payload = settings.Enum("envelope.payload", "", []string{"json", "logfmt", "regex"},
-		"the SerDe envelope: the format from which the columns after those of the envelope are read")
+		"the SerDe envelope: the format from which the columns after those of the envelope are read; "+
+			"RegexSerDe: with json, the columns after the groups are the keys of the object in the last group")
 	PayloadSkip = settings.Names("winnow.payload.skip", "", "s", nil,
 		"logs: the columns, separated by commas, that are not filled from a payload, a shipper's line or a message")
 

@@ -1,0 +1,189 @@
+package infer
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/exec/format/serde"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// This file infers tables for lines that have a JSON object after a prefix; see serde.ReadsObjects. A table that has
+// the objects in its last column keeps its columns, and gains the keys on demand. One that cuts them is replaced.
+
+const prefixedFamily = "lines with a prefix"
+
+// longestPrefix is the length of the longest text before an object that counts as a prefix.
+const longestPrefix = 256
+
+// objectsIn returns the whole JSON objects in texts, and the text before each.
+func objectsIn(texts []cell) (prefixes, objects []cell) {
+	var w serde.JSONWalker
+	for _, c := range texts {
+		if !strings.Contains(c.text, "{") {
+			continue
+		}
+		text := []byte(c.text)
+		if from := serde.ObjectStart(text); from >= 0 {
+			if object := w.LeadingObject(text[from:]); object != nil {
+				prefixes, objects = append(prefixes, cell{c.text[:from], c.line}), append(objects, cell{string(object), c.line})
+			}
+		}
+	}
+	return prefixes, objects
+}
+
+// withWholeObjects returns g, or another table for samples if g cuts the objects that follow a prefix.
+func withWholeObjects(g *Guess, samples []Sample, o Options) *Guess {
+	if isGuessedForm := g.delimited || g.isVague() || g.isLayout(); !isGuessedForm || isTabular(samples, o) {
+		return g
+	}
+	var first []line
+	for _, s := range samples {
+		first = append(first, firstLines(s.Text)...)
+	}
+	prefixes, _ := objectsIn(cellsOf(first))
+	prefixes = slices.DeleteFunc(prefixes, func(p cell) bool {
+		isQuoted := strings.HasSuffix(p.text, `"`) || strings.HasSuffix(p.text, "'")
+		return strings.Trim(p.text, " [,") == "" || len(p.text) > longestPrefix || isQuoted
+	})
+	if !areObjects(len(prefixes), len(first)) || g.keepsObjects(first, len(prefixes)) || g.namesObjects(prefixes) {
+		return g
+	}
+	s := joined(samples)
+	var whole *Guess
+	if beginsEvent(line{text: prefixes[0].text}) {
+		whole = messageLog(s)
+	}
+	if whole == nil || !slices.ContainsFunc(whole.Columns, holdsTimes) || !whole.keepsObjects(first, len(prefixes)) {
+		whole = prefixesTable(s, prefixes)
+	}
+	whole.Enriched = true
+	whole.addKeys(s, true)
+	return whole.finish(o)
+}
+
+// keepsObjects reports whether one column of g has most of the n objects of lines uncut.
+func (g *Guess) keepsObjects(lines []line, n int) bool {
+	columns := [][]cell{cellsOf(lines)}
+	if pattern := g.pattern(); pattern != "" {
+		columns, _ = groupsOf(compile(pattern), lines)
+	} else if g.delimited {
+		columns = nil
+		for _, c := range g.Columns {
+			columns = append(columns, c.values[:min(len(c.values), len(lines))])
+		}
+	}
+	return slices.ContainsFunc(columns, func(values []cell) bool {
+		_, objects := objectsIn(values)
+		return 2*len(objects) > n
+	})
+}
+
+// namesObjects reports whether g has a header, and the objects begin one of its fields. Their quotes are missing then.
+func (g *Guess) namesObjects(prefixes []cell) bool {
+	delimiter := cmp.Or(propOf(g.Props, property.FieldDelimiter.Key), propOf(g.Props, "separatorChar"))
+	beginsField := func(prefix string) bool { return delimiter != " " && strings.HasSuffix(prefix, delimiter) }
+	return g.delimited && !g.isVague() && most(prefixes, beginsField)
+}
+
+// pattern returns the regular expression of g, or "".
+func (g *Guess) pattern() string {
+	_, implied := g.serDe()
+	return cmp.Or(propOf(g.Props, property.Regex.Key), propOf(implied, property.Regex.Key))
+}
+
+var (
+	prefixPart  = lazyregexp.New(`[\pL\w.+-]+| +|.`)
+	prefixWord  = lazyregexp.New(`^[\pL\w.+-]`)
+	prefixEpoch = lazyregexp.New(`\b(1\d{9}\.\d+)\b`)
+)
+
+// prefixesTable returns a table that cuts the lines of s after text with the punctuation of one of prefixes. It thus
+// also finds the prefix of a line without an object.
+func prefixesTable(s Sample, prefixes []cell) *Guess {
+	const mostShapes = 8
+	var shapes []string
+	for _, p := range prefixes {
+		shape := prefixPart().ReplaceAllStringFunc(strings.TrimRight(p.text, " \t"), func(part string) string {
+			if prefixWord().MatchString(part) {
+				return `[\p{L}\w.+-]+`
+			} else if part[0] == ' ' {
+				return ` +`
+			}
+			return regexp.QuoteMeta(part)
+		})
+		if len(shapes) < mostShapes && !slices.Contains(shapes, shape) {
+			shapes = append(shapes, shape)
+		}
+	}
+	slices.SortStableFunc(shapes, func(a, b string) int { return len(b) - len(a) })
+	gap := ""
+	if first := prefixes[0].text; first != strings.TrimRight(first, " \t") {
+		gap = `(?:[ \t]|$)`
+	}
+	g := &Guess{What: prefixedFamily, Family: prefixedFamily, SerDe: regexSerDe}
+	g.Records = len(linesOf(s.Text))
+	g.Columns = []Column{{Name: "prefix", Type: "string", Sure: 100}, {Name: "message", Type: "string", Sure: 100}}
+	g.set(property.Regex.Key, `(?:(`+strings.Join(shapes, "|")+`)`+gap+`)?(.*)`)
+	g.setTable(property.SkipBlank.Key, "true")
+	if times, n := shapesIn(prefixes); 2*n > len(prefixes) {
+		g.setTable(property.EventTime.Key, "prefix; regex=("+times+")")
+	} else if most(prefixes, prefixEpoch().MatchString) {
+		g.setTable(property.EventTime.Key, "prefix; regex="+prefixEpoch().String())
+	}
+	return g
+}
+
+// MayGainKeys reports whether a column of g could hold objects whose keys get columns on demand.
+func (g *Guess) MayGainKeys() bool { return g.keysPattern() != "" }
+
+// keysPattern returns a pattern that has a group for each of the first columns of g, the last of which takes the rest
+// of the record. It returns "" if no pattern reads the records as g does.
+func (g *Guess) keysPattern() string {
+	hasOtherLines := propOf(g.Table, property.Header.Key)+propOf(g.Table, property.Footer.Key)+
+		propOf(g.Table, property.CommentPrefix.Key) != ""
+	switch {
+	case g.SerDe == "lines":
+		return `(.*)`
+	case g.delimited && g.SerDe == "" && g.isVague() && !hasOtherLines:
+		delimiter := regexp.QuoteMeta(propOf(g.Props, property.FieldDelimiter.Key))
+		return strings.Repeat(`(?:\\N|([^`+delimiter+`]*))`+delimiter, len(g.Columns)-1) + `(?:\\N|(.*))`
+	case g.SerDe != serde.EnvelopeName && strings.Contains(g.pattern(), `(.*)`):
+		return g.pattern()
+	}
+	return ""
+}
+
+// addKeys adds columns for the keys of the objects in the last column of g. Unless evenIfRare, objects must be common.
+func (g *Guess) addKeys(s Sample, evenIfRare bool) {
+	pattern := g.keysPattern()
+	if pattern == "" || propOf(g.Props, property.Payload.Key) != "" {
+		return
+	}
+	entries := entriesOf(s.Text, g.start())
+	groups, _ := groupsOf(compile(pattern), entries)
+	_, objects := objectsIn(groups[len(groups)-1])
+	if !evenIfRare && !areObjects(len(objects), len(entries)) {
+		return
+	}
+	keys := objectTable([]Sample{{Text: payloadLines(objects), Whole: true}})
+	if keys == nil {
+		return
+	}
+	if time := g.eventTime(); time != nil { // a key must not take its place
+		g.replaceTable(property.EventTime.Key, time.String())
+	}
+	if g.pattern() == "" {
+		g.Props = slices.DeleteFunc(g.Props, func(p Prop) bool { return p.Key == property.FieldDelimiter.Key })
+		g.SerDe, g.delimited, g.fixed = regexSerDe, false, true
+		g.set(property.Regex.Key, pattern)
+		g.detect = slices.DeleteFunc(g.detect, func(what string) bool { return what != property.DetectEncoding })
+		g.replaceTable(property.Detect.Key, strings.Join(g.detect, ","))
+		g.replaceTable(property.SkipBlank.Key, "true")
+	}
+	g.addColumnsOf(keys)
+}
