@@ -23,17 +23,21 @@ const longestPrefix = 256
 func objectsIn(texts []cell) (prefixes, objects []cell) {
 	var w serde.JSONWalker
 	for _, c := range texts {
-		if !strings.Contains(c.text, "{") {
-			continue
-		}
 		text := []byte(c.text)
 		if from := serde.ObjectStart(text); from >= 0 {
 			if object := w.LeadingObject(text[from:]); object != nil {
-				prefixes, objects = append(prefixes, cell{c.text[:from], c.line}), append(objects, cell{string(object), c.line})
+				prefixes = append(prefixes, cell{c.text[:from], c.line})
+				objects = append(objects, cell{string(object), c.line})
 			}
 		}
 	}
 	return prefixes, objects
+}
+
+// hasPrefix reports whether a line has a short text before an object, which is not in quotes or an item of an array.
+func hasPrefix(text string) bool {
+	from := serde.ObjectStart([]byte(text[:min(len(text), longestPrefix)]))
+	return from > 0 && strings.Trim(text[:from], " [,") != "" && text[from-1] != '"' && text[from-1] != '\''
 }
 
 // withWholeObjects returns g, or another table for samples if g cuts the objects that follow a prefix.
@@ -45,12 +49,8 @@ func withWholeObjects(g *Guess, samples []Sample, o Options) *Guess {
 	for _, s := range samples {
 		first = append(first, firstLines(s.Text)...)
 	}
-	prefixes, _ := objectsIn(cellsOf(first))
-	prefixes = slices.DeleteFunc(prefixes, func(p cell) bool {
-		isQuoted := strings.HasSuffix(p.text, `"`) || strings.HasSuffix(p.text, "'")
-		return strings.Trim(p.text, " [,") == "" || len(p.text) > longestPrefix || isQuoted
-	})
-	if !areObjects(len(prefixes), len(first)) || g.keepsObjects(first, len(prefixes)) || g.namesObjects(prefixes) {
+	prefixes, objects := objectsIn(slices.DeleteFunc(cellsOf(first), func(c cell) bool { return !hasPrefix(c.text) }))
+	if !areObjects(len(prefixes), len(first)) || g.keepsObjects(first, objects) || g.namesObjects(prefixes) {
 		return g
 	}
 	s := joined(samples)
@@ -58,7 +58,7 @@ func withWholeObjects(g *Guess, samples []Sample, o Options) *Guess {
 	if beginsEvent(line{text: prefixes[0].text}) {
 		whole = messageLog(s)
 	}
-	if whole == nil || !slices.ContainsFunc(whole.Columns, holdsTimes) || !whole.keepsObjects(first, len(prefixes)) {
+	if whole == nil || !slices.ContainsFunc(whole.Columns, holdsTimes) || !whole.keepsObjects(first, objects) {
 		whole = prefixesTable(s, prefixes)
 	}
 	whole.Enriched = true
@@ -66,8 +66,12 @@ func withWholeObjects(g *Guess, samples []Sample, o Options) *Guess {
 	return whole.finish(o)
 }
 
-// keepsObjects reports whether one column of g has most of the n objects of lines uncut.
-func (g *Guess) keepsObjects(lines []line, n int) bool {
+// keepsObjects reports whether one column of g has most of the objects of lines uncut.
+func (g *Guess) keepsObjects(lines []line, objects []cell) bool {
+	isWhole := map[string]bool{}
+	for _, o := range objects {
+		isWhole[o.text] = true
+	}
 	columns := [][]cell{cellsOf(lines)}
 	if pattern := g.pattern(); pattern != "" {
 		columns, _ = groupsOf(compile(pattern), lines)
@@ -78,8 +82,8 @@ func (g *Guess) keepsObjects(lines []line, n int) bool {
 		}
 	}
 	return slices.ContainsFunc(columns, func(values []cell) bool {
-		_, objects := objectsIn(values)
-		return 2*len(objects) > n
+		_, found := objectsIn(values)
+		return 2*countCells(found, func(text string) bool { return isWhole[text] }) > len(objects)
 	})
 }
 
@@ -138,6 +142,11 @@ func prefixesTable(s Sample, prefixes []cell) *Guess {
 	return g
 }
 
+// ReadsObjects reports whether g has columns for the keys of objects after a prefix.
+func (g *Guess) ReadsObjects() bool {
+	return g.pattern() != "" && propOf(g.Props, property.Payload.Key) == "json"
+}
+
 // MayGainKeys reports whether a column of g could hold objects whose keys get columns on demand.
 func (g *Guess) MayGainKeys() bool { return g.keysPattern() != "" }
 
@@ -161,7 +170,7 @@ func (g *Guess) keysPattern() string {
 // addKeys adds columns for the keys of the objects in the last column of g. Unless evenIfRare, objects must be common.
 func (g *Guess) addKeys(s Sample, evenIfRare bool) {
 	pattern := g.keysPattern()
-	if pattern == "" || propOf(g.Props, property.Payload.Key) != "" {
+	if pattern == "" || g.ReadsObjects() {
 		return
 	}
 	entries := entriesOf(s.Text, g.start())

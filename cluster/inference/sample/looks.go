@@ -171,6 +171,9 @@ func (s *sorter) lookAt(ctx context.Context, o connectors.Object) look {
 	if !l.foreign && !s.glances && !csvform.HintsOf(o.Path).Tabular { // it may have two formats
 		events := infer.Infer([]infer.Sample{start}, s.options)
 		l.detects, l.foreign = events.CanDetectFormats(), events.NamesFields() || infer.AreEntries(start)
+		if events.ReadsObjects() { // how the plain form cuts them depends on the keys of each file
+			l.class, l.what, l.columns = events.Kind(), events.What, columnNames(events)
+		}
 	}
 	l.prefix = infer.PrefixOf(start)
 	if l.prefix != "" && s.families { // a table decodes one format of payloads, so web servers get their own

@@ -184,7 +184,9 @@ func (s *scan) unreadRecords(f *openFile) string {
 	what, hint := "are not JSON", ""
 	if !s.table.Format.JSON && s.table.Envelope == nil {
 		what = "do not match the table's pattern"
-		if found.BadRows == found.Rows {
+		if serde.ReadsObjects(s.spec.Properties) {
+			what = "have broken JSON or " + what
+		} else if found.BadRows == found.Rows {
 			hint = ": in a statement, write each backslash of the pattern twice"
 		}
 	}
