@@ -29,9 +29,9 @@ func (rule *tableRule) coverFields(t *catalog.Table, p serde.Payloads) *tableRul
 	if !p.Shared && slices.ContainsFunc(p.Fields, rule.hides) {
 		rule = rule.withMask("null", p.Texts...)
 	}
-	for field, outer := range p.Enclosing {
+	for field, origins := range p.Origins {
 		if rule.hides(field) {
-			rule = rule.withMask("null", outer...)
+			rule = rule.withMask("null", origins...)
 		}
 	}
 	signsInCopy := signs

@@ -35,6 +35,20 @@ func (g *Reading) coverPayloads() {
 			p.Fields = slices.DeleteFunc(p.Fields, func(name string) bool { return name == c.Name })
 		}
 	}
+	origins := map[string][]string{}
+	maps.Copy(origins, p.Origins)
+	for _, text := range p.Holders { // other formats can parse these too, such as the extension of CEF
+		if slices.Contains(p.Texts, text) || slices.Contains(p.Detected, text) || text == property.JSONRest.Get(spec.Props) {
+			continue
+		}
+		for _, column := range slices.Sorted(maps.Keys(p.Keys)) {
+			if g.skips(column, []string{text}) {
+				skipped = append(skipped, serde.SkipFrom(text, column))
+			} else {
+				origins[column] = append(slices.Clip(origins[column]), text)
+			}
+		}
+	}
 	if len(skipped) > 0 {
 		g.Table = t.Clone()
 		g.Table.Format.Props = map[string]string{}
@@ -44,6 +58,11 @@ func (g *Reading) coverPayloads() {
 	for i, rule := range g.masks {
 		if slices.ContainsFunc(p.Texts, rule.hides) {
 			g.masks[i] = rule.withMask("null", p.Fields...)
+		}
+		for _, c := range t.Columns {
+			if slices.ContainsFunc(origins[c.Name], rule.hides) {
+				g.masks[i] = g.masks[i].withMask("null", c.Name)
+			}
 		}
 		g.masks[i] = g.masks[i].coverFields(t, p)
 	}

@@ -190,6 +190,11 @@ func newEvents(s *spec, need Need, r *regex, groups int) (_ Decoder, err error) 
 	d.others, err = otherPatterns(s)
 	isRead := func(column int) bool { return column >= 0 && r.place[column] >= 0 }
 	for _, p := range d.others {
+		for i, column := range p.columns {
+			if p.refines && column >= groups && s.skips(groups, column) {
+				p.columns[i] = -1
+			}
+		}
 		d.refined = d.refined || p.refines && slices.ContainsFunc(p.columns, isRead)
 	}
 	for i, c := range s.Columns {

@@ -72,7 +72,7 @@ func (s *spec) match(in *Inferred, names []string) (*matched, error) {
 	if m.spec, err = f.spec(Spec{Columns: slices.Clone(in.Columns), Props: p}); err != nil {
 		return nil, err
 	}
-	m.logTimes, m.skipped = true, s.skipped
+	m.logTimes, m.skipped, m.skippedFrom = true, s.skipped, s.skippedFrom
 	m.origins = slices.Repeat([]int{-1}, m.own)
 	for i, name := range names {
 		at := in.columnFor(name, s, names)

@@ -83,7 +83,7 @@ func (s *spec) ofKeys(groups int) *spec {
 	keys.Columns, keys.strays = slices.Clone(s.Columns), nil
 	for i, c := range s.Columns {
 		takesName := func(other Column) bool { return other.Name != c.Name && writtenKey(s.props, other.Name) == c.Name }
-		if i < groups || slices.Contains(s.skipped, s.origin(i)) || slices.ContainsFunc(s.Columns, takesName) {
+		if i < groups || s.skips(groups, i) || slices.ContainsFunc(s.Columns, takesName) {
 			keys.Columns[i].Name = "\x00" + c.Name
 		}
 	}

@@ -21,8 +21,8 @@ type Payloads struct {
 	Originals, Events []string
 	// Keys has the name in the files of each column that such a text can fill.
 	Keys map[string]string
-	// Enclosing has, for a column of a pattern, the columns whose groups contain its group.
-	Enclosing map[string][]string
+	// Origins has, for a column that a declared pattern cuts out of the text of other columns, those columns.
+	Origins map[string][]string
 }
 
 // PayloadsOf returns the payloads of a table. An invalid definition has none, since it cannot be read.
@@ -47,13 +47,14 @@ func PayloadsOf(format string, in Spec) (p Payloads) {
 		if property.Payload.Get(s.props) != "" || s.props.detects(property.DetectFormat) {
 			p.Fields = names[s.outerColumns(e):]
 		}
-		inner, _ := s.parsedGroup(p.Fields)
-		p.setHolders(s, slices.Concat(holders, inner), p.Fields) // a payload can have a message of its own
+		p.setHolders(s, holders, p.Fields) // a payload can have a message of its own
 		return p
 	case s.props.detects(property.DetectPayload):
 		p.Texts, p.Fields, p.Shared = withKey("log", "message"), names, true
-	case f.Name == "regex":
-		p.Texts, p.Fields = s.parsedGroup(names)
+	case f.Name == "regex" && s.props.parsesLastGroup():
+		if re, err := compileRegex(s, ""); err == nil && re.NumGroups() > 0 && re.NumGroups() < len(names) {
+			p.Texts, p.Fields = []string{names[re.NumGroups()-1]}, names[re.NumGroups():]
+		}
 	}
 	if s.props.detects(property.DetectFormat) {
 		p.Detected = messages
@@ -76,19 +77,7 @@ func LinesWith(column string) (patterns []string) {
 	return patterns
 }
 
-// parsedGroup returns, of the columns that the pattern fills, that of its last group and those parsed from it, if any.
-func (s *spec) parsedGroup(columns []string) (text, fields []string) {
-	if !s.props.parsesLastGroup() {
-		return nil, nil
-	}
-	re, err := compileRegex(s, "")
-	if err != nil || re.NumGroups() == 0 || re.NumGroups() >= len(columns) {
-		return nil, nil
-	}
-	return []string{columns[re.NumGroups()-1]}, columns[re.NumGroups():]
-}
-
-// setHolders sets Holders, Keys and Enclosing. fields are the columns that do not belong to an envelope.
+// setHolders sets Holders, Keys and Origins. fields are the columns that do not belong to an envelope.
 func (p *Payloads) setHolders(s *spec, messages, fields []string) {
 	rest := restColumn(s)
 	for i, c := range s.Columns {
@@ -97,15 +86,16 @@ func (p *Payloads) setHolders(s *spec, messages, fields []string) {
 			p.Holders = append(p.Holders, c.Name)
 		}
 	}
-	p.Enclosing = enclosingColumns(s, fields)
+	p.Origins = originsOf(s, fields)
 	p.Keys = map[string]string{}
 	for _, name := range fields {
 		p.Keys[name] = writtenKey(s.props, name)
 	}
 }
 
-// enclosingColumns returns Payloads.Enclosing. The groups of the table's pattern, if it has one, fill the given columns.
-func enclosingColumns(s *spec, columns []string) map[string][]string {
+// originsOf returns Payloads.Origins. The groups of the table's pattern, if it has one, fill the given columns.
+func originsOf(s *spec, columns []string) map[string][]string {
+	origins := map[string][]string{}
 	columnOf := map[int]string{} // by the number of the group
 	re, groups, err := compileGrok(s)
 	if err == nil {
@@ -118,24 +108,72 @@ func enclosingColumns(s *spec, columns []string) map[string][]string {
 		for i, name := range columns[:min(len(columns), re.NumGroups())] {
 			columnOf[i+1] = name
 		}
+		for i := re.NumGroups(); i > 0 && i < len(columns); i++ {
+			if s.props.parsesLastGroup() || s.refines(i) {
+				origins[columns[i]] = []string{columnOf[re.NumGroups()]}
+			}
+		}
 	} else {
 		return nil
 	}
-	enclosing, parents := map[string][]string{}, re.Parents()
+	parents := re.Parents()
 	for group, name := range columnOf {
 		for outer := parents[group]; outer > 0; outer = parents[outer] {
 			if around, ok := columnOf[outer]; ok {
-				enclosing[name] = append(enclosing[name], around)
+				origins[name] = append(origins[name], around)
 			}
 		}
 	}
-	return enclosing
+	return origins
+}
+
+// refines reports whether a pattern searches the messages for the value of a column.
+func (s *spec) refines(column int) bool {
+	others, _ := otherPatterns(s) // a table with an invalid pattern cannot be read
+	return slices.ContainsFunc(others, func(p eventPattern) bool { return p.refines && slices.Contains(p.columns, column) })
 }
 
 // parsesLastGroup reports whether the last group of the pattern has the values of further columns.
 func (p props) parsesLastGroup() bool {
 	further := property.RegexFurther.Get(p)
-	return further == property.FurtherPairs || further == property.FurtherCEF
+	return further == property.FurtherPairs || further == property.FurtherCEF || ReadsObjects(p)
+}
+
+// SkipFrom returns the item of property.PayloadSkip by which column is not filled from the text of one other column.
+func SkipFrom(text, column string) string {
+	return property.StatedName(text) + "/" + property.StatedName(column)
+}
+
+// skips reports whether a column must not be filled from the last of a pattern's groups, or from its message.
+func (s *spec) skips(groups, column int) bool {
+	for text, c := range s.Columns {
+		if (text == groups-1 || c.Name == "message") && slices.Contains(s.skippedFrom[s.origin(text)], s.origin(column)) {
+			return true
+		}
+	}
+	return slices.Contains(s.skipped, s.origin(column))
+}
+
+// setSkipped reads property.PayloadSkip.
+func (s *spec) setSkipped() {
+	items := property.PayloadSkip.Get(s.props)
+	if len(items) == 0 {
+		return
+	}
+	places := map[string]int{}
+	for i, c := range s.Columns {
+		places[property.StatedName(c.Name)] = i
+	}
+	s.skippedFrom = map[int][]int{}
+	for _, item := range items {
+		text, name, _ := strings.Cut(item, "/")
+		from, hasText := places[text]
+		if column, ok := places[item]; ok {
+			s.skipped = append(s.skipped, column)
+		} else if column, ok := places[name]; ok && hasText {
+			s.skippedFrom[from] = append(s.skippedFrom[from], column)
+		}
+	}
 }
 
 // skippedIn returns the places in need.Columns of the columns that no payload fills.

@@ -155,8 +155,8 @@ func newRegex(s *spec, need Need) (Decoder, error) {
 	}
 	if further != "" && first <= len(s.Columns) {
 		k := newKeyedColumns(s, need, r, style, first)
-		for _, place := range s.skippedIn(need) {
-			if column := need.Columns[place]; column >= first && s.props.parsesLastGroup() {
+		for _, column := range need.Columns {
+			if column >= first && s.props.parsesLastGroup() && s.skips(first, column) {
 				k.skipped = append(k.skipped, column)
 			}
 		}

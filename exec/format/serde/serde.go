@@ -131,6 +131,8 @@ type spec struct {
 	logTimes  bool        // as in textvalue.Parser
 	strays    *strayRules // nil unless the table detects formats
 	inPayload bool        // likewise, and the records are payloads
+	// skippedFrom has, by a column of the table, the columns that its text does not fill.
+	skippedFrom map[int][]int
 }
 
 // surplus returns how many of the given number of fields a record should not have; see property.UsualFields.
@@ -141,12 +143,9 @@ func (s *spec) surplus(fields int) int {
 func (f *Format) spec(in Spec) (*spec, error) {
 	s := &spec{Spec: in, props: newProps(in.Props)}
 	s.logTimes = s.props.has(property.OtherFormats.Key) // a column may have its type from another format
-	skipped := property.PayloadSkip.Get(s.props)
-	for i, c := range in.Columns {
+	s.setSkipped()
+	for _, c := range in.Columns {
 		s.types = append(s.types, c.Type)
-		if len(skipped) > 0 && slices.Contains(skipped, property.StatedName(c.Name)) {
-			s.skipped = append(s.skipped, i)
-		}
 	}
 	if f.types != nil {
 		s.types = f.types(s)

@@ -47,8 +47,11 @@ func newStrays(s *spec, need Need, newOwn func(*spec, Need) (Decoder, error)) *s
 		return nil
 	}
 	d := &strays{spec: s, need: need, filter: newRowFilter(need), newOwn: newOwn, colours: newColours(s.props)}
-	if s.inPayload {
-		d.skipped = s.skippedIn(need)
+	for place, column := range need.Columns {
+		isSkipped := s.inPayload && slices.Contains(s.skipped, s.origin(column))
+		if isInMessage := newOwn != nil && s.skips(0, column); isSkipped || isInMessage {
+			d.skipped = append(d.skipped, place)
+		}
 	}
 	d.need.Where, d.need.Mem = nil, nil
 	d.need.Named = need.Named || d.keepsText() || len(need.Columns) < len(s.Columns)
@@ -119,7 +122,7 @@ func (d *strays) fill(decoder Decoder, line []byte, out *colbuf.Columns) {
 	d.view.Counts.Unread = "-" // so that no example is copied
 	d.view.AddRows(row)
 	for i, c := range out.Cols {
-		if !c.IsNull(row) || slices.Contains(d.skipped, i) {
+		if !c.IsNull(row) || decoder != d.own && slices.Contains(d.skipped, i) {
 			c = d.spare.Cols[i]
 		}
 		for c.N < row { // decoders expect columns of equal length

@@ -281,7 +281,8 @@ var (
 		"the SerDe envelope: the format from which the columns after those of the envelope are read; "+
 			"RegexSerDe: with json, the columns after the groups are the keys of the object in the last group")
 	PayloadSkip = settings.Names("winnow.payload.skip", "", "s", nil,
-		"logs: the columns, separated by commas, that are not filled from a payload, a shipper's line or a message")
+		"logs: the columns, separated by commas, that are not filled from a payload, a shipper's line or a message; "+
+			"a/b: the column b is not filled from the column a")
 
 	Grok         = settings.Checked(settings.Text("input.format", "", "%{WORD:s}.*", "Grok: the pattern that parses each record"), "a Grok pattern", "%{NOTHING:s}")
 	GrokPatterns = settings.Text("input.grokcustompatterns", "", "MINE .", "Grok: additional named patterns, one per line")
