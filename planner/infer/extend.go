@@ -60,8 +60,8 @@ func (g *Guess) takeFormat(wider *Guess) bool {
 		at := wider.index(c.Name)
 		keepsColumns = keepsColumns && (at == i || (at >= 0 && byName))
 	}
-	switch {
-	case wider.fixed && (g.delimited || g.SerDe == "lines") && g.Columns[0].Name == wider.Columns[0].Name:
+	switch lacksPattern := g.delimited || g.SerDe == "lines"; {
+	case wider.fixed && lacksPattern && g.Columns[0].Name == wider.Columns[0].Name:
 		g.SerDe, g.Props, g.Table, g.delimited = wider.SerDe, wider.Props, wider.Table, false
 	case keepsColumns:
 		g.Log, g.SerDe, g.Props = wider.Log, wider.SerDe, wider.Props

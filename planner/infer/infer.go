@@ -64,7 +64,7 @@ type Guess struct {
 	hasStrays bool              // some sampled lines may have other formats
 	delimited bool              // the records are fields between delimiters
 	spaced    bool              // they are words between spaces, without a header
-	fixed     bool              // its pattern stands for a delimiter or for whole lines, and so matches any format
+	fixed     bool              // the pattern stands for a delimiter or for whole lines, and so matches any format
 }
 
 // Prop is one property.
@@ -167,7 +167,7 @@ func judgeAll(samples []Sample, o Options) (g *Guess, note string) {
 	if o.AllFields && o.Corrects {
 		g.nameRareFields()
 	}
-	if o.AllFields && (o.Corrects || o.Stored) && o.DetectsFormats() {
+	if wantsKeys := o.AllFields && (o.Corrects || o.Final); wantsKeys && o.DetectsFormats() {
 		g.addKeys(joined(alike), o.Corrects)
 	}
 	isUniform := g.misfits == nil && !g.hasStrays && len(alike) == len(samples)

@@ -46,7 +46,7 @@ type Options struct {
 	// AllFields also asks for the fields of lines whose text is in a column, if they have another format than most.
 	AllFields    bool
 	Corrects     bool // a scan or a search has added to the samples
-	Stored       bool // no statement will correct the table
+	Final        bool // no statement will correct the table
 	onlyEnvelope bool // payloads get no columns
 
 	// SampleAll makes a query hold back all its rows, so that any of them can correct the table. The first guess is

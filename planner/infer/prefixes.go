@@ -37,12 +37,13 @@ func objectsIn(texts []cell) (prefixes, objects []cell) {
 // hasPrefix reports whether a line has a short text before an object, which is not in quotes or an item of an array.
 func hasPrefix(text string) bool {
 	from := serde.ObjectStart([]byte(text[:min(len(text), longestPrefix)]))
-	return from > 0 && strings.Trim(text[:from], " [,") != "" && text[from-1] != '"' && text[from-1] != '\''
+	return from > 0 && strings.Trim(text[:from], " [,") != "" && !strings.ContainsAny(text[from-1:from], `"'`)
 }
 
 // withWholeObjects returns g, or another table for samples if g cuts the objects that follow a prefix.
 func withWholeObjects(g *Guess, samples []Sample, o Options) *Guess {
-	if isGuessedForm := g.delimited || g.isVague() || g.isLayout(); !isGuessedForm || isTabular(samples, o) {
+	isGuessedForm := g.delimited || g.isVague() || g.isLayout()
+	if !isGuessedForm || isTabular(samples, o) {
 		return g
 	}
 	var first []line
@@ -155,12 +156,13 @@ func (g *Guess) MayGainKeys() bool { return g.keysPattern() != "" }
 func (g *Guess) keysPattern() string {
 	hasOtherLines := propOf(g.Table, property.Header.Key)+propOf(g.Table, property.Footer.Key)+
 		propOf(g.Table, property.CommentPrefix.Key) != ""
-	switch {
+	switch isUnquoted := g.delimited && g.SerDe == ""; {
 	case g.SerDe == "lines":
 		return `(.*)`
-	case g.delimited && g.SerDe == "" && g.isVague() && !hasOtherLines:
+	case isUnquoted && g.isVague() && !hasOtherLines:
 		delimiter := regexp.QuoteMeta(propOf(g.Props, property.FieldDelimiter.Key))
-		return strings.Repeat(`(?:\\N|([^`+delimiter+`]*))`+delimiter, len(g.Columns)-1) + `(?:\\N|(.*))`
+		fieldAndRest, n := `(?:\\N|([^`+delimiter+`]*))(?:`+delimiter, len(g.Columns)-1
+		return strings.Repeat(fieldAndRest, n) + `(?:\\N|(.*))` + strings.Repeat(`)?`, n)
 	case g.SerDe != serde.EnvelopeName && strings.Contains(g.pattern(), `(.*)`):
 		return g.pattern()
 	}

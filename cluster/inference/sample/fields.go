@@ -16,7 +16,10 @@ import (
 
 // findField is like search followed by add, for a table that detects formats. The samples are tried first.
 func (t *guessed) findField(ctx context.Context, name string, in searchScope) (changed bool, err error) {
-	if !t.options.DetectsFormats() || t.samples == nil || t.hasColumn(name) || !t.CanDetectFormats() && !t.MayGainKeys() {
+	if !t.options.DetectsFormats() || t.samples == nil || t.hasColumn(name) {
+		return false, nil
+	}
+	if !t.CanDetectFormats() && !t.MayGainKeys() {
 		return false, nil
 	}
 	all := *t.Table

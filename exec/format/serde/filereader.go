@@ -203,7 +203,8 @@ func (r *reader) needsWholeFile() bool { return r.matched != nil && !r.splittabl
 
 // hasPayloads reports whether the records of r hold lines that another program wrote.
 func (r *reader) hasPayloads() bool {
-	return r.shipped || ReadsObjects(r.spec.props) || (r.Envelope != nil && r.Envelope.Payload != "")
+	wrapsPayloads := r.Envelope != nil && r.Envelope.Payload != ""
+	return wrapsPayloads || r.shipped || ReadsObjects(r.spec.props)
 }
 
 // EachStray calls found for each line that a scan of text would read in a format other than that of its file. The text

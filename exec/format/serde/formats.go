@@ -54,7 +54,7 @@ func newFormats() []*Format {
 			keys: []string{property.Regex.Key, property.RegexAnyCase.Key, property.RegexGroups.Key, property.RegexFurther.Key,
 				property.RegexOthers.Key, property.Payload.Key, property.Mapping.Key, property.JSONRest.Key,
 				property.JSONStrings.Key},
-			check: checkRegex, decoder: newRegexOrPrefixed, where: true,
+			check: checkRegex, decoder: newRegexWithObjects, where: true,
 		},
 		{
 			Name: "json",

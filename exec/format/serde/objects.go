@@ -39,17 +39,17 @@ func (w *JSONWalker) LeadingObject(text []byte) []byte {
 	return text[:w.Offset()]
 }
 
-// prefixed is the decoder of such a table. It ignores Need.Where.
-type prefixed struct {
+// objectDecoder is the decoder of such a table. It ignores Need.Where.
+type objectDecoder struct {
 	groups, keys Decoder
-	last         *javaregex.Extractor // of the last group
+	last         *javaregex.Extractor // finds the last group
 	filler       strays
 	framing      textfile.Framing
 	walker       JSONWalker
 }
 
-// newRegexOrPrefixed returns the decoder for a table of RegexSerDe.
-func newRegexOrPrefixed(s *spec, need Need) (Decoder, error) {
+// newRegexWithObjects returns the decoder for a table of RegexSerDe.
+func newRegexWithObjects(s *spec, need Need) (Decoder, error) {
 	if !ReadsObjects(s.props) {
 		return newRegex(s, need)
 	}
@@ -63,7 +63,7 @@ func newRegexOrPrefixed(s *spec, need Need) (Decoder, error) {
 	}
 	filter := newRowFilter(need)
 	need.Where = nil
-	d := &prefixed{last: re.Extractor(true, func(group int) bool { return group == n })}
+	d := &objectDecoder{last: re.Extractor(true, func(group int) bool { return group == n })}
 	d.filler.spare = s.spareColumns(need)
 	if d.framing, err = lineFraming(s.props); err != nil {
 		return nil, err
@@ -91,7 +91,7 @@ func (s *spec) ofKeys(groups int) *spec {
 }
 
 // Decode implements Decoder. A record with a broken object counts as a bad row, but keeps the values of its groups.
-func (d *prefixed) Decode(rec []byte, out *colbuf.Columns) error {
+func (d *objectDecoder) Decode(rec []byte, out *colbuf.Columns) error {
 	var text []byte
 	if m := d.last.Match(rec); m != nil && m[len(m)-2] >= 0 {
 		text = rec[m[len(m)-2]:m[len(m)-1]]
@@ -116,6 +116,6 @@ func (d *prefixed) Decode(rec []byte, out *colbuf.Columns) error {
 }
 
 // DecodeChunk implements ChunkDecoder.
-func (d *prefixed) DecodeChunk(b []byte, out *colbuf.Columns) error {
+func (d *objectDecoder) DecodeChunk(b []byte, out *colbuf.Columns) error {
 	return decodeEach(d, d.framing, b, out)
 }
