@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/exec/format/serde"
+	"github.com/winnowdb/winnow/exec/text/ansi"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -48,13 +49,14 @@ func withWholeObjects(g *Guess, samples []Sample, o Options) *Guess {
 	}
 	var first []line
 	for _, s := range samples {
-		first = append(first, firstLines(s.Text)...)
+		first = append(first, firstLines(ansi.Strip(s.beginning().Text))...)
 	}
 	prefixes, objects := objectsIn(slices.DeleteFunc(cellsOf(first), func(c cell) bool { return !hasPrefix(c.text) }))
 	if !areObjects(len(prefixes), len(first)) || g.keepsObjects(first, objects) || g.namesObjects(prefixes) {
 		return g
 	}
 	s := joined(samples)
+	s.Text = ansi.Strip(s.Text)
 	var whole *Guess
 	if beginsEvent(line{text: prefixes[0].text}) {
 		whole = messageLog(s)
@@ -174,6 +176,9 @@ func (g *Guess) addKeys(s Sample, evenIfRare bool) {
 	pattern := g.keysPattern()
 	if pattern == "" || g.ReadsObjects() {
 		return
+	}
+	if propOf(g.Props, property.IgnoreColors.Key) != "" {
+		s.Text = ansi.Strip(s.Text)
 	}
 	entries := entriesOf(s.Text, g.start())
 	groups, _ := groupsOf(compile(pattern), entries)

@@ -43,6 +43,7 @@ func (w *JSONWalker) LeadingObject(text []byte) []byte {
 type objectDecoder struct {
 	groups, keys Decoder
 	last         *javaregex.Extractor // finds the last group
+	colours      *colours
 	filler       strays
 	framing      textfile.Framing
 	walker       JSONWalker
@@ -63,7 +64,7 @@ func newRegexWithObjects(s *spec, need Need) (Decoder, error) {
 	}
 	filter := newRowFilter(need)
 	need.Where = nil
-	d := &objectDecoder{last: re.Extractor(true, func(group int) bool { return group == n })}
+	d := &objectDecoder{last: re.Extractor(true, func(group int) bool { return group == n }), colours: newColours(s.props)}
 	d.filler.spare = s.spareColumns(need)
 	if d.framing, err = lineFraming(s.props); err != nil {
 		return nil, err
@@ -93,8 +94,9 @@ func (s *spec) ofKeys(groups int) *spec {
 // Decode implements Decoder. A record with a broken object counts as a bad row, but keeps the values of its groups.
 func (d *objectDecoder) Decode(rec []byte, out *colbuf.Columns) error {
 	var text []byte
-	if m := d.last.Match(rec); m != nil && m[len(m)-2] >= 0 {
-		text = rec[m[len(m)-2]:m[len(m)-1]]
+	plain := d.colours.strip(rec)
+	if m := d.last.Match(plain); m != nil && m[len(m)-2] >= 0 {
+		text = plain[m[len(m)-2]:m[len(m)-1]]
 	}
 	from := ObjectStart(text)
 	if from < 0 {
