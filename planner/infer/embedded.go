@@ -213,7 +213,7 @@ func paragraphLabel(lines []line) string {
 	return label
 }
 
-var regionAfterClock = lazyregexp.New(`^[^\n]{0,30}:\d\d ([A-Z]\w+/[\w/-]+)`)
+var regionAfterClock = lazyregexp.New(`^[^\n]{0,30}:\d\d (?:[AP]M )?([A-Z]\w+/[\w/-]+)`)
 
 // withRegion declares the zone of a log whose entries name it after the time, as in 10:00:00 Europe/Berlin.
 func (g *Guess) withRegion(entries []line) {

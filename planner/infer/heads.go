@@ -80,7 +80,7 @@ var headPatterns = sync.OnceValue(func() map[string]func() *javaregex.Regexp {
 		"time":  compileOnce(`^` + between + `[\[(<]?(?:(` + strings.Join(stamps, ")|(") + `))[\])>]?`),
 		"other": compileOnce(`^` + between + `(?:` + strings.Join(others, "|") + `)`),
 	}
-	for _, words := range []string{upperLevels, letterLevels} {
+	for _, words := range []string{upperLevels, upperWords, letterLevels} {
 		all[words] = compileOnce(`^` + between + levelPattern(words) + wholeWord)
 	}
 	const dotNetError = `fail(?=: )` // a log of errors has no other level

@@ -272,7 +272,9 @@ func firstFormat(samples []Sample, o Options) *Guess {
 		}
 	}
 	s := joined(samples)
-	s.plain, s.Text = o.Plain, ansi.Strip(s.Text)
+	s.plain = o.Plain
+	written := s
+	s.Text = ansi.Strip(s.Text)
 	if o.Format == FormatLog {
 		return statedLog(s, o.Log).finish(o)
 	}
@@ -290,8 +292,14 @@ func firstFormat(samples []Sample, o Options) *Guess {
 			return g.finish(o)
 		}
 	}
+	fields := func(s Sample) *Guess {
+		if len(written.Text) > len(s.Text) && fieldsLog(written) == nil { // statements rely on the columns of messageLog
+			return nil
+		}
+		return fieldsLog(s)
+	}
 	for _, reader := range []func(Sample) *Guess{
-		knownLog, pairs, plainLog, delimited, fieldsLog, messageLog,
+		knownLog, pairs, plainLog, delimited, fields, messageLog,
 	} {
 		if g := reader(s); g != nil && len(g.Columns) > 0 { // objects without keys give none
 			return withOtherFormats(g, s).finish(o)

@@ -14,13 +14,19 @@ import (
 
 // Patterns for the words of each case. A name such as ValueError has none of them.
 const (
-	upperWord = `\p{Lu}{2,}`
+	upperWord = `[\p{Lu}\p{Lo}]{2,}` // with the scripts that have no case
 	lowerWord = `\p{Ll}{2,}`
 	titleWord = `\p{Lu}\p{Ll}+`
 )
 
 // wordLevels are the levels of .NET, winston and sbt that are also ordinary words. They need punctuation after them.
 const wordLevels = `fail|http|silly|success|SUCCESS`
+
+// timedWordLevels adds the words that count only after a time, since they can also begin a line within a message.
+const timedWordLevels = `(?i:` + wordLevels + `|note|status)`
+
+// upperWords matches the known levels and all other words that could be levels in upper case.
+const upperWords = upperLevels + `|\p{Lu}{4,}`
 
 // closingMark matches the punctuation after a level.
 var closingMark = lazyregexp.New(`^ *(?:[\])>|\t]|: ?|- )`)
@@ -45,6 +51,25 @@ type levelPlace struct {
 // barePlace is for a level that only spaces separate from the message. It leaves out a message that begins with a short
 // name such as SQL, or with a request such as POST /cart.
 var barePlace = levelPlace{word: `\p{Lu}{4,}`, follower: ` +[^ /]`}
+
+// withMostlyUnknownLevels returns the layout of a log in which the known levels are a minority, as INFO is beside
+// WARNUNG and FEHLER. It returns nil if they are rare, since the words may then be kinds of events, such as LOGIN.
+func (s Sample) withMostlyUnknownLevels(lines []line) *entryLayout {
+	heads, known := s.headsOf(lines, upperWords), 0
+	for _, h := range heads {
+		if slices.Contains(strings.Split(levels, "|"), h.level) {
+			known++
+		}
+	}
+	l := layoutOf(heads, upperLevels)
+	if l == nil || l.anchor != timeKind || !l.levelled {
+		return nil
+	}
+	if 4*known < len(heads) {
+		return nil
+	}
+	return l
+}
 
 // findLevelPlace returns the place that the known levels of the entries show. Each entry must have one.
 func (l *entryLayout) findLevelPlace(entries []head) levelPlace {
@@ -74,12 +99,15 @@ func (l *entryLayout) findLevelPlace(entries []head) levelPlace {
 	case closing == "":
 		// "INFO paid": a line of a message can begin with SELECT.
 		return levelPlace{}
-	case l.anchor == timeKind:
-		// "10:00:00 [info] paid".
-		return levelPlace{word: word, follower: mark}
+	case l.anchor == timeKind && slices.Contains(cases, upperWord):
+		// "10:00:00 [INFO] paid".
+		return levelPlace{word: `(?:` + upperWord + `|` + timedWordLevels + `)`, follower: mark}
 	case next != "":
-		// "INFO:shop.orders:paid".
+		// "INFO:shop.orders:paid", or "10:00:00 info: Shop.Orders[0]".
 		return levelPlace{word: word, follower: mark + between + next}
+	case l.anchor == timeKind:
+		// "10:00:00 [info] paid": a message can begin with a tag such as [cache].
+		return levelPlace{word: timedWordLevels, follower: mark}
 	default:
 		// "INFO: paid": a line of a message can begin with DETAIL: or HINT:.
 		return levelPlace{word: `(?:` + wordLevels + `)`, follower: mark, doubtful: `[\[(<]?` + word + mark}
@@ -112,8 +140,18 @@ func (p levelPlace) alternative() string {
 	return `|` + p.word + `(?=` + p.follower + `)`
 }
 
-// recordStart returns l.start without lookahead.
+// timedEntry matches an entry of another logger, which has only a time of day: "10:00:00.123 [main] ERROR".
+const timedEntry = `\[?` + clock + `\]?(?: \[[^\]]*\])? +\[?(?:` + levels + `)\b`
+
+// recordStart returns the pattern of record.start.
 func (l *entryLayout) recordStart() string {
+	if l.anchor == levelKind {
+		return l.startWithoutLookahead() + `|` + timedEntry
+	}
+	return l.startWithoutLookahead()
+}
+
+func (l *entryLayout) startWithoutLookahead() string {
 	if l.place.word == "" {
 		return l.start()
 	}

@@ -1,6 +1,7 @@
 package infer
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"regexp"
@@ -25,18 +26,19 @@ type element struct {
 
 // entryLayout describes which elements, such as the time and the level, precede the message in the entries of a log.
 type entryLayout struct {
-	anchor   byte      // timeKind, or levelKind in a log without times: an entry begins at each line that has it
-	before   []element // the anchor
-	toLevel  []element // from the time up to the level; an entry without a level has none of them
-	after    []element
-	stamps   []string
-	levels   string     // the pattern of the known ones
-	place    levelPlace // of the other levels
-	inset    bool       // an entry may begin with punctuation
-	levelled bool       // most entries have a level
-	plain    bool       // only spaces and punctuation that tables do not use appear between the time and the level
-	agreed   bool       // the elements are those of all entries, so another sample would show the same
-	keyless  bool       // the time and the level are not values of key=value pairs
+	anchor    byte      // timeKind, or levelKind in a log without times: an entry begins at each line that has it
+	before    []element // the anchor
+	toLevel   []element // from the time up to the level; an entry without a level has none of them
+	after     []element
+	stamps    []string
+	levels    string     // the pattern of the known ones
+	place     levelPlace // matches the levels that are not known
+	inset     bool       // an entry may begin with punctuation
+	levelled  bool       // most entries have a level
+	plain     bool       // only spaces and punctuation that tables do not use appear between the time and the level
+	agreed    bool       // the elements are those of all entries, so another sample would show the same
+	zonedNoon bool       // most times have a zone after AM or PM
+	keyless   bool       // the time and the level are not values of key=value pairs
 }
 
 // plainLog is like messageLog, but accepts only text that is clearly not a delimited table, even if it resembles one.
@@ -115,6 +117,9 @@ func (s Sample) findLayout(lines []line) *entryLayout {
 	if l == nil {
 		return nil
 	}
+	if !l.levelled {
+		l = cmp.Or(s.withMostlyUnknownLevels(some), l)
+	}
 	// Rare forms are among the lines that the layout does not explain.
 	anchor, level := l.group(l.anchor), l.group(levelKind)
 	var unanchored, levelless []line
@@ -180,6 +185,7 @@ func layoutOf(heads []head, words string) *entryLayout {
 	if l.levelled {
 		l.place = l.findLevelPlace(slices.DeleteFunc(slices.Clone(entries), func(h head) bool { return h.level == "" }))
 	}
+	l.zonedNoon = 2*countZonedNoons(entries) > len(entries)
 	l.plain = !slices.ContainsFunc(entries, func(h head) bool { return tableMark().MatchString(inBrackets().ReplaceAllString(h.text, " ")) })
 	l.keyless = !slices.ContainsFunc(entries, func(h head) bool { return strings.Contains(h.text, "=") && l.levelled }) && !strings.Contains(before, string(wordKind))
 	return l
@@ -319,7 +325,7 @@ func (l *entryLayout) admit(heads []head) {
 			l.toLevel = append(merged(l.toLevel[:last:last], to), element{kind: levelKind})
 		case l.group(levelKind) == 0 && len(to) == len(l.after):
 			l.after = append(l.after, element{kind: levelKind})
-			l.place = levelPlace{word: `(?:` + wordLevels + `)`, follower: `\]`}
+			l.place = levelPlace{word: timedWordLevels, follower: `\]`}
 			if h.level == strings.ToUpper(h.level) {
 				l.levels = upperLevels
 			}
@@ -365,7 +371,11 @@ func (l *entryLayout) group(kind byte) int {
 func (l *entryLayout) of(kind byte) string {
 	switch kind {
 	case timeKind:
-		return timePattern(strings.Join(inOrderOfTrial(l.stamps), "|"))
+		pattern := timePattern(strings.Join(inOrderOfTrial(l.stamps), "|"))
+		if !l.zonedNoon { // a message can begin with +1000
+			pattern = strings.ReplaceAll(pattern, zone, `(?:`+offset+`|`+noon+`)?`)
+		}
+		return pattern
 	case levelKind:
 		return levelPattern(l.levels + l.place.alternative())
 	}
@@ -482,6 +492,7 @@ func (l *entryLayout) guess(s Sample, pairs bool) *Guess {
 	g.withLogTimes(s)
 	g.withRegion(entries)
 	g.withZoneColumn()
+	g.markCutTimes(entries)
 	g.noteDoubtfulLevels(l.place, entries)
 	if pairs {
 		k := newKeyed(g, logfields.Dropped)

@@ -5,18 +5,18 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/winnowdb/winnow/exec/text/logtime"
 	"github.com/winnowdb/winnow/exec/text/textvalue"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
-	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // Building blocks of the timestamp patterns.
 const (
 	fraction = `(?:\.\d+|,\d{3,9}|:\d{3}\b)?`
 	clock    = `\d\d?:\d\d:\d\d` + fraction
-	zone     = `(?: ?(?:[AP]M|[ap]m)\b)?(?:Z| ?[+-]\d\d:?\d\d\b|[+-]\d\d\b| (?:UTC|GMT)(?:[+-]\d[\d:]*)?\b)?`
+	noon     = ` ?(?:[AP]M|[ap]m)\b`
+	offset   = `Z| ?[+-]\d\d:?\d\d\b|[+-]\d\d\b| (?:UTC|GMT)(?:[+-]\d[\d:]*)?\b`
+	zone     = `(?:` + noon + `)?(?:` + offset + `)?`
 	month    = `(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)[a-z]*`
 	weekday  = `(?:[MTWFS][a-z]{2},? )?`
 )
@@ -64,42 +64,6 @@ func stampColumn(name string, values []cell) Column {
 		}
 	}
 	return c
-}
-
-var offsetAfterNoon = lazyregexp.New(`(?i)([AP]M) [+-][\d:]+$`)
-
-// formatsWithOffset returns the formats of times that have an offset after AM or PM, or nil.
-func formatsWithOffset(values []cell) (formats []string) {
-	if !offsetAfterNoon().MatchString(values[0].text) {
-		return nil
-	}
-	local := slices.Clone(values)
-	for i := range local {
-		local[i].text = offsetAfterNoon().ReplaceAllString(local[i].text, "$1")
-	}
-	for _, format := range typed("", local).Formats {
-		formats = append(formats, format+" Z")
-	}
-	if formats == nil || !readsTimes(strings.Join(formats, ","), values) {
-		return nil
-	}
-	return formats
-}
-
-// withZoneColumn adds the zone to the event time if the column after the time has its name, as in 4:00:00 AM EST.
-func (g *Guess) withZoneColumn() {
-	at := g.index("time")
-	if at < 0 || g.Columns[at].Type != "timestamp" || propOf(g.Table, property.EventTime.Key) != "" {
-		return
-	}
-	if next := g.Columns[at+1]; next.Name != "message" && len(next.values) > 0 && most(next.values, isZoneName) {
-		g.setTable(property.EventTime.Key, "time + "+next.Name)
-	}
-}
-
-func isZoneName(word string) bool {
-	const stamp = "2024-05-01 10:00:00 "
-	return logtime.Prefix([]byte(stamp+word)) == len(stamp+word) && word != "AM" && word != "PM"
 }
 
 // shortDayColumn infers the column for times with a two-digit year, such as 24/05/16 10:00:00. Its type is timestamp if exactly one order of year, month

@@ -11,12 +11,14 @@ import (
 var (
 	afterRetry    = []byte(", ")
 	afterRedirect = []byte(" : ")
+	beforePort    = []byte("]:")
 )
 
 // joinsLists reports whether the lists in a line are single fields. Some formats have the same punctuation between all
 // their fields, so lists count only in a line that would otherwise have more fields than there are columns.
 func (s *Splitter) joinsLists(line []byte) bool {
-	if s.CutsLists || (!bytes.Contains(line, afterRetry) && !bytes.Contains(line, afterRedirect)) {
+	mayHaveList := bytes.Contains(line, afterRetry) || bytes.Contains(line, afterRedirect) || bytes.Contains(line, beforePort)
+	if s.CutsLists || !mayHaveList {
 		return false
 	}
 	items, fields := CountUnnamed(line)
@@ -49,20 +51,30 @@ func CountUnnamed(line []byte) (items, fields int) {
 	return items, fields
 }
 
-// withRestOfList extends f over the further items, if it is the first of a list. No item has a key, quotes or brackets.
+// withRestOfList extends f over the further items, if it is the first of a list. No item has a key or quotes, and only
+// an IPv6 address has brackets.
 func withRestOfList(line []byte, f field) field {
-	for f.to == f.end && f.end > f.start {
+	for f = withPort(line, f); f.to == f.end && f.end > f.start; {
 		at := f.end
 		if bytes.HasPrefix(line[at:], afterRedirect) {
 			at += len(afterRedirect)
 		} else if !bytes.HasPrefix(line[at-1:], afterRetry) {
 			break
 		}
-		item := next(line, at, true)
+		item := withPort(line, next(line, at, true))
 		if item.start == len(line) || item.from != item.start {
 			break
 		}
 		f.to, f.end = item.to, item.end
+	}
+	return f
+}
+
+// withPort extends a field in brackets over the port, if it is the address in [fd00::1]:80.
+func withPort(line []byte, f field) field {
+	if f.end > f.start && line[f.start] == '[' && bytes.HasPrefix(line[f.end-1:], beforePort) {
+		end := endOfWord(line, f.end)
+		f.from, f.to, f.end = f.start, end, end
 	}
 	return f
 }

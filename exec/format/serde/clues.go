@@ -6,6 +6,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/format/logfields"
 	"github.com/winnowdb/winnow/exec/format/textfile"
+	"github.com/winnowdb/winnow/exec/text/ansi"
 	"github.com/winnowdb/winnow/exec/text/textsearch"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -205,6 +206,9 @@ func (t *Table) columnSpelling(column int) (p spelling, ok bool) {
 		p.json, p.numbers, p.unsure = true, true, inPairs
 	default:
 		return p, false
+	}
+	if property.IgnoreColors.Get(props) && name != "message" { // a message keeps its codes
+		p.escapes += ansi.Escape
 	}
 	if t.hasPayloads() {
 		p.unsure = inPairs

@@ -1,33 +1,34 @@
 package serde
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/winnowdb/winnow/exec/text/ansi"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// This file lets a log find its fields in the text without colour codes. Each value is still a part of the record
-// as it is written, as Table.Clues assumes.
+// This file lets a log find its fields in the text without colour codes.
 
-// colours holds the current record of a decoder with and without its codes. A nil *colours leaves records as they are.
-type colours struct {
+// colourFilter holds the current record of a decoder with and without its codes.
+// A nil *colourFilter leaves records as they are.
+type colourFilter struct {
 	ansi.Text
-	// messages are the groups that keep the codes at their ends, as a value in quotes does.
+	// messages are the groups that keep their codes, as a value in quotes does.
 	messages []int
 	groups   []int  // buffer
 	text     []byte // buffer
 }
 
-func newColours(p props) *colours {
+func newColourFilter(p props) *colourFilter {
 	if !property.IgnoreColors.Get(p) {
 		return nil
 	}
-	return &colours{}
+	return &colourFilter{}
 }
 
 // areIn reports whether the records of a chunk must be decoded one by one. If not, it forgets the current record.
-func (c *colours) areIn(chunk []byte) bool {
+func (c *colourFilter) areIn(chunk []byte) bool {
 	if c == nil {
 		return false
 	}
@@ -36,17 +37,17 @@ func (c *colours) areIn(chunk []byte) bool {
 }
 
 // strip makes rec the current record, and returns it without its codes.
-func (c *colours) strip(rec []byte) []byte {
+func (c *colourFilter) strip(rec []byte) []byte {
 	if c == nil {
 		return rec
 	}
 	return c.Strip(rec)
 }
 
-func (c *colours) areStripped() bool { return c != nil && c.Written != nil }
+func (c *colourFilter) areStripped() bool { return c != nil && c.Written != nil }
 
 // written returns the current record with its codes. rec is the result of strip.
-func (c *colours) written(rec []byte) []byte {
+func (c *colourFilter) written(rec []byte) []byte {
 	if c.areStripped() {
 		return c.Written
 	}
@@ -54,38 +55,27 @@ func (c *colours) written(rec []byte) []byte {
 }
 
 // keepIn marks a group as a message.
-func (c *colours) keepIn(group int) {
+func (c *colourFilter) keepIn(group int) {
 	if c != nil {
 		c.messages = append(c.messages, group)
 	}
 }
 
-// locate converts the groups m of text to groups of the written record. text is the result of strip, after which a
-// logfields.Splitter may have put values that it has unescaped.
-func (c *colours) locate(text []byte, m []int) ([]byte, []int) {
+// withCodes returns text and its groups m, in which messages and quoted values have their codes again. text is the
+// result of strip, after which a logfields.Splitter may have put values that it has unescaped.
+func (c *colourFilter) withCodes(text []byte, m []int) ([]byte, []int) {
 	c.groups = append(c.groups[:0], m...)
-	removed := len(c.Written) - c.Len()
 	for group := 1; 2*group < len(m); group++ {
 		from, to := m[2*group], m[2*group+1]
-		switch {
-		case from < 0:
+		if from < 0 || to > c.Len() {
 			continue
-		case to > c.Len():
-			from, to = from+removed, to+removed
-		case slices.Contains(c.messages, group), isQuoted(text, from, to):
-			from, to = c.LocateWithCodes(from, to)
-		default:
-			from, to = c.Locate(from, to)
 		}
-		c.groups[2*group], c.groups[2*group+1] = from, to
+		isQuoted := bytes.HasSuffix(text[:from], []byte(`"`)) && bytes.HasPrefix(text[to:], []byte(`"`))
+		if isQuoted || slices.Contains(c.messages, group) {
+			from, to = c.Locate(from, to)
+			c.groups[2*group], c.groups[2*group+1] = len(text)+from, len(text)+to
+		}
 	}
-	if len(text) == c.Len() {
-		return c.Written, c.groups
-	}
-	c.text = append(append(c.text[:0], c.Written...), text[c.Len():]...)
+	c.text = append(append(c.text[:0], text...), c.Written...)
 	return c.text, c.groups
-}
-
-func isQuoted(text []byte, from, to int) bool {
-	return from > 0 && to < len(text) && text[from-1] == '"' && text[to] == '"'
 }

@@ -23,7 +23,7 @@ func newLogfmt(s *spec, need Need) (Decoder, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.texts.Null, r.colours = "", newColours(s.props)
+	r.texts.Null, r.colours = "", newColourFilter(s.props)
 	records, err := newSpanner(s)
 	d := &logfmt{textRow: r, keyed: newKeyedColumns(s, need, r, logfields.Joined, 0), records: records}
 	d.strays = newStrays(s, need, nil)

@@ -43,7 +43,7 @@ func (w *JSONWalker) LeadingObject(text []byte) []byte {
 type objectDecoder struct {
 	groups, keys Decoder
 	last         *javaregex.Extractor // finds the last group
-	colours      *colours
+	colours      *colourFilter
 	filler       strays
 	framing      textfile.Framing
 	walker       JSONWalker
@@ -64,7 +64,7 @@ func newRegexWithObjects(s *spec, need Need) (Decoder, error) {
 	}
 	filter := newRowFilter(need)
 	need.Where = nil
-	d := &objectDecoder{last: re.Extractor(true, func(group int) bool { return group == n }), colours: newColours(s.props)}
+	d := &objectDecoder{last: re.Extractor(true, func(group int) bool { return group == n }), colours: newColourFilter(s.props)}
 	d.filler.spare = s.spareColumns(need)
 	if d.framing, err = lineFraming(s.props); err != nil {
 		return nil, err

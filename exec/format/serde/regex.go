@@ -141,7 +141,7 @@ func newRegex(s *spec, need Need) (Decoder, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.texts.Null, r.colours = "", newColours(s.props)
+	r.texts.Null, r.colours = "", newColourFilter(s.props)
 	if newEventPattern(re).takesRest {
 		r.colours.keepIn(re.NumGroups())
 	}

@@ -31,7 +31,7 @@ type strays struct {
 	skipped []int           // the columns whose values always go there
 	view    colbuf.Columns
 	walker  JSONWalker
-	colours *colours
+	colours *colourFilter
 	err     error
 }
 
@@ -46,7 +46,7 @@ func newStrays(s *spec, need Need, newOwn func(*spec, Need) (Decoder, error)) *s
 	if s.strays == nil || len(need.Columns) == 0 {
 		return nil
 	}
-	d := &strays{spec: s, need: need, filter: newRowFilter(need), newOwn: newOwn, colours: newColours(s.props)}
+	d := &strays{spec: s, need: need, filter: newRowFilter(need), newOwn: newOwn, colours: newColourFilter(s.props)}
 	for place, column := range need.Columns {
 		isSkipped := s.inPayload && slices.Contains(s.skipped, s.origin(column))
 		if isInMessage := newOwn != nil && s.skips(0, column); isSkipped || isInMessage {

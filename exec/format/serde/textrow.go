@@ -19,7 +19,7 @@ type textRow struct {
 	row0  int   // index of the row since begin
 	// columns holds the groups of each column. The first group with a value is used. If columns is nil, column i uses group i+1.
 	columns [][]int
-	colours *colours // set by the decoders of logs
+	colours *colourFilter // set by the decoders of logs
 }
 
 func newTextRow(s *spec, need Need) (*textRow, error) {
@@ -58,7 +58,7 @@ func (r *textRow) end(b []byte, ok bool, out *colbuf.Columns) {
 // add appends a row to out, unless a condition rejects it. m holds the start and end offsets in b of each capture group.
 func (r *textRow) add(b []byte, m []int, out *colbuf.Columns) {
 	if r.colours.areStripped() {
-		b, m = r.colours.locate(b, m)
+		b, m = r.colours.withCodes(b, m)
 	}
 	for i := range r.where {
 		cond := &r.where[i]

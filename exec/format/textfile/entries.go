@@ -23,7 +23,7 @@ type Entries struct {
 	IgnoresColours bool
 	start          *linestart.Pattern
 	buffers        *sync.Pool // of *[]uint32, for Count
-	texts          *sync.Pool // of *ansi.Text
+	texts          *sync.Pool // holds each *ansi.Text that is not in use
 	heading        string     // no record begins directly after a line that begins with it
 }
 
@@ -87,7 +87,7 @@ func (f Entries) begins(b []byte, at int, final bool) (yes, known bool) {
 	if f.heading != "" {
 		return f.start.Match(line) && (at == 0 || !bytes.HasPrefix(b[f.lineStart(b, at-1):], []byte(f.heading))), true
 	}
-	return f.matches(line) || (f.IgnoresColours && ansi.Has(line) && f.matchesWithoutColours(line)), true
+	return f.matches(line) || f.matchesWithoutColours(line), true
 }
 
 func (f Entries) matches(line []byte) bool {
@@ -95,6 +95,9 @@ func (f Entries) matches(line []byte) bool {
 }
 
 func (f Entries) matchesWithoutColours(line []byte) bool {
+	if !f.IgnoresColours || !ansi.Has(line) {
+		return false
+	}
 	text := f.texts.Get().(*ansi.Text)
 	defer f.texts.Put(text)
 	return f.matches(text.Strip(line))

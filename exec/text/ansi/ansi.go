@@ -20,12 +20,12 @@ type Text struct {
 	// Written is the text of the last call of Strip if that had codes, and otherwise nil.
 	Written []byte
 	plain   []byte
-	codes   []code
+	codes   []removedCode
 }
 
-// code is a sequence that was removed.
-type code struct {
-	at      int // its offset in the text without codes
+// removedCode is the place of a code that Strip has removed.
+type removedCode struct {
+	offset  int // the position in the text without codes
 	removed int // the bytes of this code and of all earlier ones
 }
 
@@ -47,7 +47,7 @@ func (t *Text) Strip(b []byte) []byte {
 		t.plain = append(t.plain, b[copied:at]...)
 		at += n
 		copied = at
-		t.codes = append(t.codes, code{at: len(t.plain), removed: at - len(t.plain)})
+		t.codes = append(t.codes, removedCode{offset: len(t.plain), removed: at - len(t.plain)})
 	}
 	if copied == 0 {
 		return b
@@ -56,29 +56,22 @@ func (t *Text) Strip(b []byte) []byte {
 	return t.plain
 }
 
-// Len returns the length of the text without its codes, if it had any.
-func (t *Text) Len() int { return len(t.plain) }
-
-// Locate returns the place in Written of a part of the text without codes. The codes around the part are left out.
+// Locate returns the place in Written of a part of the text without codes. It includes the codes around the part.
 func (t *Text) Locate(from, to int) (int, int) {
-	before, within := 0, 0
+	before, upToEnd := 0, 0
 	for _, c := range t.codes {
-		if c.at <= from {
-			before = c.removed
-		} else if c.at >= to {
+		if c.offset > to {
 			break
 		}
-		within = c.removed
+		if upToEnd = c.removed; c.offset < from {
+			before = c.removed
+		}
 	}
-	return from + before, to + within
+	return from + before, to + upToEnd
 }
 
-// LocateWithCodes is like Locate, but includes the codes around the part.
-func (t *Text) LocateWithCodes(from, to int) (int, int) {
-	_, from = t.Locate(-1, from)
-	to, _ = t.Locate(to, to)
-	return from, to
-}
+// Len returns the length of the text without its codes, if it had any.
+func (t *Text) Len() int { return len(t.plain) }
 
 // codeLength returns the length of the code with which b begins, or 0 if its escape byte begins none.
 func codeLength(b []byte) int {

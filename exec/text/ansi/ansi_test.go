@@ -8,12 +8,12 @@ import (
 
 func TestLocate(t *testing.T) {
 	for _, c := range []struct{ written, part, want string }{
-		{"\x1b[31merror\x1b[0m: x", "error", "error"},
-		{"[\x1b[1m\x1b[38;5;9mwarn \x1b[m]", "warn", "warn"},
-		{"a \x1b[1mb\x1b[0m c\x1b(B\x1b[m", "a b c", "a \x1b[1mb\x1b[0m c"},
-		{"\x1b[2Ka\x1b[1mb", "b", "b"},
+		{"\x1b[31merror\x1b[0m: x", "error", "\x1b[31merror\x1b[0m"},
+		{"[\x1b[1m\x1b[38;5;9mwarn \x1b[m]", "warn", "\x1b[1m\x1b[38;5;9mwarn"},
+		{"a \x1b[1mb\x1b[0m c\x1b(B\x1b[m", "a b", "a \x1b[1mb\x1b[0m"},
+		{"\x1b[2Ka\x1b[1mb", "b", "\x1b[1mb"},
 		{"\x1b[1ma\x1b]b\x1b[3", "\x1b]b\x1b[3", "\x1b]b\x1b[3"},
-		{"\x1b[1m\x1b[0ma", "", ""},
+		{"\x1b[1m\x1b[0ma", "", "\x1b[1m\x1b[0m"},
 	} {
 		var text Text
 		at := bytes.Index(text.Strip([]byte(c.written)), []byte(c.part))
@@ -34,11 +34,11 @@ func FuzzStrip(f *testing.F) {
 		if want := code.ReplaceAll(written, nil); !bytes.Equal(plain, want) {
 			t.Fatalf("%q gives %q, want %q", written, plain, want)
 		}
-		if from, to := text.LocateWithCodes(0, len(plain)); from != 0 || to != len(written) {
+		if from, to := text.Locate(0, len(plain)); from != 0 || to != len(written) {
 			t.Fatalf("all of %q is at %d to %d", written, from, to)
 		}
 		for i := range plain {
-			if from, to := text.Locate(i, i+1); !bytes.Equal(written[from:to], plain[i:i+1]) {
+			if from, to := text.Locate(i, i+1); !bytes.Equal(Strip(written[from:to]), plain[i:i+1]) {
 				t.Fatalf("byte %d of %q is at %d to %d of %q", i, plain, from, to, written)
 			}
 		}
