@@ -151,11 +151,15 @@ func (l *entryLayout) recordStart() string {
 	return l.startWithoutLookahead()
 }
 
+// simpleClasses widens the classes of letters, whose hundreds of ranges would leave record.start without its DFA.
+var simpleClasses = strings.NewReplacer(`[\p{Lu}\p{Lo}]`, `[A-Z\xc0-\x{ffff}]`, `\p{Lu}`, `[A-Z\xc0-\x{ffff}]`,
+	`\p{Ll}`, `[a-z\xdf-\x{ffff}]`)
+
 func (l *entryLayout) startWithoutLookahead() string {
 	if l.place.word == "" {
 		return l.start()
 	}
-	other := `(?:[\[(<] *)?` + l.place.word
+	other := `(?:[\[(<] *)?` + simpleClasses.Replace(l.place.word)
 	if strings.HasPrefix(l.place.follower, ` *`) || l.anchor == levelKind {
 		other += l.place.follower
 	}

@@ -74,7 +74,8 @@ func (r *grepRun) searchPipe(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		entries.Events, entries.IgnoresColours = true, true
+		entries.Events = true
+		entries.IgnoreColours()
 		p.entries = &entries
 	}
 	err := r.shell.copyFile(ctx, p, connectors.Stdin, func(int64) int64 { return 0 })

@@ -5,19 +5,28 @@ import (
 	"slices"
 
 	"github.com/winnowdb/winnow/exec/text/ansi"
+	"github.com/winnowdb/winnow/exec/text/javaregex"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // This file lets a log find its fields in the text without colour codes.
 
-// colourFilter holds the current record of a decoder with and without its codes.
+// colourFilter removes the codes from the records of a decoder, and puts them back into messages.
 // A nil *colourFilter leaves records as they are.
 type colourFilter struct {
-	ansi.Text
 	// messages are the groups that keep their codes, as a value in quotes does.
 	messages []int
-	groups   []int  // buffer
-	text     []byte // buffer
+	// record is the current record as it is written, or nil if it has no codes. length is its length without them.
+	record []byte
+	length int
+	// chunk is the argument of stripChunk, or nil if it has no codes. chunkSpans are the places of its records.
+	chunk      []byte
+	chunkSpans []javaregex.Span
+
+	plain  []byte           // buffer
+	spans  []javaregex.Span // buffer
+	groups []int            // buffer
+	text   []byte           // buffer
 }
 
 func newColourFilter(p props) *colourFilter {
@@ -27,29 +36,53 @@ func newColourFilter(p props) *colourFilter {
 	return &colourFilter{}
 }
 
-// areIn reports whether the records of a chunk must be decoded one by one. If not, it forgets the current record.
-func (c *colourFilter) areIn(chunk []byte) bool {
-	if c == nil {
-		return false
-	}
-	c.Written = nil
-	return ansi.Has(chunk)
-}
-
 // strip makes rec the current record, and returns it without its codes.
 func (c *colourFilter) strip(rec []byte) []byte {
 	if c == nil {
 		return rec
 	}
-	return c.Strip(rec)
+	if c.record = nil; !ansi.Has(rec) {
+		return rec
+	}
+	c.plain = ansi.AppendStripped(c.plain[:0], rec)
+	c.record, c.length = rec, len(c.plain)
+	return c.plain
 }
 
-func (c *colourFilter) areStripped() bool { return c != nil && c.Written != nil }
+// stripChunk returns a chunk and the places of its records without their codes. See moveTo.
+func (c *colourFilter) stripChunk(b []byte, spans []javaregex.Span) ([]byte, []javaregex.Span) {
+	if c == nil {
+		return b, spans
+	}
+	if c.record, c.chunk = nil, nil; !ansi.Has(b) {
+		return b, spans
+	}
+	c.chunk, c.chunkSpans, c.plain, c.spans = b, spans, c.plain[:0], c.spans[:0]
+	for _, s := range spans {
+		from := len(c.plain)
+		c.plain = append(ansi.AppendStripped(c.plain, b[s.From:s.To]), '\n')
+		c.spans = append(c.spans, javaregex.Span{From: from, To: len(c.plain) - 1})
+	}
+	return c.plain, c.spans
+}
 
-// written returns the current record with its codes. rec is the result of strip.
+// moveTo makes record i of the last chunk the current one.
+func (c *colourFilter) moveTo(i int) {
+	if c == nil || c.chunk == nil {
+		return
+	}
+	c.record, c.length = c.chunk[c.chunkSpans[i].From:c.chunkSpans[i].To], c.spans[i].To-c.spans[i].From
+	if len(c.record) == c.length {
+		c.record = nil
+	}
+}
+
+func (c *colourFilter) areStripped() bool { return c != nil && c.record != nil }
+
+// written returns the current record with its codes. rec is that record without them.
 func (c *colourFilter) written(rec []byte) []byte {
 	if c.areStripped() {
-		return c.Written
+		return c.record
 	}
 	return rec
 }
@@ -62,20 +95,26 @@ func (c *colourFilter) keepIn(group int) {
 }
 
 // withCodes returns text and its groups m, in which messages and quoted values have their codes again. text is the
-// result of strip, after which a logfields.Splitter may have put values that it has unescaped.
+// current record without codes, after which a logfields.Splitter may have put values that it has unescaped.
 func (c *colourFilter) withCodes(text []byte, m []int) ([]byte, []int) {
-	c.groups = append(c.groups[:0], m...)
+	c.text = c.text[:0]
 	for group := 1; 2*group < len(m); group++ {
 		from, to := m[2*group], m[2*group+1]
-		if from < 0 || to > c.Len() {
+		if from < 0 || to > c.length {
 			continue
 		}
 		isQuoted := bytes.HasSuffix(text[:from], []byte(`"`)) && bytes.HasPrefix(text[to:], []byte(`"`))
-		if isQuoted || slices.Contains(c.messages, group) {
-			from, to = c.Locate(from, to)
-			c.groups[2*group], c.groups[2*group+1] = len(text)+from, len(text)+to
+		if !isQuoted && !slices.Contains(c.messages, group) {
+			continue
 		}
+		if len(c.text) == 0 {
+			c.text, c.groups = append(append(c.text, text...), c.record...), append(c.groups[:0], m...)
+		}
+		from, to = ansi.Locate(c.record, from, to)
+		c.groups[2*group], c.groups[2*group+1] = len(text)+from, len(text)+to
 	}
-	c.text = append(append(c.text[:0], text...), c.Written...)
+	if len(c.text) == 0 {
+		return text, m
+	}
 	return c.text, c.groups
 }

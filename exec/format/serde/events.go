@@ -223,10 +223,8 @@ func (d *events) Decode(rec []byte, out *colbuf.Columns) error {
 
 // DecodeChunk implements ChunkDecoder.
 func (d *events) DecodeChunk(b []byte, out *colbuf.Columns) error {
-	if d.colours.areIn(b) {
-		return decodeEach(d, d.records.framing, b, out)
-	}
-	row, spans := out.Rows(), d.records.of(b)
+	row := out.Rows()
+	b, spans := d.colours.stripChunk(b, d.records.of(b))
 	heads, loneCR := spans, textscan.HasLoneCR(b)
 	if !d.own.takesRest {
 		heads = append(d.heads[:0], spans...)
@@ -236,6 +234,7 @@ func (d *events) DecodeChunk(b []byte, out *colbuf.Columns) error {
 		d.heads = heads
 	}
 	d.extractor.Each(b, heads, func(i int, m []int) {
+		d.colours.moveTo(i)
 		rec := b[spans[i].From:spans[i].To]
 		if loneCR && bytes.IndexByte(rec, '\r') >= 0 {
 			rec = d.withNewlines(rec)

@@ -290,7 +290,9 @@ func lineFraming(p props) (textfile.Framing, error) {
 				WithHint(`it is a regular expression that matches how an entry begins, such as '\\d{4}-\\d\\d-\\d\\d '`)
 		}
 		f.Events = p.detects(property.DetectEvents) && property.Envelope.Get(p) == "" // an envelope marks its events
-		f.IgnoresColours = property.IgnoreColors.Get(p)
+		if property.IgnoreColors.Get(p) {
+			f.IgnoreColours()
+		}
 		return f, nil
 	}
 	// Hive's reader looks at the record delimiter only; then a CR is data even before a newline.

@@ -202,16 +202,15 @@ func (d *regex) Decode(rec []byte, out *colbuf.Columns) error {
 
 // DecodeChunk implements ChunkDecoder.
 func (d *regex) DecodeChunk(b []byte, out *colbuf.Columns) error {
-	if d.colours.areIn(b) {
-		return decodeEach(d, d.records.framing, b, out)
-	}
-	row, spans := out.Rows(), d.records.of(b)
+	row := out.Rows()
+	b, spans := d.colours.stripChunk(b, d.records.of(b))
 	if d.run == nil {
 		d.run = newMatchRun(d.textRow)
 	}
 	d.texts.Counts = &out.Counts
 	d.extractor.Each(b, spans, func(i int, m []int) {
-		if m != nil && !d.readsFurther(m) {
+		d.colours.moveTo(i)
+		if m != nil && !d.readsFurther(m) && !d.colours.areStripped() {
 			d.run.add(b[:spans[i].To], spans[i].From, m, out)
 			return
 		}

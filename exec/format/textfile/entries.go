@@ -18,13 +18,12 @@ const startBytes = 512
 // each line that a pattern matches, and ends before the next such line.
 type Entries struct {
 	// If Events is set, a record also begins at any line with a time of its own, and a CR alone ends a line.
-	Events bool
-	// If IgnoresColours is set, the pattern also matches a line without its colour codes.
-	IgnoresColours bool
-	start          *linestart.Pattern
-	buffers        *sync.Pool // of *[]uint32, for Count
-	texts          *sync.Pool // holds each *ansi.Text that is not in use
-	heading        string     // no record begins directly after a line that begins with it
+	Events  bool
+	start   *linestart.Pattern
+	buffers *sync.Pool // of *[]uint32, for Count
+	// stripped holds the buffers (*[]byte) for lines without their colour codes. It is nil if the codes count.
+	stripped *sync.Pool
+	heading  string // no record begins directly after a line that begins with it
 }
 
 // NewEntries returns the framing of records whose first line begins with a match of pattern. If pattern begins with
@@ -32,11 +31,16 @@ type Entries struct {
 func NewEntries(pattern string) (Entries, error) {
 	start, err := linestart.Compile(pattern)
 	f := Entries{start: start, buffers: &sync.Pool{New: func() any { return new([]uint32) }}}
-	f.texts = &sync.Pool{New: func() any { return new(ansi.Text) }}
 	if rest, ok := strings.CutPrefix(pattern, "(?P<heading>"); ok {
 		f.heading, _, _ = strings.Cut(rest, ")")
 	}
 	return f, err
+}
+
+// IgnoreColours makes f judge each line without its colour codes. It must precede the first use of f.
+func (f *Entries) IgnoreColours() {
+	f.start.SkipsColours = true
+	f.stripped = &sync.Pool{New: func() any { return new([]byte) }}
 }
 
 // Err returns an error if the pattern could not decide a line, so that records may have been cut wrongly.
@@ -95,12 +99,13 @@ func (f Entries) matches(line []byte) bool {
 }
 
 func (f Entries) matchesWithoutColours(line []byte) bool {
-	if !f.IgnoresColours || !ansi.Has(line) {
+	if f.stripped == nil || !ansi.Has(line) {
 		return false
 	}
-	text := f.texts.Get().(*ansi.Text)
-	defer f.texts.Put(text)
-	return f.matches(text.Strip(line))
+	text := f.stripped.Get().(*[]byte)
+	defer f.stripped.Put(text)
+	*text = ansi.AppendStripped((*text)[:0], line)
+	return f.matches(*text)
 }
 
 // Begins reports whether the pattern matches the first line of rec. It can be false only for the first record of a file.

@@ -15,9 +15,8 @@ func TestLocate(t *testing.T) {
 		{"\x1b[1ma\x1b]b\x1b[3", "\x1b]b\x1b[3", "\x1b]b\x1b[3"},
 		{"\x1b[1m\x1b[0ma", "", "\x1b[1m\x1b[0m"},
 	} {
-		var text Text
-		at := bytes.Index(text.Strip([]byte(c.written)), []byte(c.part))
-		if from, to := text.Locate(at, at+len(c.part)); at < 0 || c.written[from:to] != c.want {
+		at := bytes.Index(Strip([]byte(c.written)), []byte(c.part))
+		if from, to := Locate([]byte(c.written), at, at+len(c.part)); at < 0 || c.written[from:to] != c.want {
 			t.Errorf("%q in %q is at %d to %d, want %q", c.part, c.written, from, to, c.want)
 		}
 	}
@@ -29,16 +28,15 @@ func FuzzStrip(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, written []byte) {
-		var text Text
-		plain := text.Strip(written)
+		plain := Strip(written)
 		if want := code.ReplaceAll(written, nil); !bytes.Equal(plain, want) {
 			t.Fatalf("%q gives %q, want %q", written, plain, want)
 		}
-		if from, to := text.Locate(0, len(plain)); from != 0 || to != len(written) {
+		if from, to := Locate(written, 0, len(plain)); from != 0 || to != len(written) {
 			t.Fatalf("all of %q is at %d to %d", written, from, to)
 		}
 		for i := range plain {
-			if from, to := text.Locate(i, i+1); !bytes.Equal(Strip(written[from:to]), plain[i:i+1]) {
+			if from, to := Locate(written, i, i+1); !bytes.Equal(Strip(written[from:to]), plain[i:i+1]) {
 				t.Fatalf("byte %d of %q is at %d to %d of %q", i, plain, from, to, written)
 			}
 		}

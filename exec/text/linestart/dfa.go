@@ -6,6 +6,8 @@ import (
 	"slices"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/winnowdb/winnow/exec/text/ansi"
 )
 
 // state is the offset of a row in the table of a dfa, or one of the negative results.
@@ -41,10 +43,17 @@ func (d *dfa) column(r rune) state {
 }
 
 // run returns the result for a line.
-func (d *dfa) run(line []byte) state {
+func (d *dfa) run(line []byte, skipsColours bool) state {
 	s := initial
 	for at := 0; at < len(line); {
-		if c := line[at]; c < utf8.RuneSelf {
+		c := line[at]
+		if c == ansi.Escape[0] && skipsColours {
+			if n := ansi.CodeLength(line[at:]); n > 0 {
+				at += n
+				continue
+			}
+		}
+		if c < utf8.RuneSelf {
 			s = d.next(s, c)
 			at++
 		} else {

@@ -11,10 +11,16 @@ import (
 	"sync"
 	"sync/atomic"
 	"unicode/utf8"
+
+	"github.com/winnowdb/winnow/exec/text/ansi"
 )
 
 // Pattern is a compiled pattern. It is safe for concurrent use.
 type Pattern struct {
+	// SkipsColours makes the DFA pass over colour codes, which spares the caller removing them from the lines that
+	// match. Set it before the first Match.
+	SkipsColours bool
+
 	plain   *regexp.Regexp
 	java    *javaPattern // set instead of plain
 	dfa     func() *dfa
@@ -50,7 +56,7 @@ const relearnAfter = 256
 // Match reports whether line begins with a match.
 func (p *Pattern) Match(line []byte) bool {
 	d := p.dfa()
-	switch d.run(line) {
+	switch d.run(line, p.SkipsColours) {
 	case rejected:
 		return false
 	case unbuilt:
@@ -60,7 +66,7 @@ func (p *Pattern) Match(line []byte) bool {
 		return p.plain.Match(line)
 	}
 	if p.matches.Add(1)%relearnAfter == 1 {
-		p.usual.Store(d.shapeOf(line))
+		p.usual.Store(d.shapeOf(line, p.SkipsColours))
 	}
 	return true
 }
@@ -129,14 +135,26 @@ func (s *shape) obviousGo(starts []uint32, text []byte, breaks []uint32) (read, 
 }
 
 // shapeOf returns the shape of a matching line, or nil if its match is not decided by a few ASCII bytes.
-func (d *dfa) shapeOf(line []byte) *shape {
+func (d *dfa) shapeOf(line []byte, skipsColours bool) *shape {
 	s, from := &shape{}, initial
 	for _, c := range []byte(" \t") {
 		s.indents[c] = d.next(initial, c) == rejected
 	}
+	codeEnd := 0
 	for i, c := range line[:min(len(line), shapeBytes)] {
 		if !fitsShape(c) {
 			break
+		}
+		if skipsColours && i >= codeEnd {
+			codeEnd = i + ansi.CodeLength(line[i:])
+		}
+		if i < codeEnd && ansi.IsParameter(c) {
+			s.allow(i, ansi.FirstParameter, ansi.LastParameter)
+			continue
+		}
+		if i < codeEnd {
+			s.allow(i, c, c)
+			continue
 		}
 		to, low, high := d.next(from, c), c, c
 		for fitsShape(low-1) && d.next(from, low-1) == to {
@@ -145,15 +163,23 @@ func (d *dfa) shapeOf(line []byte) *shape {
 		for fitsShape(high+1) && d.next(from, high+1) == to {
 			high++
 		}
-		word, shift := i/8, i%8*8
-		s.low[word] |= uint64(low) << shift
-		s.high[word] |= uint64(high|0x80) << shift
-		s.used[word] |= 0x80 << shift
+		if skipsColours && low <= ansi.Escape[0] && high > ansi.Escape[0] { // another line could have a code here
+			low = ansi.Escape[0] + 1
+		}
+		s.allow(i, low, high)
 		if from = to; to == accepted {
 			return s
 		}
 	}
 	return nil
+}
+
+// allow sets the range of the bytes at position i.
+func (s *shape) allow(i int, low, high byte) {
+	word, shift := i/8, i%8*8
+	s.low[word] |= uint64(low) << shift
+	s.high[word] |= uint64(high|0x80) << shift
+	s.used[word] |= 0x80 << shift
 }
 
 func fitsShape(c byte) bool { return c < utf8.RuneSelf && c != '\n' && c != '\r' }
