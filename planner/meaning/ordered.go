@@ -47,7 +47,12 @@ func isLogTime(x expr.Expr) bool { return isOrdered(x) && asOrdered(x.Type()).Of
 // named returns the type of x with the name by which the statement calls x, so that the cast in a warning can be pasted.
 func (b *builder) named(x expr.Expr) *datatype.Ordered {
 	o := *asOrdered(x.Type())
-	if name := expr.Written(x); !b.sharesName && !b.inLambda && reference().MatchString(name) {
+	name := expr.Written(x)
+	switch function, isKeyed := strings.CutSuffix(name, "."+original); {
+	case b.sharesName, b.inLambda:
+	case isKeyed && (function == "min" || function == "max"):
+		o.Column = function + "(" + o.Column + ")"
+	case !strings.Contains(name, original) && reference().MatchString(name):
 		o.Column = name
 	}
 	return &o
