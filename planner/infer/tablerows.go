@@ -226,7 +226,7 @@ func (t *delimitedTable) read(f delimitedFile) {
 		return
 	}
 	t.filled++
-	t.widths = append(t.widths, prevailingWidth(rows))
+	t.widths = append(t.widths, prevailingWidth(rows, form.Header))
 	for _, r := range rows {
 		t.noteRow(r, form, len(names))
 	}
@@ -235,15 +235,16 @@ func (t *delimitedTable) read(f delimitedFile) {
 	}
 }
 
-// prevailingWidth returns the number of fields that at least four in five rows have, or 0.
-func prevailingWidth(rows []csvform.Row) int {
+// prevailingWidth returns the number of fields that at least four in five rows have, or 0. Under a header, it
+// is that of the header if it is the most frequent one.
+func prevailingWidth(rows []csvform.Row, header []string) int {
 	width, others := csvform.UsualWidth(rows), 0
 	for _, r := range rows {
 		if len(r.Fields) != width {
 			others++
 		}
 	}
-	if others*5 > len(rows) {
+	if (header == nil && others*5 > len(rows)) || (header != nil && width != len(header)) {
 		return 0
 	}
 	return width
@@ -251,10 +252,11 @@ func prevailingWidth(rows []csvform.Row) int {
 
 // usualFields returns the number of fields of most rows if the last columns are only for a few longer ones, or else 0.
 func (t *delimitedTable) usualFields() int {
-	if !t.longer || len(t.widths) == 0 || t.detector.Skip > 0 {
+	if !t.longer || len(t.widths) == 0 {
 		return 0
 	}
-	if usual := slices.Min(t.widths); usual > 1 && usual == slices.Max(t.widths) && usual < len(t.detector.Columns) {
+	usual, columns := slices.Min(t.widths), t.detector.Columns
+	if usual > 1 && usual == slices.Max(t.widths) && usual < len(columns) && columns[usual] == csvform.Unnamed(usual) {
 		return usual
 	}
 	return 0
