@@ -1,14 +1,18 @@
 package bind
 
 import (
+	"encoding/json"
+	"slices"
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/meaning"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // arrow binds j -> key or j ->> key. If j is a container with a declared type, t is the type of the part that the
@@ -73,4 +77,25 @@ func (p *exprContext) document(e ast.Expr) (x expr.Expr, t arrow.DataType, err e
 	t = x.Type()
 	x, err = meaning.NewCall("json_format", []expr.Expr{x}, x.Span())
 	return x, t, err
+}
+
+// adviseOnQuotes gives advice on j -> '$.key' = 'word', which no row can satisfy, since a JSON string has quotes. Unlike
+// j -> 'key' = 'word' it is no error, because released versions run it.
+func (b *binder) adviseOnQuotes(args []expr.Expr) {
+	isPathArrow := func(x expr.Expr) bool {
+		if _, isArrow := x.Type().(*datatype.Extracted); !isArrow || len(expr.Children(x)) != 1 {
+			return false
+		}
+		call, ok := expr.Children(x)[0].(*expr.Call)
+		return ok && dialect.PlainName(call.Name) == "json_extract"
+	}
+	if !slices.ContainsFunc(args, isPathArrow) {
+		return
+	}
+	for _, x := range args {
+		if text, isText := expr.LiteralText(x); isText && !json.Valid([]byte(text)) {
+			const advice = "-> returns JSON, so it never equals %.60q: write ->> to get a string without its quotes"
+			b.warn(warning.SuspiciousSQL.Newf(advice, text))
+		}
+	}
 }

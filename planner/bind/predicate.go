@@ -26,6 +26,7 @@ func (b *binder) comparedValues(m *exprBuilder, op ast.Op, args ...expr.Expr) []
 func (b *binder) comparedBy(m *exprBuilder, rule meaning.WordRule, op ast.Op, args ...expr.Expr) []expr.Expr {
 	args = b.comparedAsWritten(m, b.comparedFractions(args...))
 	if op == ast.OpEq || op == ast.OpNe {
+		b.adviseOnQuotes(args)
 		args = b.equatedWithWords(m, op, args)
 	} else if m.Err == nil {
 		args, m.Err = meaning.BesideDates(string(op), args, b.isNestedJSON)

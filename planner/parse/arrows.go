@@ -24,16 +24,21 @@ func (p *parser) argumentList(c *ast.Call) {
 	}
 	c.Args = append(c.Args, list(p, func() ast.Expr {
 		position++
-		return p.argumentOrLambda(takesLambda && position > first)
+		mayBeString := name == "regexp_replace" // its replacement need not be a lambda
+		return p.argumentOrLambda(takesLambda && position > first && !(mayBeString && p.atJSONPath()))
 	})...)
+}
+
+// atJSONPath reports whether an x -> that is next has a JSON path after it, rather than '$' before further text.
+func (p *parser) atJSONPath() bool {
+	key := p.ahead(2)
+	beginsText := key.text == "$" && p.ahead(3).is("||")
+	return key.kind == kString && ast.IsJSONPath(key.text) && !beginsText
 }
 
 // atJSONArrow reports whether the x -> that is next extracts from JSON. A constant key can also be the body of a lambda.
 func (p *parser) atJSONArrow(takesLambda bool) bool {
 	key := p.ahead(2)
-	if key.kind == kString && ast.IsJSONPath(key.text) {
-		return true
-	}
 	return !takesLambda && !isName(key) && !key.is("(")
 }
 
