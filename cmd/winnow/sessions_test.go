@@ -50,7 +50,7 @@ func TestSkippingFilesKeepsOffsets(t *testing.T) {
 		{"p.at >= '2024-05-08 00:00:00'", "9", 7, true},
 		{"p.at >= timestamp '2024-05-08 00:00:00'", "9", 7, true},
 		{"p.at >= '2024-05-08 12:00:00'", "9", 8, false},
-		{"unix_timestamp(ts) between 1714730400 and 1714730401", "3", 8, false},
+		{"unix_timestamp(ts) between 1714723200 and 1714723201", "3", 8, true},
 	} {
 		days, summary, err := enginetest.Rows(conn, "select day from t where "+c.where)
 		if err != nil {

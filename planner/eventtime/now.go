@@ -1,7 +1,6 @@
 package eventtime
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/exec/dialect"
@@ -38,10 +37,12 @@ func NamesZone(e expr.Expr) bool {
 	return ok && (strings.Contains(call.Name, "timezone") || strings.Contains(call.Name, "utc"))
 }
 
-// ConvertsZone reports whether a part of e does.
-func ConvertsZone(e expr.Expr) bool {
-	return NamesZone(e) || slices.ContainsFunc(expr.Children(e), ConvertsZone)
-}
-
 // IsOnSessionClock reports whether e counts from the current time, and converts no zone.
-func IsOnSessionClock(e expr.Expr) bool { return !ConvertsZone(e) && UsesNow(e) }
+func IsOnSessionClock(e expr.Expr) bool {
+	converts := false
+	expr.Walk(e, func(e expr.Expr) bool {
+		converts = converts || NamesZone(e)
+		return !converts
+	})
+	return !converts && UsesNow(e)
+}

@@ -19,22 +19,17 @@ import (
 // Only its record shows whether a timestamp had an offset. So each column on the way from the scan to the comparison
 // gets a twin with the converted value. The twin of a nested column is the record itself.
 func compareWithNow(_ context.Context, env *Env, n logical.Node) (logical.Node, error) {
-	if !anyExpr(n, eventtime.UsesNow) {
+	if !usesNow(n) {
 		return n, nil
 	}
-	flow := newNowFlow(env.Session.Zone)
+	flow := &nowFlow{
+		columns: map[uint32]clocks{}, exprs: map[expr.Expr]clocks{}, values: map[uint32][]expr.Expr{},
+		meeting: map[*expr.Call]bool{}, met: set{}, zone: env.Session.Zone,
+	}
 	if _, err := rewriteUses(n, flow.visit); err != nil || len(flow.meeting) == 0 {
 		return n, err
 	}
-	return (&twinner{nowFlow: flow, env: env}).apply(n, warning.TimeColumn.Newf("a timestamp is compared with the "+
-		"current time in the time zone %s without being converted, so the result is shifted if it was written with an "+
-		"offset or in another zone: use `$time`, or compare the column with the current time alone, directly on its table",
-		flow.zone))
-}
-
-// apply returns the plan n with its conversions. It gives the warning unsure if one of them is not possible.
-func (t *twinner) apply(n logical.Node, unsure warning.Warning) (logical.Node, error) {
-	t.twins, t.made = map[uint32]logical.Field{}, set{}
+	t := &twinner{nowFlow: flow, env: env, twins: map[uint32]logical.Field{}, made: set{}}
 	n, err := rewriteUses(n, func(n logical.Node) (logical.Node, error) {
 		n = t.node(n)
 		return n, t.Err
@@ -42,8 +37,10 @@ func (t *twinner) apply(n logical.Node, unsure warning.Warning) (logical.Node, e
 	if err != nil {
 		return nil, err
 	}
-	if t.unsure && t.env.WarnValues != nil {
-		t.env.WarnValues(unsure)
+	if flow.unsure && env.WarnValues != nil {
+		env.WarnValues(warning.TimeColumn.Newf("a timestamp is compared with the current time in the time zone %s "+
+			"without being converted, so the result is shifted if it was written with an offset or in another zone: "+
+			"use `$time`, or compare the column with the current time alone, directly on its table", flow.zone))
 	}
 	return t.arranged(n, nil), nil
 }
@@ -54,10 +51,9 @@ const offsetSource = "$record"
 type twinner struct {
 	expr.Builder
 	*nowFlow
-	env    *Env
-	twins  map[uint32]logical.Field // by the ID of the original
-	made   set                      // the IDs of the twins
-	epochs map[*expr.Call]bool      // the calls that correctEpochs corrects; nil for compareWithNow
+	env   *Env
+	twins map[uint32]logical.Field // by the ID of the original
+	made  set                      // the IDs of the twins
 }
 
 // node returns n with twins, given that its inputs have theirs.
@@ -76,8 +72,6 @@ func (t *twinner) node(n logical.Node) logical.Node {
 	}
 	out := logical.MapExprs(n, func(e expr.Expr) expr.Expr { return t.convert(e, false) })
 	switch out := out.(type) {
-	case *logical.Filter:
-		out.Conds = append(out.Conds, t.epochBounds(n.(*logical.Filter).Conds)...)
 	case *logical.Project:
 		for i, e := range n.(*logical.Project).Exprs {
 			if value := t.twinValue(out.Out[i], e); value != nil {
@@ -167,9 +161,6 @@ func (t *twinner) convert(e expr.Expr, meets bool) expr.Expr {
 		return e
 	}
 	call, _ := e.(*expr.Call)
-	if t.epochs[call] {
-		return t.correctedEpoch(call)
-	}
 	if meets && call != nil && datatype.IsTimestamp(call.T) {
 		switch from := call.Args[0]; {
 		case parsesTime(call) && t.of(from)&ofStored == 0:
@@ -183,9 +174,6 @@ func (t *twinner) convert(e expr.Expr, meets bool) expr.Expr {
 
 // onSessionClock converts the timestamp x as $time would be. text is what it was read from, or nil.
 func (t *twinner) onSessionClock(x expr.Expr, zone string, text expr.Expr) expr.Expr {
-	if t.epochs != nil {
-		return t.zoneMark(x, zone, text)
-	}
 	converted, err := eventtime.Converted(x, zone, text, t.env.Session.Zone)
 	if t.Err = cmp.Or(t.Err, err); err != nil {
 		return x
@@ -199,7 +187,7 @@ func hasRecords(s *logical.Scan) bool {
 
 func (t *twinner) scan(s *logical.Scan) logical.Node {
 	event := eventtime.Of(s.Table)
-	if t.epochs == nil && t.meetsEventTime(s, event) {
+	if t.meetsEventTime(s, event) {
 		s = new(*s)
 		s.Divides = divider(s, t.env.Session)
 	}

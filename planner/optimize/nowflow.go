@@ -50,17 +50,9 @@ type nowFlow struct {
 	unsure  bool                   // a timestamp that may need a conversion meets the current time without one
 }
 
-func newNowFlow(zone *time.Location) *nowFlow {
-	return &nowFlow{
-		columns: map[uint32]clocks{}, exprs: map[expr.Expr]clocks{}, values: map[uint32][]expr.Expr{},
-		meeting: map[*expr.Call]bool{}, met: set{}, zone: zone,
-	}
-}
-
-// anyExpr reports whether an expression of the plan n passes a test.
-func anyExpr(n logical.Node, test func(expr.Expr) bool) (found bool) {
+func usesNow(n logical.Node) (found bool) {
 	logical.Walk(n, func(n logical.Node) bool {
-		eachExpr(n, func(e expr.Expr) { found = found || test(e) })
+		eachExpr(n, func(e expr.Expr) { found = found || eventtime.UsesNow(e) })
 		return !found
 	})
 	return found

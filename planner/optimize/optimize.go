@@ -116,8 +116,6 @@ func DerivingRules() []string { return []string{"pushfurther", "unshare", "keys"
 func conditionRules() []Rule {
 	return []Rule{
 		{Name: "now", Doc: "compare times that had an offset with the current time as instants; always runs", Apply: compareWithNow, Off: compareWithNow},
-		{Name: "epochs", Doc: "compute the Unix time of a time that had a zone from its instant; always runs",
-			Apply: correctEpochs, Off: correctEpochs},
 		{Name: "zip", Doc: "unnest several arrays side by side instead of looking up each element", Apply: zipArrays},
 		{Name: "fold", Doc: "compute constant expressions once", Apply: fold},
 		{Name: "bounds", Doc: "evaluate a single-row input, such as a scalar subquery, first if it determines which partitions are read", Apply: computeBounds},

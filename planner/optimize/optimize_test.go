@@ -40,7 +40,6 @@ var tables = []struct {
 	{"sales", "user_id bigint; price decimal(7,2)", "", 1 << 30}, // with statistics
 	{"regions", "region string; boss string", "", 200},
 	{"months", "year string; month int; label string", "", 2000},
-	{"inferred", "ts timestamp", "", 2000},
 	{"events", "id bigint; u struct<a:int,b:struct<c:string,d:array<struct<e:int>>>>; v struct<x:int>; m map<string,int>", "", 1 << 30},
 }
 
@@ -82,8 +81,7 @@ func newSource(t *testing.T) source {
 	var all []*catalog.Table
 	for _, tab := range tables {
 		all = append(all, &catalog.Table{Database: "default", Name: tab.name, Kind: catalog.External,
-			Columns: columns(t, tab.columns), Partition: columns(t, tab.keys), Location: "/" + tab.name,
-			ByPath: tab.name == "inferred"})
+			Columns: columns(t, tab.columns), Partition: columns(t, tab.keys), Location: "/" + tab.name})
 	}
 	db := &catalog.Database{Name: "default", Tables: catalog.NewTables(nil, all...), Macros: map[string]*catalog.Macro{}}
 	return source{&catalog.Snapshot{Databases: map[string]*catalog.Database{"default": db}}}

@@ -50,6 +50,7 @@ func (s *Statement) planWith(
 		if err := s.checkGuesses(ctx, n, parts != nil); err != nil {
 			return nil, err
 		}
+		s.adviseOnEpochs(ctx, n)
 		s.planMemory.Close()
 		s.planMemory = budget.FromContext(ctx).Part(0)
 	}
