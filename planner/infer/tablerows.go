@@ -244,7 +244,11 @@ func prevailingWidth(rows []csvform.Row, header []string) int {
 			others++
 		}
 	}
-	if (header == nil && others*5 > len(rows)) || (header != nil && width != len(header)) {
+	prevails := others*5 <= len(rows)
+	if header != nil {
+		prevails = width == len(header)
+	}
+	if !prevails {
 		return 0
 	}
 	return width
@@ -256,7 +260,8 @@ func (t *delimitedTable) usualFields() int {
 		return 0
 	}
 	usual, columns := slices.Min(t.widths), t.detector.Columns
-	if usual > 1 && usual == slices.Max(t.widths) && usual < len(columns) && columns[usual] == csvform.Unnamed(usual) {
+	hasSurplus := usual < len(columns) && columns[usual] == csvform.Unnamed(usual)
+	if usual > 1 && usual == slices.Max(t.widths) && hasSurplus {
 		return usual
 	}
 	return 0

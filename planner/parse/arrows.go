@@ -24,8 +24,8 @@ func (p *parser) argumentList(c *ast.Call) {
 	}
 	c.Args = append(c.Args, list(p, func() ast.Expr {
 		position++
-		mayBeString := name == "regexp_replace" // its replacement need not be a lambda
-		return p.argumentOrLambda(takesLambda && position > first && !(mayBeString && p.atJSONPath()))
+		readsJSON := name == "regexp_replace" && p.atJSONPath() // its replacement may also be a string
+		return p.argumentOrLambda(takesLambda && position > first && !readsJSON)
 	})...)
 }
 
