@@ -3,6 +3,7 @@ package bind
 import (
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/values/datatype"
@@ -21,7 +22,11 @@ func (b *binder) withPathKeys(rel relation, scan *logical.Scan) (relation, error
 	p := &logical.Project{Input: rel.node, Out: scan.Fields(), Exprs: logical.Columns(scan.Fields())}
 	var x expr.Builder
 	for _, key := range scan.Table.PathKeys {
-		pattern := expr.String(`.*/(?i:` + regexp.QuoteMeta(key.Name) + `)=([^/]*)/`)
+		folder := key.Name
+		if field := strings.TrimSuffix(key.Name, "_in_path"); scan.Table.Has(field) { // the field has kept the key's name
+			folder = field
+		}
+		pattern := expr.String(`.*/(?i:` + regexp.QuoteMeta(folder) + `)=([^/]*)/`)
 		text := x.Call("regexp_extract", rel.cols[path].Column(diag.Span{}), pattern, expr.Int(1))
 		text = x.Call("nullif", x.Call("nullif", text, expr.String("")), expr.String(datatype.DefaultPartition))
 		decoded := x.Call("url_decode", x.Call("replace", text, expr.String("+"), expr.String("%2B")))

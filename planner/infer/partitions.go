@@ -79,13 +79,28 @@ func keyColumn(key string, values []cell) Column {
 
 const pathKeysNote = "only some paths have the keys "
 
-// setPathKeys sets g.PathKeys. A field of the records keeps its name, and a key that repeats in a path has no one value.
+// setPathKeys sets g.PathKeys. A field of the records keeps its name, and warns its readers that it is not the key.
 func (g *Guess) setPathKeys(values map[string][]cell) {
 	var names []string
 	for _, key := range slices.Sorted(maps.Keys(values)) {
-		repeats := values[strings.TrimSuffix(key, "_2")+"_2"] != nil // see unusedKey
-		if g.index(key) < 0 && !repeats {
-			g.PathKeys, names = append(g.PathKeys, keyColumn(key, values[key])), append(names, key)
+		name, field := key, g.index(key)
+		if field >= 0 {
+			name += "_in_path"
+		}
+		doubt := "unsure: only some paths have folders " + key + "=, so they are not partitions"
+		repeats := values[strings.TrimSuffix(key, "_2")+"_2"] != nil // see unusedKey; such a key has no one value
+		if !repeats && g.index(name) < 0 {
+			g.PathKeys = append(g.PathKeys, keyColumn(name, values[key]))
+			doubt += "; a query by path can name them as " + name
+		}
+		switch {
+		case field >= 0:
+			c := &g.Columns[field]
+			c.Note, c.Tell, c.Harmless = joinNotes("is the field of the records; "+doubt, c.Note), true, false
+		case repeats:
+			g.Notes = append(g.Notes, warning.Unsure.New(doubt).OfColumn(key))
+		default:
+			names = append(names, key)
 		}
 	}
 	if names != nil {
