@@ -8,16 +8,18 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/files/visibility"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
-// markerName matches the hidden files that describe their neighbours or are still being written.
-var markerName = lazyregexp.New(`(?i)^_(success|started|committed|schema|index|te?mp|winnow|\w*(manifest|metadata))[-_.]`)
+// markerName matches the hidden files that describe their neighbours, as ._NAME of macOS does, or are still being written.
+var markerName = lazyregexp.New(
+	`(?i)^\._|^_+(success|started|committed|schema|index|te?mp|winnow|\w*(manifest|metadata))[-_.]`)
 
-// notingDotFiles passes a listing on. At its end, advice names the files that are hidden only by their first character
-// and have the extension of visible ones, as most markers, checksums and files of editors do not. It fails at closed
-// markers.
+// notingDotFiles passes a listing on. At its end, advice names the files that are hidden only by their first characters
+// and have the extension of visible ones, compressed or not, as most markers, checksums and files of editors do not. It
+// fails at closed markers.
 func (w *walk) notingDotFiles(listed iter.Seq2[connectors.Object, error]) iter.Seq2[connectors.Object, error] {
 	const mostExtensions = 64
 	type extension struct {
@@ -35,18 +37,18 @@ func (w *walk) notingDotFiles(listed iter.Seq2[connectors.Object, error]) iter.S
 				return
 			}
 			_, name := path.Split(o.Path)
-			plain, isHidden := name, connectors.Hidden(name)
-			if isHidden {
-				plain = name[1:]
-			}
-			ext := path.Ext(plain)
+			plain, isHidden := strings.TrimLeft(name, "_."), connectors.Hidden(name)
+			undotted := strings.TrimPrefix(name, ".")
+			ext := cmp.Or(path.Ext(textfile.UncompressedName(undotted)), path.Ext(undotted))
 			e := found[ext]
 			if e == nil && ext != "" && len(found) < mostExtensions {
 				e = &extension{}
 				found[ext] = e
 			}
 			switch {
-			case e == nil || (e.isRead && !isHidden) || !w.wouldRead(o, plain):
+			case e == nil: // it has no extension, or there are too many
+			case e.isRead && !isHidden: // one visible file is enough
+			case !w.wouldRead(o, plain):
 			case isHidden && markerName().MatchString(name):
 			case isHidden:
 				e.example = cmp.Or(e.example, o.Path)
