@@ -131,6 +131,18 @@ func followBatches(t *testing.T, inAzure bool, steps []string) {
 	}
 }
 
+func TestBatchesFollowedAsLinesWarn(t *testing.T) {
+	w := newWorld(t, "", nil)
+	w.list()
+	w.must(w.table.Skip(t.Context()))
+	w.append("a", []byte(`{"records":[{"time":"2024-05-01T10:00:00Z","resourceId":"r"}]}`))
+	w.list()
+	w.poll(rotatedQuiet)
+	if got := strings.Join(w.steps, "\n"); !strings.Contains(got, "events may repeat") {
+		t.Errorf("no warning in %q", got)
+	}
+}
+
 // TestManyBatches has more current blobs than are usually read at the start, and more than are read at most.
 func TestManyBatches(t *testing.T) {
 	server, w := cloudtest.Start(t), newWorld(t, "", map[string]string{"envelope.format": "azure"})

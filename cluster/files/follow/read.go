@@ -9,9 +9,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/winnowdb/winnow/exec/format/envelope"
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // read emits the new records of a file that has changed or is waiting to be read.
@@ -83,6 +85,9 @@ func (t *Table) read(text *text, emit Emit) error {
 	}
 	if own != nil && text.envelope.HasBatches() && !f.grows() {
 		t.warnOfRepeats(f)
+	} else if text.envelope == nil && envelope.OfJSON(text.head) == envelope.Azure { // no file showed that at the start
+		t.warn(warning.Following.Newf("%s is followed as lines, but holds batches of events, so events may repeat; "+
+			"if tail began before the first batch, start it again", f.Path))
 	}
 	s := &stream{}
 	t.hot = append(t.hot, s)

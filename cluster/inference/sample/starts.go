@@ -17,12 +17,16 @@ import (
 
 // Envelope returns the envelope of the first files at location if their lines are not their events, and else nil. It is
 // much cheaper than Infer. Files that cannot be read have no envelope; the query that reads them reports the cause.
-func Envelope(ctx context.Context, set *connectors.Set, location string) (found *envelope.Format) {
+// For a caller that follows the files, an empty batch of Azure is enough, because a flow log begins like that.
+func Envelope(ctx context.Context, set *connectors.Set, location string, follows bool) (found *envelope.Format) {
 	if location == connectors.Stdin {
 		return nil
 	}
 	for text := range starts(ctx, set, filesource.Selection{Location: location}, maxOpened) {
 		own := infer.RewritingEnvelope(text)
+		if follows && envelope.Azure.BeginsBatch(text) && len(envelope.Azure.Events(text)) == 0 {
+			own = envelope.Azure
+		}
 		if own == nil || found != nil && own != found {
 			return nil
 		}

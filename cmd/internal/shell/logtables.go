@@ -286,7 +286,7 @@ func (src *logTables) create(ctx context.Context, kind sample.Named) error {
 		kind.Location = folder + "{" + name + "," + name + "}"
 	}
 	if peeks {
-		if e := sample.Envelope(ctx, stores, kind.Location); e != nil {
+		if e := sample.Envelope(ctx, stores, kind.Location, src.follows); e != nil {
 			format = "(message string) row format serde 'envelope'"
 			records = ast.Quote(property.Envelope.Key) + "=" + ast.Quote(e.Name)
 			if e.HasBatches() {
