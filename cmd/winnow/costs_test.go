@@ -142,7 +142,8 @@ const (
 	declareIndexed = "create external table indexed " + logColumns + ", 'winnow.index'='s3://b/index')"
 )
 
-// startLogBucket starts a bucket with a file for each hour of the last days of November 2011, and their index.
+// startLogBucket starts a bucket with a file for each hour of the last days of November 2011, and their index. It
+// also has two logs of a host, one of which repeats lines from the middle of the other.
 func startLogBucket(t *testing.T, days int) *s3test.Server {
 	bucket := enginetest.StartBucket(t)
 	first := time.Date(2011, 12, 1-days, 0, 0, 0, 0, time.UTC)
@@ -158,6 +159,17 @@ func startLogBucket(t *testing.T, days int) *s3test.Server {
 		}
 		bucket.Put(hour.Format("logs/day=2006-01-02/hour=15/a.json.gz"), packed.Bytes())
 	}
+	var syslog, mail bytes.Buffer
+	for i := range 4000 * days {
+		at := first.Add(time.Duration(i+i*i/5000) * time.Second)
+		line := fmt.Sprintf("%s web1 postfix[7]: event %d\n", at.Format(time.RFC3339), i)
+		syslog.WriteString(line)
+		if i > 1500*days && i%10 == 0 {
+			mail.WriteString(line)
+		}
+	}
+	bucket.Put("host/syslog", syslog.Bytes())
+	bucket.Put("host/mail.log", mail.Bytes())
 	costSite{t, t.TempDir(), t.TempDir()}.must(
 		"sql " + declareIndexed + "; analyze table indexed compute statistics for columns `$raw`")
 	return bucket

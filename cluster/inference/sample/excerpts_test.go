@@ -37,19 +37,31 @@ func TestFindOverlaps(t *testing.T) {
 	}
 	const old, iso, many = time.Stamp, time.RFC3339, 60000
 	const start = "2025-03-01T00:00:00Z starting\n\tat a.frame(Of.java:1)\n"
+	// server returns a log in which every other line is a check that all servers get.
+	server := func(name string, seconds int) (log string) {
+		for i := range 40 {
+			log += lines(iso, []string{"check", name}[i%2], i*seconds, i*seconds+1, 1)
+		}
+		return log
+	}
 	type files = map[string]string
 	for _, c := range []struct {
 		name, want string
 		files      files
 	}{
-		{"in the middle", "syslog ufw", files{
+		{"in the middle", "ufw:syslog", files{
 			"syslog": lines(old, "a", 0, many, 1), "ufw.log": lines(old, "a", 21000, 21100, 10),
 			"auth.log": lines(old, "b", 0, many, 9)}},
-		{"one line in a rotated file of the second largest log", "mail_err syslog", files{
+		{"one line in a rotated file of the second largest log", "mail_err:syslog", files{
 			"syslog": lines(iso, "a", many, many+9, 1), "syslog.1": lines(iso, "a", 0, many, 1),
 			"mail.err": lines(iso, "a", 47000, 47001, 1), "auth.log": lines(iso, "b", 0, 2*many, 1)}},
-		{"at the end", "kern syslog", files{
+		{"at the end", "kern:syslog", files{
 			"syslog": lines(iso, "a", 0, many, 1), "kern.log": lines(iso, "a", many-1, many, 1)}},
+		{"kept for longer", "kern:syslog", files{
+			"syslog": lines(iso, "a", 300, 400, 1), "kern.log": lines(iso, "a", 0, 400, 3)}},
+		{"copies", "b:a", files{"a.log": lines(iso, "a", 0, 9, 1), "b.log": lines(iso, "a", 0, 9, 1)}},
+		{"health checks", "", files{"a.log": server("a", 1), "b.log": server("b", 1)}},
+		{"health checks in one second", "", files{"a.log": server("a", 0), "b.log": server("b", 0)}},
 		{"hosts", "", files{"web.log": lines(old, "web", 0, many, 1), "db.log": lines(old, "db", 9000, many, 7)}},
 		{"programs that start together", "", files{
 			"a.log": start + lines(iso, "a", 1, 90, 1), "b.log": start + lines(iso, "b", 1, 50, 1)}},
@@ -76,7 +88,7 @@ func TestFindOverlaps(t *testing.T) {
 				listed = append(listed, o)
 			}
 			found, isSure := findOverlaps(t.Context(), store, groupsOf(listed, logName))
-			if got := strings.Join(found, " "); got != c.want || !isSure {
+			if got := strings.Trim(strings.TrimPrefix(fmt.Sprint(found), "map"), "[]"); got != c.want || !isSure {
 				t.Errorf("got %q (sure: %t), want %q", got, isSure, c.want)
 			}
 		})

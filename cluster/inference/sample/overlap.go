@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -49,13 +50,13 @@ func (g *Guesses) checkOverlaps(ctx context.Context, t *guessed) error {
 // overlapsOf is like findOverlaps, but uses the cache.
 func (c Cache) overlapsOf(
 	ctx context.Context, store connectors.Store, location string, logs [][]connectors.Object,
-) (found []string) {
+) (found map[string]string) {
 	if len(logs) < 2 {
 		return nil
 	}
 	var entry cacheEntry
 	if version := c.versions(slices.Concat(logs...)...); version != 0 {
-		sum := sha256.Sum256(fmt.Appendln(nil, "overlaps", location, version))
+		sum := sha256.Sum256(fmt.Appendln(nil, "repeated logs", location, version))
 		key := diskcache.Key{Table: redact.Text(location), Kind: diskcache.Statistics, Sum: sum}
 		entry = cacheEntry{c.Disk, key, diskcache.Member{Version: version}}
 	}
@@ -70,19 +71,22 @@ func (c Cache) overlapsOf(
 }
 
 // overlapAdvice names the logs that findOverlaps has found, and the table or else the path that reads each alone.
-func (t *guessed) overlapAdvice(found []string) warning.Warning {
+func (t *guessed) overlapAdvice(found map[string]string) warning.Warning {
 	subject, tables := t.path, map[string]string(nil)
 	if t.opened != nil {
 		subject, tables = t.bound.Name, t.opened.logTables
 	}
-	var sources []string
-	for _, log := range found {
-		if tables[log] != "" {
-			sources = append(sources, ast.QuoteName(tables[log]))
-		} else {
-			sources = append(sources, ast.Quote(t.logs[log]))
+	sources := func(logs []string) string {
+		names := slices.Compact(slices.Sorted(slices.Values(logs)))
+		for i, log := range names {
+			if names[i] = ast.Quote(t.logs[log]); tables[log] != "" {
+				names[i] = ast.QuoteName(tables[log])
+			}
 		}
+		return strings.Join(names, ", ")
 	}
-	const text = "%s has some events more than once, because its logs share lines: to count them once, select from one of %s"
-	return warning.OverlappingLogs.Newf(text, subject, strings.Join(sources, ", "))
+	kept := slices.DeleteFunc(slices.Collect(maps.Values(found)), func(log string) bool { return found[log] != "" })
+	const text = "%s has some events more than once, because the lines of %s are also in %s: " +
+		"to count them once, leave out only the former, for the time that both cover"
+	return warning.OverlappingLogs.Newf(text, subject, sources(slices.Collect(maps.Keys(found))), sources(kept))
 }
