@@ -37,6 +37,9 @@ func among(list []ast.Property) func(key string) bool {
 // ofAnyJSON lists the properties that also apply to the JSON in a table of another format.
 var ofAnyJSON = settings.ListOf(property.Mapping, property.JSONStrings)
 
+// ofObjects lists the properties of delimited text whose last field has JSON objects.
+var ofObjects = settings.ListOf(property.Payload, property.JSONRest, property.JSONStrings)
+
 // checkProperties validates the properties of t that the current statement sets. The callback reports whether the statement sets a given property. It
 // returns an error for an invalid value unless the property is tolerant, and warns about properties that have no effect. Existing values are not checked,
 // so that a table with an invalid value can still be altered.
@@ -94,6 +97,7 @@ func (e *Env) checkProperty(t *catalog.Table, key, value string, inSerDe bool) *
 	case inSerDe && d != nil && slices.Contains(property.OfLayout, d):
 		e.Warn(warning.NoEffect.Newf("the SerDe property %q has no effect: it belongs in TBLPROPERTIES", key))
 	case property.DetectsFormat(t.Props) && d != nil && slices.Contains(ofAnyJSON, d):
+	case slices.Contains(ofObjects, d) && serde.ReadsObjects(t.Properties()):
 	case inSerDe && t.Handler == "":
 		for _, text := range serde.Unheeded(t.Format.Reader(), map[string]string{key: value}) {
 			e.warnOfProperty(key, warning.Definition.New(text))

@@ -60,9 +60,9 @@ func (g *Guess) takeFormat(wider *Guess) bool {
 		at := wider.index(c.Name)
 		keepsColumns = keepsColumns && (at == i || (at >= 0 && byName))
 	}
-	switch lacksPattern := g.delimited || g.SerDe == "lines"; {
-	case wider.fixed && lacksPattern && g.Columns[0].Name == wider.Columns[0].Name:
-		g.SerDe, g.Props, g.Table, g.delimited = wider.SerDe, wider.Props, wider.Table, false
+	switch {
+	case wider.fixed && g.SerDe == "lines":
+		g.SerDe, g.Props, g.Table = wider.SerDe, wider.Props, wider.Table
 	case keepsColumns:
 		g.Log, g.SerDe, g.Props = wider.Log, wider.SerDe, wider.Props
 	case g.delimited || wider.delimited || !(g.byKey() || g.CanDetectFormats()):

@@ -64,7 +64,7 @@ type Guess struct {
 	hasStrays bool              // some sampled lines may have other formats
 	delimited bool              // the records are fields between delimiters
 	spaced    bool              // they are words between spaces, without a header
-	fixed     bool              // the pattern stands for a delimiter or for whole lines, and so matches any format
+	fixed     bool              // the pattern stands for whole lines, and so matches any format
 }
 
 // Prop is one property.
@@ -167,8 +167,12 @@ func judgeAll(samples []Sample, o Options) (g *Guess, note string) {
 	if o.AllFields && o.Corrects {
 		g.nameRareFields()
 	}
-	if wantsKeys := o.AllFields && (o.Corrects || o.Final); wantsKeys && o.DetectsFormats() {
+	switch {
+	case !o.DetectsFormats():
+	case o.Keys:
 		g.addKeys(joined(alike), o.Corrects)
+	case o.Stored && g.pattern() != "": // the keys would make a table without a pattern read-only
+		g.addKeys(joined(alike), false)
 	}
 	isUniform := g.misfits == nil && !g.hasStrays && len(alike) == len(samples)
 	mayGainColumns := o.AllFields || o.Corrects || !isUniform

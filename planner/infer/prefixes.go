@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/winnowdb/winnow/exec/format/serde"
@@ -81,7 +82,7 @@ func (g *Guess) keepsObjects(lines []line, objects []cell) bool {
 	} else if g.delimited {
 		columns = nil
 		for _, c := range g.Columns {
-			columns = append(columns, c.values[:min(len(c.values), len(lines))])
+			columns = append(columns, c.values)
 		}
 	}
 	return slices.ContainsFunc(columns, func(values []cell) bool {
@@ -109,29 +110,62 @@ var (
 	prefixEpoch = lazyregexp.New(`\b(1\d{9}\.\d+)\b`)
 )
 
+// shapeOf returns a pattern for text with the punctuation of prefix.
+func shapeOf(prefix string) string {
+	return prefixPart().ReplaceAllStringFunc(strings.TrimRight(prefix, " \t"), func(part string) string {
+		if prefixWord().MatchString(part) {
+			return `[\p{L}\w.+-]+`
+		} else if part[0] == ' ' {
+			return ` +`
+		}
+		return regexp.QuoteMeta(part)
+	})
+}
+
+// withoutMessages returns the prefixes in the texts before objects, some of which go on with a message. A prefix is
+// the shortest start with a common shape, or else has the usual number of words. If isSpaced, it ends with a word.
+func withoutMessages(texts []cell, isSpaced bool) (prefixes []cell) {
+	uses, widths := map[string]int{}, []int{}
+	for _, c := range texts {
+		uses[shapeOf(c.text)]++
+		widths = append(widths, len(strings.Fields(c.text)))
+	}
+	slices.Sort(widths)
+	rare := len(texts) / 10
+	for _, c := range texts {
+		limit := widths[rare]
+		if uses[shapeOf(c.text)] > rare {
+			limit = len(c.text)
+		}
+		for _, part := range prefixPart().FindAllStringIndex(c.text, -1) {
+			start, endsWord := c.text[:part[0]], c.text[part[0]] == ' ' || c.text[part[0]] == '\t'
+			isCommon := (endsWord || !isSpaced) && uses[shapeOf(start)] > rare
+			if isLongest := endsWord && len(strings.Fields(start)) == limit; isCommon || isLongest {
+				c.text = start
+				break
+			}
+		}
+		prefixes = append(prefixes, c)
+	}
+	return prefixes
+}
+
 // prefixesTable returns a table that cuts the lines of s after text with the punctuation of one of prefixes. It thus
 // also finds the prefix of a line without an object.
 func prefixesTable(s Sample, prefixes []cell) *Guess {
 	const mostShapes = 8
+	gap := ""
+	if most(prefixes, func(text string) bool { return text != strings.TrimRight(text, " \t") }) {
+		gap = `(?:[ \t]|$)`
+	}
+	prefixes = withoutMessages(prefixes, gap != "")
 	var shapes []string
 	for _, p := range prefixes {
-		shape := prefixPart().ReplaceAllStringFunc(strings.TrimRight(p.text, " \t"), func(part string) string {
-			if prefixWord().MatchString(part) {
-				return `[\p{L}\w.+-]+`
-			} else if part[0] == ' ' {
-				return ` +`
-			}
-			return regexp.QuoteMeta(part)
-		})
-		if len(shapes) < mostShapes && !slices.Contains(shapes, shape) {
+		if shape := shapeOf(p.text); len(shapes) < mostShapes && !slices.Contains(shapes, shape) {
 			shapes = append(shapes, shape)
 		}
 	}
 	slices.SortStableFunc(shapes, func(a, b string) int { return len(b) - len(a) })
-	gap := ""
-	if first := prefixes[0].text; first != strings.TrimRight(first, " \t") {
-		gap = `(?:[ \t]|$)`
-	}
 	g := &Guess{What: prefixedFamily, Family: prefixedFamily, SerDe: regexSerDe}
 	g.Records = len(linesOf(s.Text))
 	g.Columns = []Column{{Name: "prefix", Type: "string", Sure: 100}, {Name: "message", Type: "string", Sure: 100}}
@@ -147,58 +181,65 @@ func prefixesTable(s Sample, prefixes []cell) *Guess {
 
 // ReadsObjects reports whether g has columns for the keys of objects after a prefix.
 func (g *Guess) ReadsObjects() bool {
-	return g.pattern() != "" && propOf(g.Props, property.Payload.Key) == "json"
+	return (g.delimited || g.pattern() != "") && propOf(g.Props, property.Payload.Key) == "json"
 }
 
 // MayGainKeys reports whether a column of g could hold objects whose keys get columns on demand.
-func (g *Guess) MayGainKeys() bool { return g.keysPattern() != "" }
-
-// keysPattern returns a pattern that has a group for each of the first columns of g, the last of which takes the rest
-// of the record. It returns "" if no pattern reads the records as g does.
-func (g *Guess) keysPattern() string {
-	hasOtherLines := propOf(g.Table, property.Header.Key)+propOf(g.Table, property.Footer.Key)+
-		propOf(g.Table, property.CommentPrefix.Key) != ""
-	switch isUnquoted := g.delimited && g.SerDe == ""; {
-	case g.SerDe == "lines":
-		return `(.*)`
-	case isUnquoted && g.isVague() && !hasOtherLines:
-		delimiter := regexp.QuoteMeta(propOf(g.Props, property.FieldDelimiter.Key))
-		fieldAndRest, n := `(?:\\N|([^`+delimiter+`]*))(?:`+delimiter, len(g.Columns)-1
-		return strings.Repeat(fieldAndRest, n) + `(?:\\N|(.*))` + strings.Repeat(`)?`, n)
-	case g.SerDe != serde.EnvelopeName && strings.Contains(g.pattern(), `(.*)`):
-		return g.pattern()
+func (g *Guess) MayGainKeys() bool {
+	if g.delimited {
+		detected := strings.Split(propOf(g.Table, property.Detect.Key), ",")
+		hasObject := func(c cell) bool { return serde.ObjectStart([]byte(c.text)) >= 0 }
+		return g.isVague() && slices.Contains(detected, property.DetectHeader) && slices.ContainsFunc(g.lastFields(), hasObject)
 	}
-	return ""
+	return g.SerDe == "lines" || g.SerDe != serde.EnvelopeName && strings.Contains(g.pattern(), `(.*)`)
 }
 
-// addKeys adds columns for the keys of the objects in the last column of g. Unless evenIfRare, objects must be common.
-func (g *Guess) addKeys(s Sample, evenIfRare bool) {
-	pattern := g.keysPattern()
-	if pattern == "" || g.ReadsObjects() {
-		return
+// numbered returns the name of the field of delimited text without a header that has the index i.
+func numbered(i int) string { return "column" + strconv.Itoa(i+1) }
+
+// lastFields returns the sampled values of the last field that most records of delimited text have.
+func (g *Guess) lastFields() []cell {
+	last := 0
+	usual, _ := strconv.Atoi(propOf(g.Table, property.UsualFields.Key))
+	for last+1 < cmp.Or(usual, len(g.Columns)) && g.Columns[last+1].Name == numbered(last+1) {
+		last++
+	}
+	return g.Columns[last].values
+}
+
+// lastTexts returns the values in s of the column that can hold objects, and the number of records.
+func (g *Guess) lastTexts(s Sample) (texts []cell, records int) {
+	if g.delimited {
+		return g.lastFields(), g.Records
 	}
 	if propOf(g.Props, property.IgnoreColors.Key) != "" {
 		s.Text = ansi.Strip(s.Text)
 	}
 	entries := entriesOf(s.Text, g.start())
-	groups, _ := groupsOf(compile(pattern), entries)
-	_, objects := objectsIn(groups[len(groups)-1])
-	if !evenIfRare && !areObjects(len(objects), len(entries)) {
+	groups, _ := groupsOf(compile(cmp.Or(g.pattern(), `(.*)`)), entries)
+	return groups[len(groups)-1], len(entries)
+}
+
+// addKeys adds columns for the keys of the objects in the last column of g. Unless evenIfRare, objects must be common.
+func (g *Guess) addKeys(s Sample, evenIfRare bool) {
+	if !g.MayGainKeys() || g.ReadsObjects() {
+		return
+	}
+	texts, records := g.lastTexts(s)
+	_, objects := objectsIn(texts)
+	if !evenIfRare && !areObjects(len(objects), records) {
 		return
 	}
 	keys := objectTable([]Sample{{Text: payloadLines(objects), Whole: true}})
-	if keys == nil {
+	if keys == nil || g.delimited && keys.index(numbered(len(g.Columns))) == 0 { // a scan would take it for a field
 		return
 	}
 	if time := g.eventTime(); time != nil { // a key must not take its place
 		g.replaceTable(property.EventTime.Key, time.String())
 	}
-	if g.pattern() == "" {
-		g.Props = slices.DeleteFunc(g.Props, func(p Prop) bool { return p.Key == property.FieldDelimiter.Key })
-		g.SerDe, g.delimited, g.fixed = regexSerDe, false, true
-		g.set(property.Regex.Key, pattern)
-		g.detect = slices.DeleteFunc(g.detect, func(what string) bool { return what != property.DetectEncoding })
-		g.replaceTable(property.Detect.Key, strings.Join(g.detect, ","))
+	if g.SerDe == "lines" {
+		g.SerDe, g.fixed = regexSerDe, true
+		g.set(property.Regex.Key, `(.*)`)
 		g.replaceTable(property.SkipBlank.Key, "true")
 	}
 	g.addColumnsOf(keys)

@@ -3,6 +3,7 @@ package sample
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/filesource"
@@ -15,17 +16,24 @@ import (
 // so a search of the text would not find them.
 
 // findField is like search followed by add, for a table that detects formats. The samples are tried first.
-func (t *guessed) findField(ctx context.Context, name string, in searchScope) (changed bool, err error) {
+func (t *guessed) findField(ctx context.Context, n needle, in searchScope) (changed bool, err error) {
+	name := strings.ToLower(n.text)
 	if !t.options.DetectsFormats() || t.samples == nil || t.hasColumn(name) {
 		return false, nil
 	}
-	if !t.CanDetectFormats() && !t.MayGainKeys() {
-		return false, nil
-	}
 	all := *t.Table
-	all.options.AllFields, all.options.Corrects = true, true
-	if err := all.setGuess(infer.Infer(all.samples, all.options).AllowFractions()); err != nil {
-		return false, err
+	if all.options.AllFields = true; t.CanDetectFormats() {
+		if err := all.inferAgain(); err != nil {
+			return false, err
+		}
+	}
+	if keyed := all; n.addsKeys && !all.hasColumn(name) {
+		keyed.options.Keys = true
+		if err := keyed.inferAgain(); err != nil {
+			return false, err
+		} else if keyed.hasColumn(name) {
+			all = keyed
+		}
 	}
 	if !all.hasColumn(name) && t.partial && t.CanDetectFormats() {
 		trial, err := all.OpenWith(name, t.options.Encoding)

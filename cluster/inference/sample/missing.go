@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -59,7 +58,9 @@ func (g *Guesses) refine(ctx context.Context, failed error, reads func() *Reads)
 		if in.isFirst {
 			in.reads = reads()
 		}
-		o, err := g.search(ctx, nameNeedle(d.Missing), in)
+		n := nameNeedle(d.Missing)
+		n.addsKeys = true
+		o, err := g.search(ctx, n, in)
 		if g.searched == nil {
 			g.searched, g.searchedRead = map[string]bool{}, map[string]bool{}
 		}
@@ -106,7 +107,13 @@ func (g *Guesses) hasAdded(o searchOutcome, name string) bool {
 // search looks for n in the files of all inferred tables and adds the matches to their samples.
 func (g *Guesses) search(ctx context.Context, n needle, in searchScope) (searchOutcome, error) {
 	sum := searchOutcome{All: true}
-	for _, t := range g.list {
+	mayGainKeys := func(t *guessed) bool { return t.MayGainKeys() }
+	first := slices.DeleteFunc(slices.Clone(g.list), mayGainKeys)
+	last := slices.DeleteFunc(slices.Clone(g.list), func(t *guessed) bool { return !mayGainKeys(t) })
+	for i, t := range slices.Concat(first, last) {
+		if i == len(first) && g.hasAdded(sum, n.text) { // a key must not take the name from another table
+			n.addsKeys = false
+		}
 		if t.bound == nil || !t.bound.Guessed {
 			continue
 		}
@@ -132,7 +139,7 @@ func (g *Guesses) searchTable(ctx context.Context, t *guessed, n needle, in sear
 		in.files, in.isComplete = in.files[:fewFiles], false
 	}
 	from := g.Cache.stepsFrom(t)
-	question := digest(n.text, n.isName, n.isKey, in.limit, in.isFirst, in.isComplete, in.isPruned)
+	question := digest(n.text, n.isName, n.isKey, n.addsKeys, in.limit, in.isFirst, in.isComplete, in.isPruned)
 	s := step{t.origin, question, g.Cache.versions(in.files...)}
 	if o, ok := t.repeat(from, s, in); ok {
 		return o, nil
@@ -141,6 +148,7 @@ func (g *Guesses) searchTable(ctx context.Context, t *guessed, n needle, in sear
 	if err != nil {
 		return o, err
 	}
+	n.addsKeys = n.addsKeys && t.MayGainKeys()
 	if n.isKey && t.hasInString(n.text) {
 		in.files, in.isComplete = nil, false
 	}
@@ -149,7 +157,7 @@ func (g *Guesses) searchTable(ctx context.Context, t *guessed, n needle, in sear
 	}
 	if n.isName {
 		in.limit = min(in.limit, nearSearch)
-		isField, err := t.findField(ctx, strings.ToLower(n.text), in)
+		isField, err := t.findField(ctx, n, in)
 		if err != nil {
 			return o, err
 		}

@@ -61,11 +61,11 @@ func (t *guessed) addRepeated(ctx context.Context, whole *Table) error {
 		whole.added = nil // it is not of the present step
 		return nil
 	}
-	whole.options.AllFields = t.Table.options.AllFields
+	whole.options.AllFields, whole.options.Keys = t.Table.options.AllFields, t.Table.options.Keys
 	if err := whole.addSamples(ctx, found); err != nil {
 		return err
 	}
-	if len(found) > 0 || whole.options.AllFields != (t.effort() == thorough) {
+	if len(found) > 0 || whole.options.Keys || whole.options.AllFields != (t.effort() == thorough) {
 		return whole.inferAgain()
 	}
 	return nil

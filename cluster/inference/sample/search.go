@@ -54,6 +54,8 @@ type needle struct {
 	isField bool                  // records match if they fill the last column of the table
 	literal []byte                // in lower case; each record that matches has it
 	matches func(rec []byte) bool // nil: only headers are searched
+
+	addsKeys bool // the statement fails without the name, so the keys of objects may get columns
 }
 
 // anyName is a needle that matches every header containing a name that is not yet a column.
@@ -182,7 +184,8 @@ func openTable(t *catalog.Table) (*serde.Table, error) {
 
 func (s *searcher) readsOnlyHeaders() bool {
 	readsRecords := s.matches != nil || s.isField
-	return !readsRecords || (s.isName && s.table.HasForms())
+	isInHeader := s.isName && !s.addsKeys && s.table.HasForms()
+	return !readsRecords || isInHeader
 }
 
 // firstBytes returns the size of the first request for a file. That for records is the same as a scan's.
@@ -220,9 +223,11 @@ func (s *searcher) file(ctx context.Context, t *Table, o connectors.Object) erro
 		return err
 	}
 	defer done()
+	if s.readsOnlyHeaders() || s.table.HasForms() && s.isName {
+		s.header(o.Path, in.Unknown)
+	}
 	if s.readsOnlyHeaders() {
 		s.left -= csvform.HeadBytes
-		s.header(o.Path, in.Unknown)
 		return nil
 	}
 	r, e := s.table.NewReader(), evidence{Path: o.Path}

@@ -35,9 +35,9 @@ type step struct {
 
 // stepResult is the table after a step.
 type stepResult struct {
-	Guess                     json.RawMessage `json:",omitempty"` // nil: the step has added nothing to the samples
-	Partial, Final, AllFields bool
-	Outcome                   searchOutcome
+	Guess                           json.RawMessage `json:",omitempty"` // nil: the step has added nothing to the samples
+	Partial, Final, AllFields, Keys bool
+	Outcome                         searchOutcome
 }
 
 // repeatedStep is a step that a statement has taken from the cache.
@@ -77,7 +77,8 @@ func (t *guessed) remember(from cacheEntry, o searchOutcome, files uint64, quest
 	if from.disk == nil || t.origin == 0 || files == 0 {
 		return
 	}
-	result := stepResult{Partial: t.partial, Final: t.final, AllFields: t.Table.options.AllFields, Outcome: o}
+	result := stepResult{Partial: t.partial, Final: t.final, Outcome: o}
+	result.AllFields, result.Keys = t.Table.options.AllFields, t.Table.options.Keys
 	if t.added != nil || o.Changed {
 		var err error
 		if result.Guess, err = t.Encode(); err != nil {
@@ -108,7 +109,7 @@ func (t *guessed) repeat(from cacheEntry, s step, in searchScope) (_ searchOutco
 		}
 		table := *t.Table
 		table.Guess, table.partial, table.origin = guess, result.Partial, s.Origin
-		table.options.AllFields = result.AllFields
+		table.options.AllFields, table.options.Keys = result.AllFields, result.Keys
 		t.Table, t.final = &table, result.Final
 		t.repeated = append(t.repeated, repeatedStep{from.part(s).part(evidencePart), in})
 	}

@@ -25,7 +25,7 @@ func (s *Statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.Cre
 		return nil, err
 	}
 	o := infer.Options{Escaped: escaped, Plain: !compat.Of(s.Session.Settings).Has(compat.EnrichedPaths)}
-	o.Final = st.Comment == sample.FixedComment
+	o.Keys = st.Comment == sample.FixedComment
 	excludes := func(p ast.Property) bool { return p.Key == property.Exclude.Key }
 	stated := slices.Clone(st.Props)
 	if i := slices.IndexFunc(stated, excludes); i >= 0 && st.Location == "" {

@@ -177,7 +177,7 @@ func (t *Table) columnSpelling(column int) (p spelling, ok bool) {
 		return p, false
 	}
 	if f := t.form; f != nil { // quotes may show that the file has another form
-		return spelling{escapes: strings.ReplaceAll(string([]byte{f.Quote, f.Escape}), "\x00", "")}, true
+		return spelling{escapes: strings.ReplaceAll(string([]byte{f.Quote, f.Escape}), "\x00", "")}, !ReadsObjects(props)
 	}
 	inPairs := `"'\=|`
 	if strings.Contains(name, logfields.Unnamed) {

@@ -69,7 +69,7 @@ func checkDetect(f *Format, s *spec) error {
 	switch {
 	case f.Name != "csv" && f.Name != "delimited":
 		why = "the format " + f.Name
-	case slices.ContainsFunc(s.types, datatype.IsNested):
+	case slices.ContainsFunc(s.types[:s.fields()], datatype.IsNested):
 		why = "arrays, maps or structs"
 	case s.props[property.Escape.Key] != "", property.TakesRest.Get(s.props):
 		why = "ESCAPED BY, or a last column that takes the rest"
@@ -84,7 +84,7 @@ func checkDetect(f *Format, s *spec) error {
 
 // declaredForm returns the file layout that the table definition declares.
 func declaredForm(f *Format, s *spec) (*fileForm, error) {
-	form := &fileForm{columns: make([]int, len(s.Columns)), lines: property.Multiline.Get(s.props)}
+	form := &fileForm{columns: make([]int, s.fields()), lines: property.Multiline.Get(s.props)}
 	for i := range form.columns {
 		form.columns[i] = i
 	}
@@ -108,7 +108,7 @@ func newDetector(s *spec, form *fileForm) *csvform.Detector {
 		Dialect: form.Dialect, Skip: int(property.Header.Get(s.props)), Point: form.point, Comment: s.props[property.CommentPrefix.Key],
 		Delimiter: s.props.detects(property.DetectDelimiter), Header: s.props.readsHeaders(),
 	}
-	for _, c := range s.Columns {
+	for _, c := range s.Columns[:s.fields()] {
 		name, ok := property.Mapping.For(c.Name).Text(s.props)
 		if !ok {
 			name = c.Name
@@ -290,6 +290,9 @@ func (t *Table) IsStated(column int) bool {
 func (t *Table) Lacks(column int) bool {
 	if m := t.matched; m != nil {
 		return column < len(m.places) && m.places[column] >= m.own && !t.hasPayloads()
+	}
+	if t.form != nil && ReadsObjects(t.spec.props) && column >= len(t.declared.columns) {
+		column = t.spec.objectField()
 	}
 	return t.form != nil && !slices.Contains(t.form.columns, column)
 }

@@ -23,7 +23,7 @@ func (t *Table) FirstRows(path string, in *Input) *winnowpb.Header {
 		head, sep, quote = t.head, t.form.Sep, t.form.Quote
 	}
 	escape := t.escape()
-	h := &winnowpb.Header{Columns: int32(len(t.spec.Columns)), Separator: uint32(sep)}
+	h := &winnowpb.Header{Columns: int32(t.spec.fields()), Separator: uint32(sep)}
 	h.Rows = make([]byte, 0, min(len(head), 2*firstRowsBytes))
 	rows, ignored := 0, t.ignored()
 	for line := range bytes.Lines(head) {

@@ -199,7 +199,7 @@ type headCheck struct {
 }
 
 func (t *Table) newHeadCheck() headCheck {
-	return headCheck{t: t, csv: t.Format.Name == "csv", sep: t.sep, columns: len(t.spec.Columns)}
+	return headCheck{t: t, csv: t.Format.Name == "csv", sep: t.sep, columns: t.spec.fields()}
 }
 
 // firstLine is one of the first lines of a file.
@@ -388,7 +388,7 @@ func (l *headCheck) header() (n int, names bool) {
 func (t *Table) Known() csvform.Known {
 	if t.known.Columns == nil {
 		t.known.Null = property.NullFormat.Get(t.spec.props)
-		for _, c := range t.spec.Columns {
+		for _, c := range t.spec.Columns[:t.spec.fields()] {
 			isTime := c.Type.ID() == arrow.DATE32 || datatype.IsTimestamp(c.Type)
 			typed := isTime || datatype.IsNumeric(c.Type)
 			t.known.Columns = append(t.known.Columns, csvform.Declared{Name: c.Name, Typed: typed})
@@ -436,7 +436,7 @@ func (t *Table) Misplaced(header []byte) string {
 		if inPlace(at) {
 			continue
 		}
-		for i, c := range t.spec.Columns {
+		for i, c := range t.spec.Columns[:l.columns] {
 			if csvform.SameName(field, c.Name) && !inPlace(i) {
 				return fmt.Sprintf("%s at position %d, the table at position %d", c.Name, at+1, i+1)
 			}

@@ -159,7 +159,7 @@ func checkDelimited(s *spec) error {
 
 func checkNesting(s *spec) error {
 	most := len(separatorBytes(s.props))
-	for i, c := range s.Columns {
+	for i, c := range s.Columns[:s.fields()] {
 		if n := separators(s.types[i], 1); n > most {
 			return diag.Errorf(diag.Unsupported, "column %q of type %s needs %d separators; only %d are available", c.Name, datatype.Name(c.Type), n, most).
 				WithHint("the property %q provides more, and JsonSerDe needs none", property.ExtendNestingMore.Key)

@@ -55,6 +55,8 @@ func PayloadsOf(format string, in Spec) (p Payloads) {
 		if re, err := compileRegex(s, ""); err == nil && re.NumGroups() > 0 && re.NumGroups() < len(names) {
 			p.Texts, p.Fields = []string{names[re.NumGroups()-1]}, names[re.NumGroups():]
 		}
+	case ReadsObjects(s.props):
+		p.Texts, p.Fields = []string{names[s.objectField()]}, names[s.fields():]
 	}
 	if s.props.detects(property.DetectFormat) {
 		p.Detected = messages

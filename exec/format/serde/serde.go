@@ -373,7 +373,7 @@ func (t *Table) newUTF8Decoder(need Need) (Decoder, error) {
 	}
 	switch {
 	case t.form != nil:
-		return t.newFormDecoder(need)
+		return t.newFormWithObjects(need)
 	case t.shipped && len(need.Columns) > 0:
 		return newShipped(t.spec, need)
 	}
@@ -388,6 +388,9 @@ func (t *Table) NewEncoder() (Encoder, error) {
 	}
 	if t.spec.props[property.DecimalSeparator.Key] == "," {
 		return nil, diag.Errorf(diag.Unsupported, "tables with 'decimal.separator'=',' are read-only")
+	}
+	if ReadsObjects(t.spec.props) {
+		return nil, diag.Errorf(diag.Unsupported, "tables with the property %q are read-only", property.Payload.Key)
 	}
 	for i, c := range t.spec.Columns {
 		if datatype.HasUnion(t.spec.types[i]) {
