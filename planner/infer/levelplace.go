@@ -12,9 +12,9 @@ import (
 // This file lets a log have levels of any name, such as SUCCESS or FEHLER. The known levels show where the log has its
 // level and how it writes it. Any word that is written in the same way at that place is a level too.
 
-// Patterns for the words of each case. A name such as ValueError has none of them.
+// Patterns for the words of each case. A name such as ValueError has none of them, nor has a short tag such as DB.
 const (
-	upperWord = `[\p{Lu}\p{Lo}]{2,}` // with the scripts that have no case
+	upperWord = `(?:\p{Lu}{4,}|\p{Lo}{2,})` // with the scripts that have no case
 	lowerWord = `\p{Ll}{2,}`
 	titleWord = `\p{Lu}\p{Ll}+`
 )
@@ -26,7 +26,7 @@ const wordLevels = `fail|http|silly|success|SUCCESS`
 const timedWordLevels = `(?i:` + wordLevels + `|note|status)`
 
 // upperWords matches the known levels and all other words that could be levels in upper case.
-const upperWords = upperLevels + `|\p{Lu}{4,}`
+const upperWords = upperLevels + `|` + upperWord
 
 // closingMark matches the punctuation after a level.
 var closingMark = lazyregexp.New(`^ *(?:[\])>|\t]|: ?|- )`)
@@ -36,7 +36,7 @@ var elementStarts = map[byte]string{
 	bracketsKind: `\[`,
 	parensKind:   `\(`,
 	numberKind:   `\d+\s`,
-	loggerKind:   `[\w.$/@-]+(?:\.\w|\[\d|:| +- )`,
+	loggerKind:   `[A-Za-z_][\w.$/@-]*(?:\.\w|\[\d|:| +- )`,
 }
 
 // levelPlace matches the levels of a log that are not known words. The zero value matches none.
@@ -44,13 +44,14 @@ type levelPlace struct {
 	word string
 	// follower is what must come after the word, so that it cannot be the first word of a message.
 	follower string
+	// except matches the words with which messages often begin.
+	except string
 	// doubtful matches the lines of a log without times that may begin with a level, but are taken for continuations.
 	doubtful string
 }
 
-// barePlace is for a level that only spaces separate from the message. It leaves out a message that begins with a short
-// name such as SQL, or with a request such as POST /cart.
-var barePlace = levelPlace{word: `\p{Lu}{4,}`, follower: ` +[^ /]`}
+// barePlace is for a level that only spaces separate from the message.
+var barePlace = levelPlace{word: upperWord, follower: ` `, except: httpMethods + `|HTTPS?|JSON|SELECT|INSERT|UPDATE`}
 
 // withMostlyUnknownLevels returns the layout of a log in which the known levels are a minority, as INFO is beside
 // WARNUNG and FEHLER. It returns nil if they are rare, since the words may then be kinds of events, such as LOGIN.
@@ -108,6 +109,9 @@ func (l *entryLayout) findLevelPlace(entries []head) levelPlace {
 	case l.anchor == timeKind:
 		// "10:00:00 [info] paid": a message can begin with a tag such as [cache].
 		return levelPlace{word: timedWordLevels, follower: mark}
+	case closing == "]" && slices.Contains(cases, upperWord):
+		// "[INFO] paid".
+		return levelPlace{word: upperWord, follower: mark}
 	default:
 		// "INFO: paid": a line of a message can begin with DETAIL: or HINT:.
 		return levelPlace{word: `(?:` + wordLevels + `)`, follower: mark, doubtful: `[\[(<]?` + word + mark}
@@ -132,38 +136,20 @@ func (l *entryLayout) startAfterLevel() string {
 	return ""
 }
 
-// alternative returns what is added to the pattern of the known levels.
-func (p levelPlace) alternative() string {
+// otherLevels returns the alternative that is added to the pattern of the known levels.
+func (l *entryLayout) otherLevels() string {
+	p := l.place
 	if p.word == "" {
 		return ""
 	}
-	return `|` + p.word + `(?=` + p.follower + `)`
-}
-
-// timedEntry matches an entry of another logger, which has only a time of day: "10:00:00.123 [main] ERROR".
-const timedEntry = `\[?` + clock + `\]?(?: \[[^\]]*\])? +\[?(?:` + levels + `)\b`
-
-// recordStart returns the pattern of record.start.
-func (l *entryLayout) recordStart() string {
-	if l.anchor == levelKind {
-		return l.startWithoutLookahead() + `|` + timedEntry
+	pattern := p.word + `(?=` + p.follower + `)`
+	if p.except != "" {
+		pattern = `(?!(?:` + p.except + `)\b)` + pattern
 	}
-	return l.startWithoutLookahead()
-}
-
-// simpleClasses widens the classes of letters, whose hundreds of ranges would leave record.start without its DFA.
-var simpleClasses = strings.NewReplacer(`[\p{Lu}\p{Lo}]`, `[A-Z\xc0-\x{ffff}]`, `\p{Lu}`, `[A-Z\xc0-\x{ffff}]`,
-	`\p{Ll}`, `[a-z\xdf-\x{ffff}]`)
-
-func (l *entryLayout) startWithoutLookahead() string {
-	if l.place.word == "" {
-		return l.start()
+	if l.anchor == timeKind { // in "[CACHE] ERROR", the known word is the level
+		pattern += `(?![\])>]?` + between + `\[?(?:` + levels + `)\b)`
 	}
-	other := `(?:[\[(<] *)?` + simpleClasses.Replace(l.place.word)
-	if strings.HasPrefix(l.place.follower, ` *`) || l.anchor == levelKind {
-		other += l.place.follower
-	}
-	return strings.Replace(l.start(), l.of(levelKind), `(?:`+levelPattern(l.levels)+`|`+other+`)`, 1)
+	return `|` + pattern
 }
 
 // noteDoubtfulLevels warns if a line within one of the entries may be an entry of its own.

@@ -377,7 +377,7 @@ func (l *entryLayout) of(kind byte) string {
 		}
 		return pattern
 	case levelKind:
-		return levelPattern(l.levels + l.place.alternative())
+		return levelPattern(l.levels + l.otherLevels())
 	}
 	return elementPatterns[kind]
 }

@@ -31,7 +31,7 @@ func TestFeaturesAreCurrent(t *testing.T) {
 // TestIgnoredKeysArePinned fails for a new table property, or a new setting outside winnow.*, because older workers
 // ignore those. If tasks read it, add a feature before you change the digest.
 func TestIgnoredKeysArePinned(t *testing.T) {
-	const pinned = "9b4a25176264d88b"
+	const pinned = "57f5fdbd6b593883"
 	keys := append(slices.DeleteFunc(settings.All.Keys(), settings.Own), property.Tables.Keys()...)
 	slices.Sort(keys)
 	if got := fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(keys, " ")))); got != pinned {

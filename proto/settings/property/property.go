@@ -223,7 +223,7 @@ var (
 	RecordStart         = settings.Checked(settings.Text("record.start", "", "^a", "for multi-line records: a regular expression that matches the first line of each record"), "a regular expression", "(")
 	CommentPrefix       = settings.Text("comment.prefix", "", "#", "skip lines that begin with this string")
 	SkipBlank           = settings.Bool("skip.blank.lines", "false", "skip empty lines")
-	IgnoreColors        = settings.Bool("ignore.colors", "false", "find the entries and fields of a log without its colour codes")
+	IgnoreColors        = settings.Bool("winnow.ignore.colors", "false", "find the entries and fields of a log without its colour codes")
 	MaxLine             = settings.Int("max_line_bytes", 16<<20, 0, 1<<30, "the maximum length of a record, in bytes")
 	Encoding            = settings.Checked(settings.Text("serialization.encoding", "", "ISO-8859-1", "the character encoding of the files, if it is not UTF-8"), "the name of a charset", "runes")
 	LineDelimiter       = settings.Text("line.delim", "", "#", "the line delimiter, as set by LINES TERMINATED BY")
