@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"math"
 	"slices"
 
 	"github.com/winnowdb/winnow/exec/expr"
@@ -25,14 +26,55 @@ func mapAll(list []expr.Expr, f func(expr.Expr) (expr.Expr, error)) (out []expr.
 	return out, nil
 }
 
-// sortedBy sorts the rows of the query q. The keys after the first only break ties, and there may be none.
-func sortedBy(n logical.Node, keys []logical.SortKey, q *ast.Query) (logical.Node, error) {
+// sortedBy sorts the rows of the query q, which needs none after the position last. The keys after the first only break
+// ties, so they are checked only within ties.
+func (b *binder) sortedBy(n logical.Node, keys []logical.SortKey, q *ast.Query, last int64) (*logical.Sort, error) {
 	selecting := 1
 	if q.Limit == nil && q.Offset == nil {
 		selecting = 0
 	}
-	keys, err := meaning.SortKeys(keys, selecting)
-	return &logical.Sort{Input: n, Keys: keys}, err
+	sorted := &logical.Sort{Input: n}
+	for i, k := range keys {
+		args, err := meaning.SortCheck(k.Expr)
+		if selectsInTies := i > 0 && selecting > 0; selectsInTies && args != nil && err == nil {
+			k.Expr = args[0]
+			sorted.Input, err = b.checkedTies(sorted, args, last)
+		}
+		if err != nil {
+			return nil, err
+		}
+		own, err := meaning.SortKeys([]logical.SortKey{k}, selecting-i)
+		if err != nil {
+			return nil, err
+		}
+		sorted.Keys = append(sorted.Keys, own...)
+	}
+	return sorted, nil
+}
+
+// checkedTies returns the rows of sorted that compete for the positions up to last, in any order. It checks the next sort
+// key among the rows of each tie; args are those of meaning.SortCheck.
+func (b *binder) checkedTies(sorted *logical.Sort, args []expr.Expr, last int64) (rows logical.Node, err error) {
+	rows = sorted.Input
+	if last < math.MaxInt32 {
+		if rows, err = b.withTies(sorted, last); err != nil {
+			return nil, err
+		}
+	}
+	check := b.partitionCheck(args)
+	ties := &logical.Window{Input: rows, Calls: []logical.WindowCall{check}}
+	for _, k := range sorted.Keys {
+		ties.PartitionBy = append(ties.PartitionBy, k.Expr)
+	}
+	passed := &logical.Filter{Input: ties, Conds: []expr.Expr{check.Out.Column(check.At)}} // keeps the check in the plan
+	return keepFirst(passed, len(rows.Fields())), nil
+}
+
+// partitionCheck is orderCheck for all rows of the partition of a window.
+func (b *binder) partitionCheck(args []expr.Expr) logical.WindowCall {
+	check := overFrame(b.orderCheck(args, nil))
+	check.Frame = logical.Frame{Unit: logical.Rows, End: logical.FrameBound{Kind: logical.UnboundedFollowing}}
+	return check
 }
 
 // orderCheck returns the call of funcs.GroupOrderCheck with the given arguments.
@@ -51,9 +93,7 @@ func (b *binder) windowOrder(c windowCall) (keys []logical.SortKey, checks []win
 			return nil, nil, err
 		}
 		if args != nil && len(tied) > 0 {
-			check := windowCall{call: overFrame(b.orderCheck(args, nil)), partitionBy: tied}
-			check.call.Frame = logical.Frame{Unit: logical.Rows, End: logical.FrameBound{Kind: logical.UnboundedFollowing}}
-			checks, k.Expr = append(checks, check), args[0]
+			checks, k.Expr = append(checks, windowCall{call: b.partitionCheck(args), partitionBy: tied}), args[0]
 		}
 		own, err := meaning.SortKeys([]logical.SortKey{k}, 1-i)
 		if err != nil {

@@ -159,21 +159,15 @@ func (b *binder) ordered(n logical.Node, q *ast.Query, c queryCtx) (logical.Node
 		}
 		keys = append(keys, b.sortKey(x, o))
 	}
-	if len(keys) > 0 {
-		var err error
-		if n, err = sortedBy(n, keys, q); err != nil {
-			return nil, err
-		}
-	}
-	n, err := b.limited(n, q, c)
+	n, err := b.limited(n, keys, q)
 	if err == nil && len(n.Fields()) > len(fields) { // the keys have subqueries
 		n = keepFirst(n, len(fields))
 	}
 	return n, err
 }
 
-// limited adds LIMIT and OFFSET to n.
-func (b *binder) limited(n logical.Node, q *ast.Query, c queryCtx) (logical.Node, error) {
+// limited sorts n by keys, of which there may be none, and adds the LIMIT and OFFSET of q.
+func (b *binder) limited(n logical.Node, keys []logical.SortKey, q *ast.Query) (logical.Node, error) {
 	limit := &logical.Limit{Input: n, Count: -1}
 	var err error
 	if q.Limit != nil {
@@ -186,10 +180,21 @@ func (b *binder) limited(n logical.Node, q *ast.Query, c queryCtx) (logical.Node
 			return nil, err
 		}
 	}
-	if q.Ties && limit.Count > 0 {
-		if limit.Input, err = b.withTies(n, limit.Offset+min(limit.Count, math.MaxInt64-limit.Offset)); err != nil {
+	last := int64(math.MaxInt64) // the position of the last row of the result
+	if limit.Count >= 0 {
+		last = limit.Offset + min(limit.Count, math.MaxInt64-limit.Offset)
+	}
+	if len(keys) > 0 {
+		sorted, err := b.sortedBy(n, keys, q, last)
+		if err == nil && q.Ties && limit.Count > 0 {
+			sorted.Input, err = b.withTies(sorted, last)
+		}
+		if err != nil {
 			return nil, err
 		}
+		limit.Input = sorted
+	}
+	if q.Ties && limit.Count > 0 {
 		limit.Count = -1
 	}
 	if limit.Count < 0 && limit.Offset == 0 {
@@ -198,18 +203,14 @@ func (b *binder) limited(n logical.Node, q *ast.Query, c queryCtx) (logical.Node
 	return limit, nil
 }
 
-// withTies returns the first count rows of the sorted plan n, and those that tie with the last of them.
-func (b *binder) withTies(n logical.Node, count int64) (logical.Node, error) {
-	sorted, ok := n.(*logical.Sort)
-	if !ok { // all keys are constants
-		return n, nil
-	}
+// withTies returns the first count rows of sorted, and those that tie with the last of them, in any order.
+func (b *binder) withTies(sorted *logical.Sort, count int64) (logical.Node, error) {
 	rank := logical.WindowCall{Name: "rank", Out: b.field("", "rank", datatype.Int)}
 	rank.Frame = logical.Frame{Unit: logical.Range, End: logical.FrameBound{Kind: logical.CurrentRow}}
 	ranked := &logical.Window{Input: sorted.Input, OrderBy: sorted.Keys, Calls: []logical.WindowCall{rank}}
 	m := build(diag.Span{})
 	kept := m.Call("<=", rank.Out.Column(m.At), expr.Int(int32(min(count, math.MaxInt32))))
-	return sorted.With(keepFirst(&logical.Filter{Input: ranked, Conds: []expr.Expr{kept}}, len(n.Fields()))), m.Err
+	return keepFirst(&logical.Filter{Input: ranked, Conds: []expr.Expr{kept}}, len(sorted.Fields())), m.Err
 }
 
 // rowCount returns the value of LIMIT or OFFSET: a non-negative integer.

@@ -48,12 +48,7 @@ func (s *block) project(order []orderKey) (logical.Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(keys) > 0 {
-		if out, err = sortedBy(out, keys, s.order); err != nil {
-			return nil, err
-		}
-	}
-	if out, err = s.limited(out, s.order, s.ctx); err != nil {
+	if out, err = s.limited(out, keys, s.order); err != nil {
 		return nil, err
 	}
 	if len(n.Out) > shown {

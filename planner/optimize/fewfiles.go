@@ -69,14 +69,14 @@ func wantsOf(n logical.Node) (input logical.Node, wants []want) {
 		if n.Count <= 0 || n.Offset > mostSought-n.Count {
 			return nil, nil
 		}
-		below := n.Input
-		for p, ok := below.(*logical.Project); ok; p, ok = below.(*logical.Project) {
-			below = p.Input
-		}
-		if sort, ok := below.(*logical.Sort); ok && len(sort.Keys) > 0 && !volatileIn(sort) {
+		if sort, ok := belowProjects(n.Input).(*logical.Sort); ok && len(sort.Keys) > 0 && !volatileIn(sort) {
 			return sort.Input, []want{{n.Offset + n.Count, sort.Keys}}
 		}
-		return below, []want{{rows: n.Offset + n.Count}}
+		return belowProjects(n.Input), []want{{rows: n.Offset + n.Count}}
+	case *logical.Window: // the check of a later sort key stands between a LIMIT and the ranking by the earlier keys
+		if f, ok := belowProjects(n.Input).(*logical.Filter); ok && len(n.Calls) == 1 && n.Calls[0].Name == funcs.GroupOrderCheck {
+			return wantsOfRanks(f)
+		}
 	case *logical.Aggregate:
 		for _, call := range n.Calls {
 			if len(n.Keys) > 0 || !isExtreme(call) || call.Filter != nil || !expr.Equal(call.Args[0], n.Calls[0].Args[0]) {
@@ -88,6 +88,30 @@ func wantsOf(n logical.Node) (input logical.Node, wants []want) {
 		}
 	}
 	return input, wants
+}
+
+// wantsOfRanks is wantsOf for a filter that keeps the first ranks of all rows.
+func wantsOfRanks(f *logical.Filter) (input logical.Node, wants []want) {
+	w, ok := f.Input.(*logical.Window)
+	if ranksAll := ok && len(w.PartitionBy) == 0 && len(w.OrderBy) > 0; !ranksAll || len(w.Calls) != 1 || volatileIn(w) {
+		return nil, nil
+	}
+	rank := w.Calls[0]
+	bound, ok := f.Conds[0].(*expr.Call)
+	if isBound := ok && bound.Name == "<=" && expr.Equal(bound.Args[0], rank.Out.Column(rank.At)); !isBound {
+		return nil, nil
+	}
+	if rows, _ := expr.IntOf(bound.Args[1]); rank.Name == "rank" && rows > 0 && rows <= mostSought {
+		return w.Input, []want{{rows, w.OrderBy}}
+	}
+	return nil, nil
+}
+
+func belowProjects(n logical.Node) logical.Node {
+	for p, ok := n.(*logical.Project); ok; p, ok = n.(*logical.Project) {
+		n = p.Input
+	}
+	return n
 }
 
 // scanBelow returns the scan from which input computes its rows one by one, or nil. key is the first sort key of wants

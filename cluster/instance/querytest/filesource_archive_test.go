@@ -45,6 +45,15 @@ func (tr *tree) warns(warnings, text string, want bool) {
 	}
 }
 
+func TestCheckOfLaterSortKeyReadsFewFiles(t *testing.T) {
+	tr := newTree(t, true)
+	last := tr.putHours(plain, 500, 0).Format(time.DateTime)
+	tr.run("create external table t (ts timestamp, port string) stored as jsonfile location 'ROOT' " +
+		"tblproperties ('recursive'='true', 'winnow.order.port'='text')")
+	tr.run("set winnow.time.infer=true")
+	tr.wantWithin(100, "select ts from t order by `$time` desc, port limit 1", last)
+}
+
 func TestFewRowsCostFewRequests(t *testing.T) {
 	const table = "create external table t (ts timestamp) %s stored as jsonfile location 'ROOT' tblproperties (%s)"
 	for name, c := range map[string]struct{ layout, partitions, props string }{
