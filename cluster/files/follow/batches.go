@@ -131,7 +131,9 @@ func (t *text) oldEvents(end *eventPosition, emit Emit) error {
 	return cmp.Or(t.emitEvents(at, rest, emit), err)
 }
 
+// warnOfRepeats numbers its warnings, because equal ones are shown only once.
 func (t *Table) warnOfRepeats(f *file) {
+	t.replaced++
 	t.warn(warning.Following.Newf("%s was written again and may not continue its earlier events, "+
-		"so all of its events are shown", f.Path))
+		"so all of its events are shown (replacement %d)", f.Path, t.replaced))
 }

@@ -85,7 +85,12 @@ func TestBatches(t *testing.T) {
 
 func followBatches(t *testing.T, inAzure bool, steps []string) {
 	w := newWorld(t, "", map[string]string{"envelope.format": "azure"})
-	w.table.warn = func(warning.Warning) { w.steps = append(w.steps, "!") }
+	var shown warning.List
+	w.table.warn = func(given warning.Warning) {
+		if !slices.Contains(shown, given) { // TAIL shows equal warnings once
+			shown, w.steps = append(shown, given), append(w.steps, "!")
+		}
+	}
 	put := func(text string) {
 		w.must(os.WriteFile(w.path("a"), nil, 0o666))
 		w.append("a", []byte(text))

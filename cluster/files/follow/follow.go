@@ -54,6 +54,7 @@ type Table struct {
 
 	source   *filesource.Source // of the last listing
 	round    int
+	replaced int     // how often the events of a file were read again
 	files    []*file // of the last listing
 	polled   []*file // of the last Poll
 	remote   bool    // it had files in an object store
