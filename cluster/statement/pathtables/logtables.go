@@ -48,6 +48,10 @@ func namesRead(st ast.Statement) (names []ast.QName) {
 			names = append(names, n.Name) // that of a path is a function, or empty
 		case *ast.Describe:
 			names = append(names, n.Name)
+		case *ast.Analyze:
+			names = append(names, n.Name)
+		case *ast.CreateTable:
+			names = append(names, *cmp.Or(n.Like, &ast.QName{}))
 		case *ast.Show:
 			names = append(names, *cmp.Or(n.Table, &ast.QName{}))
 		case *ast.Query:
