@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/winnowdb/winnow/cluster/doctor"
@@ -35,7 +36,7 @@ func (s *Statement) adviseOnEpochs(ctx context.Context, n logical.Node) {
 	}
 	isShifted := func(e expr.Expr) bool {
 		x := epochArgument(e)
-		return x != nil && slices.ContainsFunc(lineage.Of(x, nil), isZoned)
+		return x != nil && isInUTC(x, lineage, isZoned)
 	}
 	visit := func(e expr.Expr) bool {
 		if call, ok := e.(*expr.Call); ok && cancelsShift(call, isShifted) {
@@ -58,6 +59,31 @@ func (s *Statement) adviseOnEpochs(ctx context.Context, n logical.Node) {
 		})
 		return true
 	})
+}
+
+// isInUTC reports whether the timestamp x is computed from a zoned field without a conversion of its zone.
+func isInUTC(x expr.Expr, lineage logical.Lineage, isZoned func(logical.StoredField) bool) bool {
+	seen := map[uint32]bool{}
+	var follow func(x expr.Expr) bool
+	follow = func(x expr.Expr) bool {
+		if x == nil || !datatype.IsTimestamp(x.Type()) {
+			return false
+		}
+		inputs := expr.Children(x)
+		switch x := x.(type) {
+		case *expr.Column:
+			if seen[x.ID] {
+				return false
+			}
+			seen[x.ID], inputs = true, lineage.Values(x.ID)
+		case *expr.Call:
+			if strings.HasSuffix(x.Name, "_utc_timestamp") || strings.HasSuffix(x.Name, "timezone") {
+				return false
+			}
+		}
+		return slices.ContainsFunc(lineage.Of(x, nil), isZoned) || slices.ContainsFunc(inputs, follow)
+	}
+	return follow(x)
 }
 
 // epochArgument returns the timestamp whose Unix time e computes in the session's zone, or nil.
@@ -88,14 +114,17 @@ func cancelsShift(call *expr.Call, isShifted func(expr.Expr) bool) bool {
 	return false
 }
 
-// hadZone reports whether f is in UTC because it was written with a zone. Tables that Hive could read do not count.
+// hadZone reports whether f is $time_utc or was written with a zone. Tables that Hive could read do not count.
 func (s *Statement) hadZone(ctx context.Context, f logical.StoredField) bool {
 	t := f.Table
+	if f.Column == eventtime.UTCName {
+		return true
+	}
 	if property.CopiedZone.Get(t.Props) == "UTC" {
 		return eventtime.Of(t).ZoneOf(f.Column) == "UTC"
 	}
 	hasRecords := t.Handler == "" && t.Version == nil && serde.HasRecords(t.Format.Reader())
-	if !hasRecords || !meaning.IsLog(t.Properties()) || f.Column == eventtime.UTCName {
+	if !hasRecords || !meaning.IsLog(t.Properties()) {
 		return false
 	}
 	with, _, err := doctor.SampleOffsets(ctx, s.Set, t, eventtime.Field{Column: f.Column, Path: f.Path})
@@ -116,7 +145,7 @@ func (s *Statement) epochAdvice(name string) warning.Warning {
 	if s.Session.Athena() {
 		right = "to_unixtime(with_timezone(" + name + ", 'UTC'))"
 	}
-	const text = "%s has times that were written with a zone and converted to UTC, but their Unix time is computed " +
+	const text = "%s has times that were converted to UTC, but their Unix time is computed " +
 		"as if they were in %s, so it is shifted by %s seconds: for such times, write %s"
 	return warning.SuspiciousSQL.Newf(text, name, s.Session.Zone, shift, right)
 }
