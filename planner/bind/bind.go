@@ -101,6 +101,8 @@ type Guesses interface {
 	// Unseen notes a name that would bind otherwise if the samples had it: an alias in WHERE, or an unqualified name
 	// in a subquery that resolves to an enclosing query.
 	Unseen(name string)
+	// HasUnusedKey reports whether a table would gain a column for a key of its paths if the statement missed name.
+	HasUnusedKey(name string) bool
 	// UnseenKey notes a key of JSON text that would have a type if the samples had it.
 	UnseenKey(key string)
 	// Missed notes the rows of a SELECT that does not bind because of an unknown name.
@@ -225,6 +227,7 @@ type binder struct {
 	compared      map[*ast.Literal]bool  // the constants of the comparisons that are being bound
 	besideIsNull  []diag.Span            // see noteBlankTests
 	decimalParams map[*ast.Param]bool    // see inferDecimals
+	pathKeys      []logical.Field        // the PathKeys of the tables in the innermost subquery
 	withheld      []withheldColumn       // of the tables of the queries that are being bound
 	sources       map[uint32]source      // by expr.Origin.Source
 	shown         map[uint32]ShownColumn // the select items so far, by the IDs of their columns

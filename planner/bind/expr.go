@@ -247,17 +247,18 @@ func (p *exprContext) name(parts []ast.Ident) (expr.Expr, error) {
 		return nil, err
 	}
 	if ok {
-		if name := parts[:len(parts)-len(fields)]; p.passesWithheld(name, col) {
+		name := parts[:len(parts)-len(fields)]
+		if p.passesWithheld(name, col) {
 			return nil, diag.At(spanOf(name), diag.Unknown, "no column %q in the tables of the subquery", text(name)).
 				WithHint("to refer to a column of the enclosing query, qualify it with its table alias")
 		}
-		if p.b.paths > 0 && len(parts) == len(fields)+1 && len(p.scope.match(parts[:1])) == 0 {
-			p.b.env.Guesses.Unseen(first)
+		if p.b.paths > 0 && len(p.scope.match(name)) == 0 && !p.mayBeOuter(name) {
+			return nil, p.scope.missing(name)
 		}
 		if err := p.b.checkRepeated(p.scope.column(col.ID), col.At); err != nil {
 			return nil, err
 		}
-		p.warnPassedSynonym(parts[:len(parts)-len(fields)], col)
+		p.warnPassedSynonym(name, col)
 		return p.b.fieldsOf(col, fields)
 	}
 	if bare && !p.b.redefines(p.scope, first) {

@@ -7,9 +7,11 @@ import (
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // withPathKeys adds a hidden column for each of the PathKeys of a scan's table. It is computed from $path, so that
@@ -33,7 +35,23 @@ func (b *binder) withPathKeys(rel relation, scan *logical.Scan) (relation, error
 		f := b.field(scan.Alias, key.Name, key.Type)
 		f.Hidden = true
 		p.Out, p.Exprs = append(p.Out, f), append(p.Exprs, x.Cast(x.Call("coalesce", decoded, text), key.Type))
+		rel.cols, b.pathKeys = append(rel.cols, column{Field: f, isPathKey: true}), append(b.pathKeys, f)
 	}
-	rel.node, rel.cols = p, append(rel.cols, columnsOf(p, scan.Alias)[len(scan.Columns):]...)
+	rel.node = p
 	return rel, x.Err
+}
+
+// mayBeOuter reports whether a name may resolve to an enclosing query. It may not until the keys of paths with that name
+// have their columns, because these come first. A key that a derived table leaves out gets a warning.
+func (p *exprContext) mayBeOuter(parts []ast.Ident) bool {
+	table, name := parts[:len(parts)-1], parts[len(parts)-1].Name
+	if len(table) > 0 && len(p.scope.visible(table)) == 0 {
+		return true
+	}
+	if slices.ContainsFunc(p.b.pathKeys, func(f logical.Field) bool { return f.Name == name && !p.scope.has(f.ID) }) {
+		p.b.warn(warning.SuspiciousSQL.Newf("%s is the column of the enclosing query, not the key that only some paths "+
+			"have: select the key by name in the derived table, or qualify the column", text(parts)))
+	}
+	p.b.env.Guesses.Unseen(name)
+	return !p.b.env.Guesses.HasUnusedKey(name)
 }

@@ -25,8 +25,9 @@ type column struct {
 	logical.Field
 	db string // database of a table without alias, for db.table.column
 	// side is set if USING has merged the column with another one. The column is then accessible only as table.column, and is not part of *.
-	side     bool
-	repeated repetition
+	side      bool
+	repeated  repetition
+	isPathKey bool // it gives way to a column of another table, because only some paths have it
 }
 
 // label returns the column name qualified with its table.
@@ -133,6 +134,9 @@ func (s *scope) match(name []ast.Ident) []column {
 		if !slices.ContainsFunc(found, func(f column) bool { return f.ID == c.ID }) {
 			found = append(found, c)
 		}
+	}
+	if slices.ContainsFunc(found, func(c column) bool { return !c.isPathKey }) {
+		return slices.DeleteFunc(found, func(c column) bool { return c.isPathKey })
 	}
 	return found
 }

@@ -240,6 +240,8 @@ func (p *exprContext) subPlan(q *ast.Query, at diag.Span) (logical.Node, error) 
 		return nil, err
 	}
 	defer func(n int) { p.b.withheld = p.b.withheld[:n] }(len(p.b.withheld))
+	defer func(keys []logical.Field) { p.b.pathKeys = keys }(p.b.pathKeys)
+	p.b.pathKeys = nil
 	outer := *p.scope
 	outer.groups, outer.index = p.groups, p.scope.indexed()
 	bind := p.b.query

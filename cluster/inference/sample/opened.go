@@ -93,17 +93,26 @@ func (g *Guesses) passColumn(name string) (changed bool) {
 // that may also be an alias or a column of another table.
 func (g *Guesses) addPathKey(name string) (changed bool) {
 	for _, t := range g.list {
-		if t.bound == nil || t.bound.Has(strings.ToLower(name)) {
-			continue
-		}
-		for _, key := range t.PathKeys {
-			isAdded := slices.ContainsFunc(t.pathKeys, func(c catalog.Column) bool { return c.Name == key.Name })
-			if strings.EqualFold(key.Name, name) && !isAdded {
-				t.pathKeys, changed = append(t.pathKeys, catalog.Column{Name: key.Name, Type: keyType(key)}), true
-			}
+		if at := t.unusedKey(name); at >= 0 {
+			key := t.PathKeys[at]
+			t.pathKeys, changed = append(t.pathKeys, catalog.Column{Name: key.Name, Type: keyType(key)}), true
 		}
 	}
 	return changed
+}
+
+// HasUnusedKey implements bind.Guesses.
+func (g *Guesses) HasUnusedKey(name string) bool {
+	return slices.ContainsFunc(g.list, func(t *guessed) bool { return t.unusedKey(name) >= 0 })
+}
+
+// unusedKey returns the index of name in t.PathKeys, or -1 if it is not there or has a column.
+func (t *guessed) unusedKey(name string) int {
+	isAdded := slices.ContainsFunc(t.pathKeys, func(c catalog.Column) bool { return strings.EqualFold(c.Name, name) })
+	if isAdded || t.bound == nil || t.bound.Has(strings.ToLower(name)) {
+		return -1
+	}
+	return slices.IndexFunc(t.PathKeys, func(key infer.Column) bool { return strings.EqualFold(key.Name, name) })
 }
 
 func keyType(key infer.Column) arrow.DataType {
