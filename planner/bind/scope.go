@@ -27,7 +27,7 @@ type column struct {
 	// side is set if USING has merged the column with another one. The column is then accessible only as table.column, and is not part of *.
 	side      bool
 	repeated  repetition
-	isPathKey bool // it gives way to a column of another table, because only some paths have it
+	isPathKey bool // a key of only some paths; it gives way to a column of another table
 }
 
 // label returns the column name qualified with its table.

@@ -30,13 +30,13 @@ func (s *Statement) adviseOnEpochs(ctx context.Context, n logical.Node) {
 	isZoned := func(f logical.StoredField) bool {
 		key := fmt.Sprintln(f.Table.FullName(), f.Table.Location, f.Column, f.Path)
 		if _, isKnown := sampled[key]; !isKnown {
-			sampled[key] = s.hadZone(ctx, f)
+			sampled[key] = f.Column == eventtime.UTCName || s.hadZone(ctx, f)
 		}
 		return sampled[key]
 	}
 	isShifted := func(e expr.Expr) bool {
 		x := epochArgument(e)
-		return x != nil && isInUTC(x, lineage, isZoned)
+		return x != nil && isInUTC(x, lineage, isZoned, map[uint32]bool{})
 	}
 	visit := func(e expr.Expr) bool {
 		if call, ok := e.(*expr.Call); ok && cancelsShift(call, isShifted) {
@@ -62,28 +62,22 @@ func (s *Statement) adviseOnEpochs(ctx context.Context, n logical.Node) {
 }
 
 // isInUTC reports whether the timestamp x is computed from a zoned field without a conversion of its zone.
-func isInUTC(x expr.Expr, lineage logical.Lineage, isZoned func(logical.StoredField) bool) bool {
-	seen := map[uint32]bool{}
-	var follow func(x expr.Expr) bool
-	follow = func(x expr.Expr) bool {
-		if x == nil || !datatype.IsTimestamp(x.Type()) {
+func isInUTC(x expr.Expr, lineage logical.Lineage, isZoned func(logical.StoredField) bool, seen map[uint32]bool) bool {
+	inputs := expr.Children(x)
+	switch x := x.(type) {
+	case *expr.Column:
+		if seen[x.ID] || strings.HasSuffix(x.Name, eventtime.Name) {
 			return false
 		}
-		inputs := expr.Children(x)
-		switch x := x.(type) {
-		case *expr.Column:
-			if seen[x.ID] {
-				return false
-			}
-			seen[x.ID], inputs = true, lineage.Values(x.ID)
-		case *expr.Call:
-			if strings.HasSuffix(x.Name, "_utc_timestamp") || strings.HasSuffix(x.Name, "timezone") {
-				return false
-			}
+		seen[x.ID], inputs = true, lineage.Values(x.ID)
+	case *expr.Call:
+		if strings.HasSuffix(x.Name, "_utc_timestamp") || strings.HasSuffix(x.Name, "timezone") {
+			return false
 		}
-		return slices.ContainsFunc(lineage.Of(x, nil), isZoned) || slices.ContainsFunc(inputs, follow)
 	}
-	return follow(x)
+	return slices.ContainsFunc(lineage.Of(x, nil), isZoned) || slices.ContainsFunc(inputs, func(in expr.Expr) bool {
+		return in != nil && datatype.IsTimestamp(in.Type()) && isInUTC(in, lineage, isZoned, seen)
+	})
 }
 
 // epochArgument returns the timestamp whose Unix time e computes in the session's zone, or nil.
@@ -114,12 +108,9 @@ func cancelsShift(call *expr.Call, isShifted func(expr.Expr) bool) bool {
 	return false
 }
 
-// hadZone reports whether f is $time_utc or was written with a zone. Tables that Hive could read do not count.
+// hadZone reports whether f is in UTC because it was written with a zone. Tables that Hive could read do not count.
 func (s *Statement) hadZone(ctx context.Context, f logical.StoredField) bool {
 	t := f.Table
-	if f.Column == eventtime.UTCName {
-		return true
-	}
 	if property.CopiedZone.Get(t.Props) == "UTC" {
 		return eventtime.Of(t).ZoneOf(f.Column) == "UTC"
 	}
@@ -141,6 +132,7 @@ func (s *Statement) epochAdvice(name string) warning.Warning {
 	if shiftIn(time.January) != shiftIn(time.July) {
 		shift += fmt.Sprint(" or ", shiftIn(time.July))
 	}
+	name = strings.ReplaceAll(name, eventtime.UTCName, "`"+eventtime.UTCName+"`")
 	right := "to_epoch_milli(" + name + ") div 1000"
 	if s.Session.Athena() {
 		right = "to_unixtime(with_timezone(" + name + ", 'UTC'))"
