@@ -150,7 +150,8 @@ func (p *exprContext) synonym(parts []ast.Ident) (expr.Expr, error) {
 		if err := p.b.checkRepeated(c, col.At); err != nil {
 			return nil, err
 		}
-		if isOuter := n == 1 && p.scope.position(c.ID) < 0; isOuter && p.b.paths > 0 && !p.mayBeOuter(parts[:1]) {
+		isOuter := n == 1 && p.scope.position(c.ID) < 0
+		if isOuter && p.b.paths > 0 && !p.mayBeOuter(parts[:1]) {
 			return nil, p.scope.missing(parts[:1])
 		}
 		inputs = append(inputs, col)
