@@ -47,7 +47,8 @@ func (p *parser) jsonArrow(start int, e ast.Expr) ast.Expr {
 	op := ast.Op(p.next().text)
 	key := p.prefixed(func() ast.Op { return ast.Op(p.acceptAny("-")) }, p.primary)
 	next := p.peek()
-	if beginsSum := next.is("+") || next.is("-"); beginsSum && !isString(key) && p.err == nil {
+	isSumOfIndex := (next.is("+") || next.is("-")) && !isString(key)
+	if isSumOfIndex && p.err == nil {
 		// Other engines would add to the index, and the precedence of paths would add to the value.
 		p.failAt(next.span(), diag.Syntax, "%s may apply to the index or to the result of %s", next.text, op).
 			Hint = "write j ->> (i + 1), or (j ->> i) + 1"

@@ -123,7 +123,7 @@ type csv struct {
 	opencsv  bool            // with cutter: escapes, and spaces before quotes, follow the rules of opencsv
 	lost     []int           // the fields of the current record, once for each escape that they have lost
 	width    int             // fields of a record; the columns after them are NULL
-	surplus  int             // see spec.surplus
+	surplus  int             // the number of last columns that usual records lack
 	trailing bool            // see fileForm
 	place    []int
 	where    []colbuf.Condition

@@ -43,7 +43,7 @@ type lazyOptions struct {
 	seps    []byte
 	rest    bool // the last field goes to the end of the record, delimiters included
 	types   []arrow.DataType
-	surplus int // see spec.surplus
+	surplus int // the number of last columns that usual records lack
 }
 
 func newLazyOptions(s *spec) (*lazyOptions, error) {
