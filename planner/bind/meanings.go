@@ -36,7 +36,8 @@ func (b *binder) sortedBy(n logical.Node, keys []logical.SortKey, q *ast.Query, 
 	sorted := &logical.Sort{Input: n}
 	for i, k := range keys {
 		args, err := meaning.SortCheck(k.Expr)
-		if selectsInTies := i > 0 && selecting > 0; selectsInTies && args != nil && err == nil {
+		selectsInTies := i > 0 && selecting > 0
+		if selectsInTies && args != nil && err == nil {
 			k.Expr = args[0]
 			sorted.Input, err = b.checkedTies(sorted, args, last)
 		}

@@ -517,6 +517,9 @@ func (g *Guess) further(rests []cell, style logfields.Style) {
 // haveLists reports whether the commas in the further fields of a log are within lists, and do not separate columns.
 // The number of fields then varies less if each list counts as one.
 func haveLists(rests []cell) bool {
+	if !slices.ContainsFunc(rests, func(rest cell) bool { return logfields.MayHaveList([]byte(rest.text)) }) {
+		return false
+	}
 	cut, joined := map[int]bool{}, map[int]bool{}
 	for _, rest := range rests {
 		items, fields := logfields.CountUnnamed([]byte(rest.text))

@@ -93,7 +93,8 @@ func wantsOf(n logical.Node) (input logical.Node, wants []want) {
 // wantsOfRanks is wantsOf for a filter that keeps the first ranks of all rows.
 func wantsOfRanks(f *logical.Filter) (input logical.Node, wants []want) {
 	w, ok := f.Input.(*logical.Window)
-	if ranksAll := ok && len(w.PartitionBy) == 0 && len(w.OrderBy) > 0; !ranksAll || len(w.Calls) != 1 || volatileIn(w) {
+	ranksAll := ok && len(w.PartitionBy) == 0 && len(w.OrderBy) > 0
+	if !ranksAll || len(w.Calls) != 1 || volatileIn(w) {
 		return nil, nil
 	}
 	rank := w.Calls[0]

@@ -17,12 +17,16 @@ var (
 // joinsLists reports whether the lists in a line are single fields. Some formats have the same punctuation between all
 // their fields, so lists count only in a line that would otherwise have more fields than there are columns.
 func (s *Splitter) joinsLists(line []byte) bool {
-	mayHaveList := bytes.Contains(line, afterRetry) || bytes.Contains(line, afterRedirect) || bytes.Contains(line, beforePort)
-	if s.CutsLists || !mayHaveList {
+	if s.CutsLists || !MayHaveList(line) {
 		return false
 	}
 	items, fields := CountUnnamed(line)
 	return items > fields && !s.hasNumbered(items) && !s.hasNumbered(fields+1)
+}
+
+// MayHaveList reports whether line has the punctuation of a list, or of an address with a port.
+func MayHaveList(line []byte) bool {
+	return bytes.Contains(line, afterRetry) || bytes.Contains(line, afterRedirect) || bytes.Contains(line, beforePort)
 }
 
 // hasNumbered reports whether there is a column for field n of those without a key.

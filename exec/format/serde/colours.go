@@ -107,6 +107,9 @@ func (c *colourFilter) withCodes(text []byte, m []int) ([]byte, []int) {
 		if !isQuoted && !slices.Contains(c.messages, group) {
 			continue
 		}
+		if to == c.length && endsUncoloured(c.record, text[:to], from) {
+			continue
+		}
 		if len(c.text) == 0 {
 			c.text, c.groups = append(append(c.text, text...), c.record...), append(c.groups[:0], m...)
 		}
@@ -117,4 +120,10 @@ func (c *colourFilter) withCodes(text []byte, m []int) ([]byte, []int) {
 		return text, m
 	}
 	return c.text, c.groups
+}
+
+// endsUncoloured reports quickly that record has no code in or around plain[from:], as is usual for a message. The
+// space before that text cannot be a part of a code.
+func endsUncoloured(record, plain []byte, from int) bool {
+	return from > 0 && plain[from-1] == ' ' && bytes.HasSuffix(record, plain[from-1:])
 }
