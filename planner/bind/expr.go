@@ -252,8 +252,8 @@ func (p *exprContext) name(parts []ast.Ident) (expr.Expr, error) {
 			return nil, diag.At(spanOf(name), diag.Unknown, "no column %q in the tables of the subquery", text(name)).
 				WithHint("to refer to a column of the enclosing query, qualify it with its table alias")
 		}
-		if p.b.paths > 0 && len(p.scope.match(name)) == 0 && !p.mayBeOuter(name) {
-			return nil, p.scope.missing(name)
+		if p.b.paths > 0 && len(p.scope.match(name)) == 0 {
+			p.notePassedPaths(name)
 		}
 		if err := p.b.checkRepeated(p.scope.column(col.ID), col.At); err != nil {
 			return nil, err

@@ -41,17 +41,18 @@ func (b *binder) withPathKeys(rel relation, scan *logical.Scan) (relation, error
 	return rel, x.Err
 }
 
-// mayBeOuter reports whether a name may resolve to an enclosing query. It may not until the keys of paths with that name
-// have their columns, because these come first. A key that a derived table leaves out gets a warning.
-func (p *exprContext) mayBeOuter(parts []ast.Ident) bool {
+// notePassedPaths is for a name that has resolved to an enclosing query, although the paths of a subquery may have it.
+// A key that only some paths have does not take the name, because statements rely on the outer column.
+func (p *exprContext) notePassedPaths(parts []ast.Ident) {
 	table, name := parts[:len(parts)-1], parts[len(parts)-1].Name
-	if len(table) > 0 && len(p.scope.visible(table)) == 0 {
-		return true
+	if len(table) == 0 {
+		p.b.env.Guesses.Unseen(name)
+	} else if len(p.scope.visible(table)) == 0 {
+		return
 	}
-	if slices.ContainsFunc(p.b.pathKeys, func(f logical.Field) bool { return f.Name == name && !p.scope.has(f.ID) }) {
+	isLeftOut := func(f logical.Field) bool { return f.Name == name && !p.scope.has(f.ID) }
+	if p.b.env.Guesses.HasUnusedKey(name) || slices.ContainsFunc(p.b.pathKeys, isLeftOut) {
 		p.b.warn(warning.SuspiciousSQL.Newf("%s is the column of the enclosing query, not the key that only some paths "+
-			"have: select the key by name in the derived table, or qualify the column", text(parts)))
+			"have: give the tables aliases of their own, and qualify the name", text(parts)))
 	}
-	p.b.env.Guesses.Unseen(name)
-	return !p.b.env.Guesses.HasUnusedKey(name)
 }

@@ -151,8 +151,8 @@ func (p *exprContext) synonym(parts []ast.Ident) (expr.Expr, error) {
 			return nil, err
 		}
 		isOuter := n == 1 && p.scope.position(c.ID) < 0
-		if isOuter && p.b.paths > 0 && !p.mayBeOuter(parts[:1]) {
-			return nil, p.scope.missing(parts[:1])
+		if isOuter && p.b.paths > 0 {
+			p.notePassedPaths(parts[:1])
 		}
 		inputs = append(inputs, col)
 	}

@@ -23,7 +23,7 @@ const (
 
 // levels are the known words by which the place of a log's level is found. Others can stand there too; see levelPlace.
 const levels = `INFO|DEBUG|WARN|WARNING|ERROR|TRACE|FATAL|FINE|FINER|FINEST|CONFIG|VERBOSE|INFORMATION|NOTICE|ERR|SEVERE|CRITICAL|CRIT|ALERT|EMERG|` +
-	`EMERGENCY|PANIC|INF|DBG|WRN|TRC|FTL|VRB|PNC|TRAC|DEBU|ERRO|FATA|PANI|TRCE|DBUG`
+	`EMERGENCY|PANIC|INF|DBG|WRN|TRC|FTL|VRB|PNC|TRAC|DEBU|ERRO|FATA|PANI|TRCE|DBUG|DPANIC`
 
 // Patterns for log levels, ordered from the least to the most likely to match an ordinary part of a message.
 const (

@@ -384,12 +384,14 @@ func withNewlines(text []byte) []byte {
 	return bytes.ReplaceAll(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")), []byte("\r"), []byte("\n"))
 }
 
+const unknownFormat = "unsure: these lines fit no known format; each becomes one string"
+
 // lines returns a table with one row per line, for text in no known format.
 func lines(text []byte) *Guess {
 	g := &Guess{What: "lines of text", Family: LinesKind, SerDe: "lines"}
 	g.Columns = []Column{{Name: "line", Type: "string", Sure: 100}}
 	g.Records = bytes.Count(text, []byte{'\n'})
-	g.Notes = append(g.Notes, warning.Inferred.New("unsure: these lines fit no known format; each becomes one string"))
+	g.Notes = append(g.Notes, warning.Inferred.New(unknownFormat))
 	return g
 }
 

@@ -46,12 +46,15 @@ type levelPlace struct {
 	follower string
 	// except matches the words with which messages often begin.
 	except string
+	// isGuess says that no further field shows that the word is a level, so it could also be a tag such as [AUTH].
+	isGuess bool
 	// doubtful matches the lines of a log without times that may begin with a level, but are taken for continuations.
 	doubtful string
 }
 
 // barePlace is for a level that only spaces separate from the message.
-var barePlace = levelPlace{word: upperWord, follower: ` `, except: httpMethods + `|HTTPS?|JSON|SELECT|INSERT|UPDATE`}
+var barePlace = levelPlace{word: upperWord, follower: ` `, isGuess: true,
+	except: httpMethods + `|HTTPS?|JSON|SELECT|INSERT|UPDATE`}
 
 // withMostlyUnknownLevels returns the layout of a log in which the known levels are a minority, as INFO is beside
 // WARNUNG and FEHLER. It returns nil if they are rare, since the words may then be kinds of events, such as LOGIN.
@@ -102,7 +105,7 @@ func (l *entryLayout) findLevelPlace(entries []head) levelPlace {
 		return levelPlace{}
 	case l.anchor == timeKind && slices.Contains(cases, upperWord):
 		// "10:00:00 [INFO] paid".
-		return levelPlace{word: `(?:` + upperWord + `|` + timedWordLevels + `)`, follower: mark}
+		return levelPlace{word: `(?:` + upperWord + `|` + timedWordLevels + `)`, follower: mark, isGuess: next == ""}
 	case next != "":
 		// "INFO:shop.orders:paid", or "10:00:00 info: Shop.Orders[0]".
 		return levelPlace{word: word, follower: mark + between + next}
@@ -111,7 +114,7 @@ func (l *entryLayout) findLevelPlace(entries []head) levelPlace {
 		return levelPlace{word: timedWordLevels, follower: mark}
 	case closing == "]" && slices.Contains(cases, upperWord):
 		// "[INFO] paid".
-		return levelPlace{word: upperWord, follower: mark}
+		return levelPlace{word: upperWord, follower: mark, isGuess: true}
 	default:
 		// "INFO: paid": a line of a message can begin with DETAIL: or HINT:.
 		return levelPlace{word: `(?:` + wordLevels + `)`, follower: mark, doubtful: `[\[(<]?` + word + mark}
@@ -150,6 +153,28 @@ func (l *entryLayout) otherLevels() string {
 		pattern += `(?![\])>]?` + between + `\[?(?:` + levels + `)\b)`
 	}
 	return `|` + pattern
+}
+
+var listedLevel = lazyregexp.New(`^(?:` + anyLevels + `|` + timedWordLevels + `)$`)
+
+// noteGuessedLevels warns if a word that may be a tag has left a message, or has begun an entry in a log without times.
+func (g *Guess) noteGuessedLevels(l *entryLayout) {
+	if !l.place.isGuess {
+		return
+	}
+	values := g.Columns[l.group(levelKind)-1].values
+	words := map[string]bool{}
+	for _, v := range values {
+		if !words[v.text] && !listedLevel().MatchString(v.text) {
+			note := warning.Unsure.Newf("unsure: %q is taken for a level, so it is not a part of a message", v.text)
+			if l.anchor == timeKind {
+				note = note.OfColumn("message")
+			}
+			g.Notes = append(g.Notes, note)
+			return
+		}
+		words[v.text] = true
+	}
 }
 
 // noteDoubtfulLevels warns if a line within one of the entries may be an entry of its own.

@@ -493,6 +493,7 @@ func (l *entryLayout) guess(s Sample, pairs bool) *Guess {
 	g.withRegion(entries)
 	g.withZoneColumn()
 	g.markCutTimes(entries)
+	g.noteGuessedLevels(l)
 	g.noteDoubtfulLevels(l.place, entries)
 	if pairs {
 		k := newKeyed(g, logfields.Dropped)

@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/text/ansi"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // This file infers tables for lines that have a JSON object after a prefix; see serde.ReadsObjects. A table that has
@@ -240,6 +241,7 @@ func (g *Guess) addKeys(s Sample, evenIfRare bool) {
 	if g.SerDe == "lines" {
 		g.SerDe, g.fixed = regexSerDe, true
 		g.set(property.Regex.Key, `(.*)`)
+		g.Notes = slices.DeleteFunc(g.Notes, func(w warning.Warning) bool { return w.Text == unknownFormat })
 		g.replaceTable(property.SkipBlank.Key, "true")
 	}
 	g.addColumnsOf(keys)

@@ -7,8 +7,8 @@ import "strings"
 // timedEntry matches an entry of another logger, which has only a time of day: "10:00:00.123 [main] ERROR".
 const timedEntry = `\[?` + clock + `\]?(?: \[[^\]]*\])? +\[?(?:` + levels + `)\b`
 
-// jsonEntry matches an object that is an event, unlike a document that a message quotes.
-const jsonEntry = `\{.*"(?:level|severity|msg|message|time|timestamp|ts)":`
+// jsonEntry matches an object that has two keys of events, unlike a document that a message quotes.
+const jsonEntry = `\{(?:.*"@?(?:level|severity|msg|message|time|timestamp|ts)":){2}`
 
 // recordStart returns the pattern of record.start.
 func (l *entryLayout) recordStart() string {
