@@ -179,7 +179,7 @@ def first_look(args: list[str], env: dict[str, str], check: Callable[..., None],
     t.end()
     run = subprocess.run([*args, "--format", "table", "-e", total], check=True, capture_output=True, text=True, env=env)
     seen = run.stdout + run.stderr
-    check("a pipe gets the forms for scripts", all(text in seen for text in ("_c1", "1.536E8", "status int", "corrupt rows 0")), seen)
+    check("a pipe gets the forms for scripts", all(text in seen for text in ("_c1", "1.536E8", "client_ip string", "corrupt rows 0")), seen)
 
 
 def main() -> int:
