@@ -21,8 +21,11 @@ import (
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
-// listings is the number of folders that are listed concurrently.
-const listings = 16
+// The number of folders that are listed concurrently.
+const (
+	listings       = 16
+	objectListings = 256 // in an object store, whose own limit may allow fewer
+)
 
 // Found is the result of Walk.
 type Found struct {
@@ -92,6 +95,9 @@ func (tr *Tree) all(ctx context.Context) (*Found, error) {
 		tr.skipped = ""
 		g, listing := errgroup.WithContext(ctx)
 		g.SetLimit(listings)
+		if connectors.InObjectStore(level[0].Location) {
+			g.SetLimit(objectListings)
+		}
 		for i, n := range level {
 			if n.Partition {
 				found.Partitions = append(found.Partitions, n.PartitionSpec)
@@ -124,7 +130,7 @@ func (tr *Tree) all(ctx context.Context) (*Found, error) {
 func (tr *Tree) gather(ctx context.Context, level []Node) {
 	var folders []string
 	for _, n := range level {
-		if !n.Partition && (n.Projected == nil || tr.whole) {
+		if !n.Partition && (n.Projected == nil || n.Folder) {
 			folders = append(folders, n.Location)
 		}
 	}

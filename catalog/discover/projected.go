@@ -76,7 +76,7 @@ func (s Source) projected(ctx context.Context, t *catalog.Table, p *projection.P
 			return nil, err
 		}
 	}
-	return &Tree{Roots: byNextName(parts, 0), t: t, set: s.Set, warn: s.Warn, projection: p, whole: prune == nil}, nil
+	return &Tree{Roots: byNextName(parts, 0), t: t, set: s.Set, warn: s.Warn, projection: p}, nil
 }
 
 func tooManyProjected(t *catalog.Table, column int) error {

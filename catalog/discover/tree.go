@@ -33,7 +33,6 @@ type Tree struct {
 	choose   func([]Node) []Node // the folders of a level that are listed; nil: all
 
 	projection *projection.Projection // nil: none gives the partitions
-	whole      bool                   // all its partitions are wanted, so their folders are worth listing together
 
 	mu         sync.Mutex
 	warnClosed warning.Func // nil: a folder that may not be opened is an error

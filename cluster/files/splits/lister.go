@@ -39,18 +39,29 @@ type lister struct {
 	view  *visibility.View // may be nil
 	usual atomic.Int64     // a moving average of the files in a partition
 
-	turn  *semaphore.Weighted // guards the rest; its holder can wait for as long as the tasks take
-	next  int                 // the first partition that nobody has taken
-	taken chan chan part      // the parts of each partition, in the order of src.Partitions
-	// The partitions before end have been announced to files, which lists through set.
-	set     *connectors.Set
-	files   *filesource.Source
-	end     int
-	streams bool // set is a listing.Window
+	set   *connectors.Set
+	files *filesource.Source
+	ahead *semaphore.Weighted // has the weights of the jobs that the consumer has not finished
+
+	turn    *semaphore.Weighted // guards the rest; its holder can wait for as long as the tasks take
+	next    int                 // the first partition that nobody has taken
+	taken   chan *job           // in the order of src.Partitions
+	windows []*window           // of each partition from next on; nil if it has not been announced
+	passed  int                 // the number of windows that jobs have entered, without the statement's cache
+	current *window             // that of the last job
 }
 
-// windowFiles is about how many files are listed ahead once the statement's cache of listings is full.
-const windowFiles = 32_000
+// window is a cache to which some consecutive partitions have been announced. The first is that of the statement, and
+// the others are results of listing.Window.
+type window struct {
+	set   *connectors.Set
+	files *filesource.Source // lists through set
+	end   int                // the index after its last partition
+}
+
+// mostWindows is the number of windows that are listed ahead of the consumer. A scan begins with fewer, because it may
+// stop early.
+const mostWindows = 6
 
 // list lists the data files of every partition of src, several partitions at a time, and passes them to the callback in the order of src.Partitions. It
 // calls warn, from several goroutines, for files that look like data but are skipped.
@@ -58,7 +69,8 @@ func list(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, cf
 	l := &lister{src: src, view: cfg.View(), set: set, files: cfg.Source(set, src, warn)}
 	l.usual.Store(manyFiles)
 	each = l.confirming(ctx, each)
-	if err := l.expect(ctx, len(src.Partitions)); err != nil {
+	l.windows, l.current = make([]*window, len(src.Partitions)), &window{set, l.files, len(src.Partitions)}
+	if err := l.announce(ctx, l.current, 0); err != nil {
 		return err
 	}
 	if len(src.Partitions) == 1 {
@@ -67,7 +79,8 @@ func list(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, cf
 	if l.files.Sequential() {
 		cfg.Listings = 1
 	}
-	l.turn, l.taken = semaphore.NewWeighted(1), make(chan chan part, max(partitionsAhead, cfg.Listings))
+	l.turn, l.taken = semaphore.NewWeighted(1), make(chan *job, max(partitionsAhead, cfg.Listings))
+	l.ahead = semaphore.NewWeighted(mostWindows * listing.WindowFiles)
 	g, ctx := errgroup.WithContext(ctx)
 	for range min(max(1, cfg.Listings), len(src.Partitions)) {
 		g.Go(func() error { return l.work(ctx) })
@@ -76,14 +89,35 @@ func list(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, cf
 	return g.Wait()
 }
 
-// expect announces the next n partitions.
-func (l *lister) expect(ctx context.Context, n int) error {
-	l.end = min(l.next+n, len(l.src.Partitions))
+// announce announces the partitions of w, of which first is the first.
+func (l *lister) announce(ctx context.Context, w *window, first int) error {
 	var locations []string
-	for _, dir := range l.src.Partitions[l.next:l.end] {
-		locations = append(locations, dir.Location)
+	for i := first; i < w.end; i++ {
+		l.windows[i], locations = w, append(locations, l.src.Partitions[i].Location)
 	}
-	return l.files.Expect(ctx, locations)
+	return w.files.Expect(ctx, locations)
+}
+
+// openWindows announces the next partitions in windows, whose listings then run side by side.
+func (l *lister) openWindows(ctx context.Context, usual int) error {
+	fitting := 1 + listing.WindowFiles/usual
+	files := min(mostWindows, 1+2*l.passed) * listing.WindowFiles
+	horizon := min(len(l.windows), l.next+max(1, files/usual-len(l.taken)))
+	l.passed++
+	for i := l.next; i < horizon; i = l.windows[i].end {
+		if l.windows[i] != nil {
+			continue
+		}
+		w := &window{set: listing.Window(ctx, l.set, usual), end: i}
+		w.files = l.files.Through(w.set)
+		for w.end < min(i+fitting, len(l.windows)) && l.windows[w.end] == nil {
+			w.end++
+		}
+		if err := l.announce(ctx, w, i); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // confirming returns a callback that confirms the listing before it passes on the last part, so that a small table can
@@ -111,7 +145,9 @@ func (l *lister) work(ctx context.Context) error {
 		if j == nil || err != nil {
 			return err
 		}
-		if err := l.partition(ctx, j.files, j.dir, func(p part) error { return send(ctx, j.parts, p) }); err != nil {
+		files := j.files
+		j.files = nil // its window need not wait for the consumer
+		if err := l.partition(ctx, files, j.dir, func(p part) error { return send(ctx, j.parts, p) }); err != nil {
 			return err
 		}
 	}
@@ -119,9 +155,10 @@ func (l *lister) work(ctx context.Context) error {
 
 // job is a partition to list, with the channel for its parts.
 type job struct {
-	dir   *winnowpb.PartitionDir
-	files *filesource.Source
-	parts chan part
+	dir    *winnowpb.PartitionDir
+	files  *filesource.Source
+	parts  chan part
+	weight int64 // its expected files, if they are beyond the statement's cache
 }
 
 // take returns the next job, or nil if none is left.
@@ -134,35 +171,41 @@ func (l *lister) take(ctx context.Context) (*job, error) {
 		return nil, nil
 	}
 	const leastUsual = 8 // the average is rounded down by up to this
-	dir, fitting := l.src.Partitions[l.next], 1+windowFiles/int(leastUsual+l.usual.Load())
-	if l.next == l.end || listing.Overflows(l.set, dir.Location) {
-		l.set, l.streams = listing.Window(ctx, l.set), true
-		l.files = l.files.Through(l.set)
-		if err := l.expect(ctx, fitting); err != nil {
+	usual := leastUsual + l.usual.Load()
+	j := &job{dir: l.src.Partitions[l.next], parts: make(chan part, 1)}
+	if w := l.windows[l.next]; w != nil && listing.Overflows(w.set, j.dir.Location) {
+		clear(l.windows[l.next:w.end])
+	}
+	if l.passed > 0 {
+		j.weight = min(usual, 2*listing.WindowFiles) // a window holds no more
+		if err := l.ahead.Acquire(ctx, j.weight); err != nil {
 			return nil, err
 		}
 	}
-	buffered := 1
-	if l.streams && len(l.taken) >= fitting { // its worker waits for the consumer
-		buffered = 0
+	if l.windows[l.next] != l.current {
+		if err := l.openWindows(ctx, int(usual)); err != nil {
+			return nil, err
+		}
 	}
-	j := &job{dir, l.files, make(chan part, buffered)}
+	l.current, l.windows[l.next] = l.windows[l.next], nil
+	j.files = l.current.files
 	l.next++
-	return j, send(ctx, l.taken, j.parts)
+	return j, send(ctx, l.taken, j)
 }
 
 // handOver passes the parts of all partitions to the callback, in order.
 func (l *lister) handOver(ctx context.Context, each eachPart) error {
 	for range l.src.Partitions {
-		parts, err := receive(ctx, l.taken)
+		j, err := receive(ctx, l.taken)
 		for p := (part{}); err == nil && !p.last; {
-			if p, err = receive(ctx, parts); err == nil {
+			if p, err = receive(ctx, j.parts); err == nil {
 				err = each(p)
 			}
 		}
 		if err != nil {
 			return err
 		}
+		l.ahead.Release(j.weight)
 	}
 	return nil
 }

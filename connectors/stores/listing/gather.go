@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"math"
 	"slices"
 	"strings"
 
@@ -23,7 +24,8 @@ const PageSize = 1000
 // are listed together, in a single listing that begins at the first of them. Other folders are listed one by one.
 func (s *Store) Gather(folders []string) {
 	wanted := s.unknown(folders)
-	if len(wanted) < 2 || s.isFull() { // List is just as fast for one folder
+	// List is just as fast for one folder, but a Window is gathered long before it is read.
+	if isWindow := s.lists == nil; len(wanted) == 0 || len(wanted) == 1 && !isWindow || s.isFull() {
 		return
 	}
 	s.mu.Lock()
@@ -70,7 +72,7 @@ func (s *Store) GatherDirs(ctx context.Context, folders []string) {
 		}
 	}
 	var g errgroup.Group
-	g.SetLimit(KeptFiles / PageSize)
+	g.SetLimit(listings)
 	for len(wanted) > 0 && !s.isFull() {
 		n := 1
 		for n < min(size, len(wanted)) && precedes(wanted[n-1], wanted[n]) {
@@ -85,11 +87,8 @@ func (s *Store) GatherDirs(ctx context.Context, folders []string) {
 }
 
 func (s *Store) listInOnePage(ctx context.Context, folders []string) error {
-	page, err := s.first(ctx, common(folders[0], folders[len(folders)-1]), folders[0])
+	page, err := s.pageForCache(ctx, common(folders[0], folders[len(folders)-1]), folders[0], true)
 	if err != nil {
-		return err
-	}
-	if err := s.keep(page.Objects...); err != nil {
 		return err
 	}
 	r := run{folders: folders}
@@ -98,7 +97,7 @@ func (s *Store) listInOnePage(ctx context.Context, folders []string) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for i := range r.fill(page, nil) {
+	for i := range s.fill(r, page, nil) {
 		s.trees[folders[i]] = cmp.Or(s.trees[folders[i]], r.trees[i]) // a statement sees one listing of a folder
 	}
 	return nil
@@ -128,25 +127,22 @@ type run struct {
 
 func (r run) cut(from, to int) run { return run{r.folders[from:to], r.trees[from:to], r.parent} }
 
+// leastRuns is the number of runs that are listed together whatever their size. The first readers wait for them, so
+// they may use the overdraft.
+const leastRuns = 16
+
 func (s *Store) gather(r run) {
-	if len(r.folders) == 1 {
-		s.listRun(r)
-		return
+	done, objects := 0, max(s.usual, PageSize) // objects of a run
+	if len(r.folders) > 1 && s.usual < PageSize/2 {
+		if page, err := s.first(s.ctx, r.parent, r.folders[0]); err == nil {
+			done, objects = s.fill(r, page, nil), 1
+			for _, folder := range r.folders[:max(1, done)] {
+				objects += len(below(page.Objects, folder))
+			}
+		}
 	}
-	page, err := s.first(s.ctx, r.parent, r.folders[0])
-	if err == nil {
-		err = s.keep(page.Objects...)
-	}
-	done := 0
-	if err == nil {
-		done = r.fill(page, nil)
-	}
-	size, objects := max(1, done), 1 // of a run
-	for _, folder := range r.folders[:size] {
-		objects += len(below(page.Objects, folder))
-	}
+	size := max(1, done)
 	for done < len(r.folders) && !s.isFull() {
-		const leastRuns = 16
 		fitting := max(leastRuns, int(s.roomLeft())/objects)
 		end := min(done+fitting*size, len(r.folders))
 		s.listRuns(r.cut(done, end), size)
@@ -162,22 +158,57 @@ func (s *Store) listRuns(r run, size int) {
 	for from := 0; from < len(r.folders); from += size {
 		one := r.cut(from, min(from+size, len(r.folders)))
 		g.Go(func() error {
-			s.listRun(one)
+			if size == 1 {
+				s.listFolder(one, from < leastRuns)
+			} else {
+				s.listRun(one)
+			}
 			return nil
 		})
 	}
 	g.Wait() // the errors are in the trees
 }
 
-// fill distributes the objects in page to the folders of r. It handles only the folders whose listings end within the page, and returns their number.
-// The argument before holds any objects of the first folder from the previous page.
-func (r run) fill(page connectors.Page, before []connectors.Object) int {
+// listFolder lists the one folder of r by itself, which is right in whatever order the server lists. When there is no
+// more room, the listing pauses until somebody continues it; see uncached.
+func (s *Store) listFolder(r run, mayOverdraw bool) {
+	if s.isOverdrawn() {
+		s.fail(r, errFull)
+		return
+	}
+	t, l := r.trees[0], newSequence(s, r.folders[0])
+	l.wanted = math.MaxInt - runAhead
+	l.goesOn = func(listed []connectors.Object) bool {
+		if len(listed)%PageSize != 0 { // the rest of the page is in memory anyway
+			return true
+		}
+		t.grow(listed)
+		return !s.isFull() || mayOverdraw && !s.isOverdrawn()
+	}
+	if l.run(); l.err == errFull {
+		s.paused.Store(r.folders[0], l)
+	}
+	if l.err != errEnd {
+		s.fail(r, l.err)
+		return
+	}
+	if t.objects = l.objects; !slices.IsSortedFunc(t.objects, byPath) {
+		t.objects = slices.SortedFunc(slices.Values(l.objects), byPath) // readers may be at the early objects
+	}
+	close(t.ready)
+}
+
+// fill distributes the objects in page to the folders of r, and keeps them. It handles only the folders whose listings
+// end within the page, and returns their number. The argument before holds any objects of the first folder from the
+// previous pages.
+func (s *Store) fill(r run, page connectors.Page, before []connectors.Object) int {
 	all := append(before, page.Objects...)
 	for i, f := range r.folders {
 		if !page.Last && (len(all) == 0 || !precedes(f, all[len(all)-1].Path) || strings.HasPrefix(all[len(all)-1].Path, f)) {
 			return i
 		}
-		r.trees[i].objects = slices.Clip(below(all, f))
+		r.trees[i].objects = slices.Clone(below(all, f)) // the rest of the page need not stay in memory
+		s.keep(below(page.Objects, f)...)
 		close(r.trees[i].ready)
 	}
 	return len(r.folders)
@@ -185,10 +216,10 @@ func (r run) fill(page connectors.Page, before []connectors.Object) int {
 
 // listRun lists the folders of r one after the other.
 func (s *Store) listRun(r run) {
-	for len(r.folders) > 0 {
+	for len(r.folders) > 1 {
 		left, err := s.listRunStart(r)
 		if errors.Is(err, errors.ErrUnsupported) {
-			s.listEach(left)
+			s.listRuns(left, 1)
 			return
 		}
 		if err != nil {
@@ -197,46 +228,21 @@ func (s *Store) listRun(r run) {
 		}
 		r = left
 	}
-}
-
-// listEach lists each folder of r by itself, which is right in whatever order the server lists.
-func (s *Store) listEach(r run) {
-	var g errgroup.Group
-	g.SetLimit(listings)
-	for i, t := range r.trees {
-		g.Go(func() error {
-			objects, err := sorted(s.keeping(r.folders[i]))
-			if err != nil {
-				s.fail(r.cut(i, i+1), err)
-				return nil
-			}
-			t.objects = objects
-			close(t.ready)
-			return nil
-		})
-	}
-	g.Wait() // the errors are in the trees
+	s.listRuns(r, 1)
 }
 
 // listRunStart lists the folders of r in one continuous listing, and stops at the first page that contains none of their objects. It returns the folders
 // that remain to be listed.
 func (s *Store) listRunStart(r run) (run, error) {
-	if s.isFull() {
+	if s.isOverdrawn() {
 		return r, errFull
 	}
-	parent, after := r.parent, r.folders[0]
-	if len(r.folders) == 1 {
-		parent, after = r.folders[0], ""
-	}
 	var rest []connectors.Object
-	for page, err := range s.ListPages(s.ctx, parent, after) {
+	for page, err := range s.ListPages(s.ctx, r.parent, r.folders[0]) {
 		if err != nil {
 			return r, err
 		}
-		if err := s.keep(page.Objects...); err != nil {
-			return r, err
-		}
-		n := r.fill(page, rest)
+		n := s.fill(r, page, rest)
 		if r = r.cut(n, len(r.folders)); len(r.folders) == 0 {
 			break
 		}
@@ -247,6 +253,9 @@ func (s *Store) listRunStart(r run) (run, error) {
 		}
 		rest = below(append(rest, page.Objects...), r.folders[0])
 		r.trees[0].grow(rest)
+		if s.keep(below(page.Objects, r.folders[0])...); s.isOverdrawn() {
+			return r, errFull
+		}
 	}
 	return r, s.ctx.Err()
 }

@@ -38,6 +38,11 @@ type Store struct {
 	memory *budget.Budget
 	room   *atomic.Int64 // for further objects
 	spare  *atomic.Int64 // the room that Enlarge adds
+	// overdraft is the number of objects beyond room with which the listings that have begun may end.
+	overdraft int64
+	usual     int           // the files that a folder is expected to have, or 0
+	opening   chan struct{} // has an element for each optional request of pageForCache
+	paused    sync.Map      // *sequence, by folder; see uncached
 
 	mu     sync.Mutex
 	trees  map[string]*tree     // by folder, with its slash
@@ -49,12 +54,13 @@ type Store struct {
 	markers *sync.Map             // []connectors.Object, by folder; see Markers
 
 	partial  map[string]*Store // the results of Without, by key
-	complete *Store            // the cache whose method Without has returned this one, or nil
+	complete *Store            // the cache that this one adds to (see Without and Window), or nil
 }
 
 func newStore(ctx context.Context, p connectors.Pager) *Store {
 	s := &Store{
 		Pager: p, ctx: ctx, memory: budget.FromContext(ctx), markers: &sync.Map{},
+		overdraft: KeptFiles, opening: make(chan struct{}, KeptFiles/PageSize),
 		room: &atomic.Int64{}, spare: &atomic.Int64{}, partial: map[string]*Store{},
 		trees: map[string]*tree{}, lists: map[string]*sequence{}, levels: map[string]subfolders{},
 	}
@@ -255,16 +261,17 @@ func (s *Store) level(ctx context.Context, dir string) ([]connectors.Object, err
 		go listLevel() // ends with the listing, or with ctx
 	}
 	if fits || !sampled {
-		page, err := s.first(ctx, dir, "")
+		page, err := s.pageForCache(ctx, dir, "", sampled)
 		if markers := below(page.Objects, dir+connectors.WritingFolder+"/"); len(markers) > 0 {
 			s.markers.LoadOrStore(dir, slices.Clone(markers))
 		}
 		if err == nil && page.Last {
-			if err := s.keep(page.Objects...); err != nil {
+			if !sampled && s.isFull() {
 				level := entries(page.Objects, dir)
 				s.noteLevel(dir, level)
 				return level, nil
 			}
+			s.keep(page.Objects...)
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			t := &tree{ready: make(chan struct{}), objects: page.Objects}
@@ -298,9 +305,11 @@ func sorted(listed iter.Seq2[connectors.Object, error]) (objects []connectors.Ob
 		}
 		objects = append(objects, o)
 	}
-	slices.SortFunc(objects, func(a, b connectors.Object) int { return strings.Compare(a.Path, b.Path) })
+	slices.SortFunc(objects, byPath)
 	return objects, nil
 }
+
+func byPath(a, b connectors.Object) int { return strings.Compare(a.Path, b.Path) }
 
 // first returns the first page of objects below folder whose paths sort after the given path.
 func (s *Store) first(ctx context.Context, folder, after string) (connectors.Page, error) {
@@ -308,6 +317,22 @@ func (s *Store) first(ctx context.Context, folder, after string) (connectors.Pag
 		return page, err
 	}
 	return connectors.Page{Last: true}, nil
+}
+
+// pageForCache is like first. If the page is optional, it waits until the cache is sure to take it, or returns errFull.
+func (s *Store) pageForCache(ctx context.Context, folder, after string, optional bool) (connectors.Page, error) {
+	if optional {
+		select {
+		case s.opening <- struct{}{}:
+			defer func() { <-s.opening }()
+		case <-ctx.Done():
+			return connectors.Page{}, ctx.Err()
+		}
+		if s.isFull() {
+			return connectors.Page{}, errFull
+		}
+	}
+	return s.first(ctx, folder, after)
 }
 
 func (s *Store) setSample(dir string, page connectors.Page) {
@@ -366,10 +391,11 @@ func (s *Store) list(ctx context.Context, prefix string) iter.Seq2[connectors.Ob
 	defer s.mu.Unlock()
 	l := s.lists[prefix]
 	if l == nil && (s.isFull() || s.lists == nil) {
-		return s.Pager.List(ctx, prefix)
+		return s.uncached(ctx, prefix)
 	}
 	if l == nil {
 		l = newSequence(s, prefix)
+		go l.run() // ends with the listing, or with s.ctx
 		s.lists[prefix] = l
 	}
 	return l.from(ctx)

@@ -36,11 +36,11 @@ func Enlarge(set *connectors.Set, folder string) {
 	}
 }
 
-// keep counts objects that are cached until s.ctx ends, or returns errFull.
-func (s *Store) keep(objects ...connectors.Object) error {
-	if s.isFull() {
-		return errFull
-	}
+// isOverdrawn reports whether even the listings that have begun must pause.
+func (s *Store) isOverdrawn() bool { return s.roomLeft() <= -s.overdraft }
+
+// keep counts objects that are cached until s.ctx ends. It never refuses them, because they would be listed again.
+func (s *Store) keep(objects ...connectors.Object) {
 	s.room.Add(-int64(len(objects)))
 	const objectBytes = 80
 	size := 0
@@ -48,25 +48,16 @@ func (s *Store) keep(objects ...connectors.Object) error {
 		size += objectBytes + len(o.Path) + len(o.ETag)
 	}
 	s.memory.Grow(int64(size))
-	return nil
 }
 
-// keeping lists prefix for the cache. It ends with errFull when there is no more room.
-func (s *Store) keeping(prefix string) iter.Seq2[connectors.Object, error] {
-	return func(yield func(connectors.Object, error) bool) {
-		if s.isFull() {
-			yield(connectors.Object{}, errFull)
-			return
-		}
-		for o, err := range s.Pager.List(s.ctx, prefix) {
-			if err == nil {
-				err = s.keep(o)
-			}
-			if !yield(o, err) || err != nil {
-				return
-			}
+// uncached lists prefix without the cache. It continues a gathered listing that has paused for lack of room.
+func (s *Store) uncached(ctx context.Context, prefix string) iter.Seq2[connectors.Object, error] {
+	for cache := s; cache != nil; cache = cache.complete {
+		if l, ok := cache.paused.LoadAndDelete(connectors.WithSlash(prefix)); ok {
+			return l.(*sequence).from(ctx)
 		}
 	}
+	return s.Pager.List(ctx, prefix)
 }
 
 // listRest lists prefix without the cache, and leaves out what the reader has had. It starts at the beginning, which
@@ -77,7 +68,7 @@ func (s *Store) listRest(ctx context.Context, prefix string, had []connectors.Ob
 		known[o.Path] = true
 	}
 	return func(yield func(connectors.Object, error) bool) {
-		for o, err := range s.Pager.List(ctx, prefix) {
+		for o, err := range s.uncached(ctx, prefix) {
 			if !known[o.Path] && !yield(o, err) {
 				return
 			}
@@ -100,14 +91,20 @@ func Overflows(set *connectors.Set, folder string) bool {
 	})
 }
 
-// Window returns a copy of set with empty caches, which keep only what is gathered. A long scan takes one after the
-// other, so that its folders still share requests.
-func Window(ctx context.Context, set *connectors.Set) *connectors.Set {
+// WindowFiles is the number of files for which a Window is meant.
+const WindowFiles = 32_000
+
+// Window returns a copy of set with further caches, which keep only what is gathered in them. A scan that has outgrown
+// the caches of set has a few windows at a time, so that its folders still share requests and are listed ahead.
+// usual is the number of files that the scan expects in a folder.
+func Window(ctx context.Context, set *connectors.Set, usual int) *connectors.Set {
 	stores := maps.Clone(set.Stores)
 	for scheme, store := range stores {
 		if s, ok := store.(*Store); ok {
 			w := newStore(budget.NewContext(ctx, nil), s.Pager) // it is small, and does not last until ctx ends
-			w.lists, w.markers = nil, s.markers
+			w.lists, w.markers, w.complete, w.usual = nil, s.markers, s, usual
+			w.room.Store(WindowFiles * 3 / 2)
+			w.overdraft = WindowFiles / 2
 			stores[scheme] = w
 		}
 	}

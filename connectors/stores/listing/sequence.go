@@ -11,7 +11,7 @@ import (
 )
 
 // runAhead is the number of objects by which a listing may run ahead of its fastest reader.
-const runAhead = 4000
+const runAhead = PageSize
 
 var errEnd = errors.New("the listing has ended")
 
@@ -20,6 +20,7 @@ var errEnd = errors.New("the listing has ended")
 type sequence struct {
 	store  *Store
 	prefix string
+	goesOn func(listed []connectors.Object) bool // is asked after each object
 
 	mu      sync.Mutex
 	changed sync.Cond
@@ -36,11 +37,12 @@ type pulled struct {
 	cancel context.CancelFunc // unlike stop, it may be called during next
 }
 
-// newSequence starts listing prefix in the background. It stays about runAhead objects ahead of the fastest reader.
+// newSequence returns a listing of prefix, which run carries out. It stays about runAhead objects ahead of the fastest
+// reader.
 func newSequence(store *Store, prefix string) *sequence {
 	s := &sequence{store: store, prefix: prefix, rest: make(chan pulled, 1)}
+	s.goesOn = func([]connectors.Object) bool { return !store.isFull() }
 	s.changed.L = &s.mu
-	go s.run() // ends with the listing, or with the context of the store
 	return s
 }
 
@@ -48,11 +50,12 @@ func (s *sequence) run() {
 	ctx, cancel := context.WithCancel(s.store.ctx)
 	defer context.AfterFunc(ctx, s.wake)()
 	all := pulled{cancel: cancel}
-	all.next, all.stop = iter.Pull2(s.store.Pager.List(ctx, s.prefix))
+	all.next, all.stop = iter.Pull2(s.store.uncached(ctx, s.prefix))
 	end := s.fill(ctx, all)
 	s.rest <- all
+	rest := s.rest // unlike s, it may stay in memory until ctx ends
 	context.AfterFunc(ctx, func() {
-		if all, ok := <-s.rest; ok {
+		if all, ok := <-rest; ok {
 			all.stop()
 		}
 	})
@@ -80,8 +83,8 @@ func (s *sequence) fill(ctx context.Context, all pulled) error {
 			s.changed.Wait()
 		}
 		s.mu.Unlock()
-		if err := s.store.keep(o); err != nil {
-			return err
+		if s.store.keep(o); !s.goesOn(s.objects) {
+			return errFull
 		}
 	}
 }

@@ -10,8 +10,9 @@ func (s *Store) Without(key string, unwanted connectors.Unwanted) *Store {
 	if s.partial[key] == nil {
 		p := newStore(unwanted.Context(s.ctx), s.Pager)
 		p.complete, p.room, p.spare, p.markers = s, s.room, s.spare, s.markers
-		if s.lists == nil {
-			p.lists = nil
+		p.overdraft, p.usual = s.overdraft, s.usual
+		if isWindow := s.lists == nil; isWindow {
+			p.lists, p.complete = nil, s.complete.Without(key, unwanted)
 		}
 		s.partial[key] = p
 	}

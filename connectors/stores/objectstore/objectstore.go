@@ -2,8 +2,8 @@
 // requests of its Protocol, and this package does the rest.
 //
 // Each bucket has one retry loop and one limit for concurrent requests (retry.go, package prefetch). Readers continue
-// after the last good byte of the listed version (read.go). Long listings run in parallel (ranges.go) and skip unwanted
-// folders (skip.go), as far as the order of the server allows (order.go).
+// after the last good byte of the listed version (read.go). Long listings run in parallel (ranges.go, outline.go) and
+// skip unwanted folders (skip.go), as far as the order of the server allows (order.go).
 //
 // Read Protocol first, then Reader.
 package objectstore
@@ -109,6 +109,8 @@ type Bucket struct {
 
 	sorts      atomic.Bool // a listing has shown many keys in byte order
 	disordered atomic.Bool // a listing has shown keys in another order
+
+	longListings atomic.Int32 // the listings that request ranges ahead
 }
 
 // NewBucket returns a Bucket, which the Locator keeps. name appears in metrics, and server in errors.

@@ -1,6 +1,7 @@
 package objectstore
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -10,22 +11,27 @@ import (
 	"github.com/winnowdb/winnow/proto/progress"
 )
 
-// A long listing requests the key ranges ahead of it in parallel. Their bounds are guesses, so each range runs into
-// the next, and is used only if it contains the last path that was passed on. The result is therefore that of a
-// sequential listing, whatever the server makes of start-after. A bad guess only costs requests.
+// A long listing requests the key ranges ahead of it in parallel. They begin at folders (see outline), and at guessed
+// keys within a large folder. Each range runs into the next, and is used only if it contains the last path that was
+// passed on. The result is therefore that of a sequential listing, whatever the server makes of start-after. A bad
+// bound only costs requests.
 const (
 	longListing    = 12_000 // entries that are listed page by page; samples stop before that
-	rangePages     = 4.7    // the intended length of a range, which leaves room for the overlap in its fifth page
-	mostRangePages = 8      // the rest of a longer range is divided again
-	parallelRanges = 16
-	mostRanges     = 24 // including those that have turned out to be far ahead
+	rangePages     = 3.7    // the intended length of a range, which leaves room for the overlap in its fourth page
+	mostRangePages = 6      // the rest of a longer range is divided again
+	parallelRanges = 64     // of all listings of a bucket; the ranges of a slow reader wait in memory
+	leastRanges    = 8      // of one listing, however many others there are
+	spareRanges    = 16     // the guesses that even a short listing may risk
+	mostRanges     = 80     // including those that have turned out to be far ahead
 )
 
 // rangePager is a pager that reads ahead. The caller closes it.
 type rangePager struct {
 	pager
 	sample     keyspace.Sample
+	outline    outline
 	ranges     []*keyRange // in order
+	isCounted  bool        // in Bucket.longListings
 	sequential int         // entries before the first range
 	failed     bool        // the server cannot list ranges
 
@@ -39,6 +45,7 @@ type rangePager struct {
 type keyRange struct {
 	from, to  string // paths; to is "" for no bound
 	continues bool   // it begins with the token of the listing, so it needs no overlap
+	mostPages int
 	cancel    context.CancelFunc
 
 	done     chan struct{} // closed when the following fields are final
@@ -63,6 +70,9 @@ func (p *rangePager) next(ctx context.Context) (page []connectors.Object, more b
 		page, more, err = p.nextPage(ctx)
 	}
 	p.noteWaste(ctx, page)
+	if p.listed > 0 && p.delimiter == "" { // most listings have one page
+		p.outline.note(p.base+p.prefix, page, p.pageSize)
+	}
 	p.listed += len(page)
 	progress.FromContext(ctx).Listed(len(page))
 	return page, more, err
@@ -122,34 +132,97 @@ func (p *rangePager) nextRange(ctx context.Context) ([]connectors.Object, bool, 
 
 // width returns how many ranges to request at a time. It is 1 while too many requests have been in vain.
 func (p *rangePager) width() int {
+	if !p.isCounted {
+		p.isCounted = true
+		p.b.longListings.Add(1)
+	}
+	share := max(leastRanges, parallelRanges/int(p.b.longListings.Load()))
 	needed := p.listed / p.pageSize
-	spare := parallelRanges + needed/3 - (p.requests - needed)
-	return max(1, min(parallelRanges, needed/2, spare))
+	spare := spareRanges + needed*2/3 - (p.requests - needed)
+	if p.hasSmallFolders() { // no range lies beyond the end
+		spare *= 3
+	}
+	return max(1, min(share, spare))
+}
+
+// hasSmallFolders reports whether the ranges consist of whole folders.
+func (p *rangePager) hasSmallFolders() bool {
+	return p.outline.size > 0 && p.outline.size <= mostRangePages*p.pageSize
 }
 
 // plan starts ranges for the nearest paths that none covers.
 func (p *rangePager) plan(ctx context.Context) {
-	ruler := p.sample.Ruler(p.base + p.prefix)
-	at := p.last
-	for i := range p.width() {
+	p.outline.moveTo(p.base+p.prefix, p.last, p.pageSize)
+	at, width := p.last, p.width()
+	guess := guesses{sample: p.sample}
+	for i := 0; i < width; i++ {
 		if covered := i < len(p.ranges) && p.ranges[i].from <= at; !covered {
-			r := &keyRange{from: at, to: ruler.After(at, rangePages), continues: i == 0}
 			if i > 0 && at == p.last { // it would not overlap
 				break
 			}
+			r := p.rangeFrom(ctx, at, &guess, width-i)
 			if i < len(p.ranges) && (r.to == "" || r.to > p.ranges[i].from) {
 				r.to = p.ranges[i].from
 			}
+			r.continues = i == 0
 			p.start(ctx, r)
 			p.ranges = slices.Insert(p.ranges, i, r)
 		}
-		end := p.ranges[i].end()
+		r := p.ranges[i]
+		end := r.end()
 		if end == "" {
 			break
+		}
+		if r.mostPages == samplePages && end == r.to { // the rest of its folder will need ranges too
+			width -= p.rangesPerFolder() - 1
+		} else if r.mostPages == samplePages {
+			guess = guesses{pages: r.pages}
 		}
 		at = max(at, end)
 	}
 	p.keepRanges(mostRanges)
+}
+
+// samplePages is the length of the first range in a large folder, whose keys show how to divide the rest.
+const samplePages = 2
+
+// guesses has what plan knows about the keys of the large folder that it has reached.
+type guesses struct {
+	sample keyspace.Sample
+	pages  [][]connectors.Object // to add to sample
+	ruler  *keyspace.Ruler
+	made   int
+}
+
+// rangesPerFolder estimates the ranges of a large folder. Until one has ended, the estimate is too low.
+func (p *rangePager) rangesPerFolder() int {
+	return 1 + int(float64(cmp.Or(p.outline.size, p.outline.entries)/p.pageSize)/rangePages)
+}
+
+// rangeFrom returns the range that begins after a path. Up to width ranges will follow.
+func (p *rangePager) rangeFrom(ctx context.Context, from string, g *guesses, width int) *keyRange {
+	r := &keyRange{from: from, mostPages: mostRangePages}
+	if p.hasSmallFolders() {
+		r.to = p.folderAfter(ctx, from, max(1, int(rangePages*float64(p.pageSize))/p.outline.size), width)
+		return r
+	}
+	r.to = p.folderAfter(ctx, from, 1, width)
+	if startsFolder := p.outline.depth > 0 && strings.HasSuffix(from, "/"); startsFolder {
+		r.mostPages = samplePages
+		return r
+	}
+	if g.ruler == nil {
+		for _, page := range g.pages {
+			g.sample.Add(page)
+		}
+		g.ruler = new(g.sample.Ruler(p.base + p.prefix))
+	}
+	g.made++
+	isBeyondFolder := p.outline.size > 0 && g.made >= p.rangesPerFolder()
+	if to := g.ruler.After(from, rangePages); to != "" && (r.to == "" || to < r.to) && !isBeyondFolder {
+		r.to = to
+	}
+	return r
 }
 
 func (p *rangePager) start(ctx context.Context, r *keyRange) {
@@ -160,7 +233,7 @@ func (p *rangePager) start(ctx context.Context, r *keyRange) {
 		r.pager.after = strings.TrimPrefix(r.from, p.base)
 	}
 	ctx, r.cancel = context.WithCancel(ctx)
-	go r.list(ctx) // ends after mostRangePages, or with ctx
+	go r.list(ctx) // ends after mostPages, or with ctx
 }
 
 // keepRanges cancels all but the first n ranges.
@@ -174,12 +247,18 @@ func (p *rangePager) keepRanges(n int) {
 	p.ranges = slices.Delete(p.ranges, n, len(p.ranges))
 }
 
-func (p *rangePager) close() { p.keepRanges(0) }
+func (p *rangePager) close() {
+	p.keepRanges(0)
+	if p.isCounted {
+		p.isCounted = false
+		p.b.longListings.Add(-1)
+	}
+}
 
 func (r *keyRange) list(ctx context.Context) {
 	defer close(r.done)
 	defer r.cancel()
-	for r.requests < mostRangePages {
+	for r.requests < r.mostPages {
 		var page []connectors.Object
 		page, r.more, r.err = r.pager.next(ctx)
 		r.requests++

@@ -20,9 +20,9 @@ func isFolder(o connectors.Object) bool { return strings.HasSuffix(o.Path, "/") 
 
 // unwantedAbove returns the outermost unwanted folder that contains path, or "".
 func (p *rangePager) unwantedAbove(ctx context.Context, path string) string {
-	for end := len(p.base) + len(p.prefix); end < len(path); end++ {
-		if path[end] == '/' && connectors.IsUnwanted(ctx, path[:end+1]) {
-			return path[:end+1]
+	for _, folder := range foldersOf(p.base+p.prefix, path) {
+		if connectors.IsUnwanted(ctx, folder) {
+			return folder
 		}
 	}
 	return ""

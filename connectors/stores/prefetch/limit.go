@@ -28,6 +28,8 @@ type Limit struct {
 
 const (
 	firstSlots = 64
+	// Until a server throttles, the second round trip has usualSlots.
+	usualSlots = 256
 	minSlots   = 2
 	maxSlots   = 512
 	// calm is how long the limit grows slowly after throttling.
@@ -99,7 +101,9 @@ func (l *Limit) Leave(succeeded bool) {
 	l.busy--
 	if succeeded && l.wanting > 0 {
 		more := 1.0
-		if !l.refused.IsZero() && l.now().Sub(l.refused) < calm {
+		if l.refused.IsZero() && l.slots < usualSlots {
+			more = usualSlots/firstSlots - 1
+		} else if !l.refused.IsZero() && l.now().Sub(l.refused) < calm {
 			more = 2 / l.slots
 		}
 		l.slots = min(maxSlots, l.slots+more)
