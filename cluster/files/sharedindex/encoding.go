@@ -33,6 +33,13 @@ type directory struct {
 	ends    []int64 // of the stripes, from the end of the directory
 }
 
+func (d *directory) bytes() (sum int64) {
+	for _, e := range d.entries {
+		sum += e.bytes()
+	}
+	return sum
+}
+
 // start returns where a stripe begins, or the length of all for the one after the last.
 func (d *directory) start(stripe int) int64 {
 	if stripe == 0 {

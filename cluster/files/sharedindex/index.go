@@ -37,6 +37,7 @@ type Place struct {
 	Spill func() (sys.File, error)
 	// MayBeEmpty is set if the user has not asked for the index, so that its absence is worth no warning.
 	MayBeEmpty bool
+	Cache      *Cache // may be nil
 }
 
 // Kind is a digest of all that a summary depends on, apart from its file.
@@ -60,6 +61,7 @@ type Index struct {
 	rootPath    string
 	root, owner uint64
 	mayBeEmpty  bool
+	cache       *Cache
 	spill       func() (sys.File, error)
 	room        int64         // for each of: stripes, entries, the blocks of found terms, and what is not yet written
 	held        atomic.Int64  // bytes of those stripes
@@ -74,10 +76,19 @@ type Index struct {
 	unlisted error                   // why the folder cannot be listed
 	segments map[Kind][]*segment     // nil: the next lookup lists the folder
 	byName   map[name]*segment       // those of the last listing
-	terms    map[Kind][]*termSegment // from the first listing
+	terms    map[Kind][]*termSegment // from the first listing, or that of listAgain
 	first    *segment                // whose filters were tested first
 	warnings warning.List
 	writer
+
+	givenUp    map[uint64]bool     // by name.id: the segments that x has removed, or that a tombstone names
+	leftovers  []connectors.Object // those that were listed nevertheless, and the tombstones
+	relistings int                 // by listAgain
+	announced  announcement        // the last one
+	opened     map[Kind]int        // how often lookups have needed further segments
+	// lostUsed says that another writer has merged a segment that lookups have used. An entry that seems to be a
+	// repetition may then be the only one.
+	lostUsed bool
 
 	searchableBytes int64     // of the entries that lookups have needed
 	overflow        *overflow // nil: they are all in memory
@@ -98,6 +109,9 @@ func (p *Place) Open(ctx context.Context) *Index {
 		rootPath: p.Root, root: rootOf(p.Root), owner: xxh3.HashString(p.Files), mayBeEmpty: p.MayBeEmpty,
 		room:     budget.Lower(segmentBytes, p.Memory/memoryPart),
 		spill:    p.Spill,
+		cache:    p.Cache,
+		givenUp:  map[uint64]bool{},
+		opened:   map[Kind]int{},
 		requests: make(chan struct{}, requestsAtOnce),
 		writer:   writer{batches: map[Kind]*batch{}},
 	}
@@ -108,25 +122,33 @@ func (p *Place) Open(ctx context.Context) *Index {
 // of returns the segments of a kind, in an order that is the same for all processes.
 func (x *Index) of(kind Kind) []*segment {
 	if x.segments == nil {
-		x.segments = map[Kind][]*segment{}
-		if x.unlisted == nil {
-			x.unlisted = x.list()
-		}
-		if x.unlisted != nil {
-			x.failed(x.folder, x.unlisted)
-		} else if len(x.segments)+len(x.terms) == 0 && !x.mayBeEmpty {
-			x.warnings.Add(warning.Statistics.Newf("%s has no index for this release: ANALYZE writes one", redact.Text(x.folder)))
-		}
+		x.refresh(x.terms == nil)
 	}
 	return x.segments[kind]
 }
 
-func (x *Index) list() error {
-	var all []segmentFile
+func (x *Index) refresh(withTerms bool) {
+	x.segments = map[Kind][]*segment{}
+	if x.unlisted == nil {
+		x.unlisted = x.list(withTerms)
+	}
+	if x.unlisted != nil {
+		x.failed(x.folder, x.unlisted)
+	} else if len(x.segments)+len(x.terms) == 0 && !x.mayBeEmpty {
+		x.warnings.Add(warning.Statistics.Newf("%s has no index for this release: ANALYZE writes one", redact.Text(x.folder)))
+	}
+}
+
+func (x *Index) list(withTerms bool) error {
+	var listed []connectors.Object
 	for o, err := range x.store.List(x.ctx, x.folder) {
 		if err != nil {
 			return err
 		}
+		listed = append(listed, o)
+	}
+	var all []segmentFile
+	for _, o := range x.withoutGivenUp(listed) {
 		if n, ok := parseName(path.Base(o.Path)); ok && !o.IsArchived() {
 			all = append(all, segmentFile{n, x, o})
 		}
@@ -134,28 +156,49 @@ func (x *Index) list() error {
 	slices.SortFunc(all, func(a, b segmentFile) int {
 		return cmp.Or(cmp.Compare(a.root, b.root), cmp.Compare(a.from, b.from), cmp.Compare(a.unique, b.unique))
 	})
-	isFirst := x.terms == nil
-	if isFirst {
+	knownTerms := x.terms
+	if withTerms {
 		x.terms = map[Kind][]*termSegment{}
 	}
 	byName := map[name]*segment{}
 	for _, f := range all {
 		if f.format == termsFormat {
-			if isFirst {
-				x.terms[f.kind] = append(x.terms[f.kind], &termSegment{segmentFile: f})
+			if withTerms {
+				x.terms[f.kind] = append(x.terms[f.kind], relistedTerms(f, knownTerms))
 			}
 			continue
 		}
 		s := x.relisted(f)
 		byName[f.name] = s
+		s.reach = s.to
 		before := x.segments[s.kind]
-		if last := len(before) - 1; last >= 0 && before[last].root == s.root {
-			before[last].next = s
+		if last := len(before) - 1; last >= 0 {
+			if s.reach = max(s.to, before[last].reach); before[last].root == s.root {
+				before[last].next = s
+			}
 		}
 		x.segments[s.kind] = append(before, s)
 	}
+	for n, s := range x.byName {
+		x.lostUsed = x.lostUsed || (byName[n] == nil && s.used != nil && n.kind != layoutKind)
+	}
 	x.byName = byName
 	return nil
+}
+
+// mostListings limits how often the folder is listed again for segments that are gone.
+const mostListings = 16
+
+// listAgain lists the folder if err says that a writer has merged a segment, and reports whether it did. A merge writes
+// its output first, so the new listing has the entries.
+func (x *Index) listAgain(err error) bool {
+	if !isGone(err) || x.relistings == mostListings {
+		return false
+	}
+	x.relistings++
+	x.refresh(true)
+	x.announce(x.announced)
+	return true
 }
 
 // OwnKinds returns the kinds of which the table has written segments, or else those of other tables with its folder.
@@ -209,44 +252,43 @@ func (x *Index) During(kind Kind, wanted func([]Span) ([]bool, error)) (found []
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	segments, err := x.segmentsDuring(kind, wanted)
-	for _, s := range segments {
-		if d := s.open(); d != nil {
-			entries, err := during(d.entries, func(e entry) Span { return e.Span }, wanted)
-			if err != nil {
-				return nil, err
-			}
-			for _, e := range entries {
-				found = append(found, e.data)
-			}
-		}
-	}
-	return found, err
+	return x.findDuring(kind, wanted)
 }
 
-// mostListings limits how often segmentsDuring lists the folder.
-const mostListings = 5
+// fetchedAtOnce limits the directories that During has in memory.
+const fetchedAtOnce = 16
 
-// segmentsDuring opens the segments for During. If a writer has merged one meanwhile, it lists the folder again,
-// because a query that lacks these entries would miss rows.
-func (x *Index) segmentsDuring(kind Kind, wanted func([]Span) ([]bool, error)) ([]*segment, error) {
-	wasMerged := func(s *segment) bool {
-		s.open()
-		_, err := s.directory()
-		return isGone(err)
+func (x *Index) findDuring(kind Kind, wanted func([]Span) ([]bool, error)) (found [][]byte, _ error) {
+	above := slices.DeleteFunc(slices.Clone(x.of(kind)), func(s *segment) bool { return !s.isAbove(x.rootPath) })
+	segments, err := during(above, func(s *segment) Span { return Span{s.from, s.to} }, wanted)
+	if err != nil {
+		return nil, err
 	}
-	for listings := 1; ; listings++ {
-		above := slices.DeleteFunc(slices.Clone(x.of(kind)), func(s *segment) bool { return !s.isAbove(x.rootPath) })
-		segments, err := during(above, func(s *segment) Span { return Span{s.from, s.to} }, wanted)
-		if err != nil || !slices.ContainsFunc(segments, wasMerged) {
-			return segments, err
+	for i, s := range segments {
+		if i%fetchedAtOnce == 0 {
+			fetch(segments[i:min(len(segments), i+fetchedAtOnce)]...)
 		}
-		if listings == mostListings {
-			x.failed(x.folder, errors.New("its files keep changing"))
-			return segments, nil
+		d := s.open()
+		if d == nil {
+			if _, err := s.directory(); x.listAgain(err) {
+				return x.findDuring(kind, wanted)
+			} else if isGone(err) { // a query that lacks these entries can miss rows
+				x.failed(x.folder, errors.New("its files keep changing"))
+			}
+			continue
 		}
-		x.segments = nil
+		entries, err := during(d.entries, func(e entry) Span { return e.Span }, wanted)
+		if err != nil {
+			return nil, err
+		}
+		for _, e := range entries {
+			found = append(found, slices.Clone(e.data)) // or it would keep the whole directory in memory
+		}
+		if len(segments) > fetchedAtOnce {
+			s.trim()
+		}
 	}
+	return found, nil
 }
 
 func during[T any](all []T, spanOf func(T) Span, wanted func([]Span) ([]bool, error)) (kept []T, err error) {

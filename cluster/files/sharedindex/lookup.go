@@ -25,15 +25,31 @@ type blockFilter []storedBlock
 
 // MayMatch implements summary.Filter.
 func (f blockFilter) MayMatch(l *summary.Lookup) bool {
-	if slices.ContainsFunc(f, func(b storedBlock) bool { return b.segment == nil || b.overfull }) {
+	if f.passesAll() {
 		return true
 	}
 	x := f[0].segment.index
 	x.mu.Lock()
 	defer x.mu.Unlock()
+	return x.mayMatch(f, l)
+}
+
+func (f blockFilter) passesAll() bool {
+	return f == nil || slices.ContainsFunc(f, func(b storedBlock) bool { return b.segment == nil || b.overfull })
+}
+
+func (x *Index) mayMatch(f blockFilter, l *summary.Lookup) bool {
 	isTouched := false
 	for _, b := range f {
 		a := x.answerOf(b.segment, l)
+		if b.segment.isReplaced() {
+			part := b.Part
+			if len(f) > 1 {
+				part = Part{}
+			}
+			again := covering(x.blocksOf(b.segment.kind, b.key), part)
+			return again.passesAll() || x.mayMatch(again, l)
+		}
 		if a == nil || a.matching.has(b.number) {
 			return true
 		}

@@ -22,8 +22,19 @@ type name struct {
 	owner    uint64 // a hash of Place.Files of that table
 	from, to int64  // the union of Key.Span
 	head     int64  // the length of its directory or head
-	unique   uint64
+	unique   uint64 // random, apart from a tag
 }
+
+// The first 16 bits of name.unique can tell how the entries of a segment were chosen. That only guides merges, so it
+// does no harm if a random number looks like a tag.
+const (
+	tagShift  = 48
+	noTag     = 0
+	sortedTag = 0x5071 // they follow each other in time, and none exceeds longSeconds
+	longTag   = 0x5072 // all exceed longSeconds
+)
+
+func (n name) tag() uint64 { return n.unique >> tagShift }
 
 const namePattern = "_%d_%x_%x_%x_%d_%d_%d_%x"
 
@@ -33,7 +44,7 @@ func (n name) String() string {
 
 // parseName returns false for a file that is not a segment of a known format.
 func parseName(text string) (n name, ok bool) {
-	spaced := strings.NewReplacer("_", " ").Replace
+	spaced := func(s string) string { return strings.ReplaceAll(s, "_", " ") }
 	var kind []byte
 	_, err := fmt.Sscanf(spaced(text), spaced(namePattern),
 		&n.format, &kind, &n.root, &n.owner, &n.from, &n.to, &n.head, &n.unique)

@@ -85,8 +85,22 @@ func (f *segmentFile) read(s section) (contents []byte, err error) {
 	return contents, err
 }
 
-// readRun reads sections in one request, and passes on their numbers and contents. They are in ascending order.
+// readRun passes on the numbers and contents of sections, which are in ascending order. From the first one that is not
+// cached, it reads them in one request.
 func (f *segmentFile) readRun(run []section, each func(i int, contents []byte) error) error {
+	for i, s := range run {
+		contents, ok := f.index.cache.get(f.keyOf(s))
+		if !ok {
+			return f.download(run[i:], func(k int, contents []byte) error { return each(i+k, contents) })
+		}
+		if err := each(i, contents); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f *segmentFile) download(run []section, each func(i int, contents []byte) error) error {
 	at, end := run[0].offset, run[len(run)-1].end()
 	isImpossible := func(s section) bool { return s.length < checksumBytes || s.length > mostSectionBytes }
 	if at < 0 || end > f.object.Size || slices.ContainsFunc(run, isImpossible) {
@@ -110,6 +124,7 @@ func (f *segmentFile) readRun(run []section, each func(i int, contents []byte) e
 		if binary.LittleEndian.Uint64(sum) != f.checksum(s.offset, contents) {
 			return errDamaged
 		}
+		f.index.cache.put(f.keyOf(s), contents)
 		if err := each(i, contents); err != nil {
 			return err
 		}

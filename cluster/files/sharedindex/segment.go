@@ -1,6 +1,7 @@
 package sharedindex
 
 import (
+	"sort"
 	"sync"
 	"sync/atomic"
 
@@ -11,7 +12,8 @@ import (
 type segment struct {
 	segmentFile
 	usage
-	next *segment // of its kind and root, in the order of time
+	next  *segment // of its kind and root, in the order of time
+	reach int64    // the latest time of it and the segments of its kind before it
 
 	// The directory and the stripes may be read without the lock of the index, to read ahead.
 	loaded  atomic.Pointer[func() (*directory, error)]
@@ -76,17 +78,30 @@ func (f *segmentFile) readDirectory() (*directory, error) {
 	return decodeDirectory(encoded, f.object.Size-f.head)
 }
 
-// open returns the directory, or nil if it cannot be read.
-func (s *segment) open() *directory {
-	if !s.opened {
-		s.opened = true
-		for next := range s.ahead {
-			if !next.opened {
-				read := *next.loaded.Load() // now, since the goroutine may start after the directory's release
-				go read()                   // its own open gets the error
-			}
+// fetch starts to read the directories of segments, so that they cost one round trip.
+func fetch(segments ...*segment) {
+	for _, s := range segments {
+		read := *s.loaded.Load() // now, since the goroutine may start after the directory's release
+		go read()                // open gets the error
+	}
+}
+
+// readAhead starts to read the segments that a lookup of key may need after s. Those of later times are included if they
+// are small, or once the scan has needed more than the two segments that a short period can touch.
+func (s *segment) readAhead(key Key) {
+	s.index.opened[s.kind]++
+	isLongScan := s.index.opened[s.kind] > 2
+	for n, next := 0, s.next; n < 2*segmentsAhead && next != nil; n, next = n+1, next.next {
+		isCheap := next.head <= smallBytes && n < segmentsAhead
+		if !next.opened && (isLongScan || isCheap || next.mayKnow(key)) {
+			fetch(next)
 		}
 	}
+}
+
+// open returns the directory, or nil if it cannot be read.
+func (s *segment) open() *directory {
+	s.opened = true
 	d, err := s.directory()
 	if err != nil {
 		s.fail(err)
@@ -104,20 +119,18 @@ func (s *segment) fail(err error) {
 func (s *segment) isSearchable() bool { return !s.isUnusable && (s.places != nil || s.inOverflow != 0) }
 
 // makeSearchable reads the directory, and keeps its entries in memory while there is room.
-func (s *segment) makeSearchable() {
+func (s *segment) makeSearchable() error {
 	x, d := s.index, s.open()
 	if d == nil {
-		return
+		_, err := s.directory()
+		return err
 	}
-	for _, e := range d.entries {
-		x.searchableBytes += e.bytes()
-	}
-	if x.searchableBytes <= x.room/2 {
+	if x.searchableBytes += d.bytes(); x.searchableBytes <= x.room/2 {
 		s.places = make(map[diskcache.Member]int, len(d.entries))
 		for i, e := range d.entries {
 			s.places[e.member] = i
 		}
-		return
+		return nil
 	}
 	if x.overflow == nil {
 		x.overflow = newOverflow(x.ctx, x.spill, x.room/4)
@@ -126,6 +139,7 @@ func (s *segment) makeSearchable() {
 	if !d.hasFilters() { // a search would need the directory again at once
 		s.releaseDirectory()
 	}
+	return nil
 }
 
 // located is a stored entry.
@@ -139,12 +153,20 @@ type located struct {
 func (x *Index) locate(kind Kind, key Key) (_ located, ok bool) {
 	var overflowed []overflowed
 	asked := 0 // the segments that the overflow had when it returned those
-	for _, s := range x.of(kind) {
+	all := x.of(kind)
+	first := sort.Search(len(all), func(i int) bool { return all[i].reach >= key.To })
+	for _, s := range all[first:] {
+		if s.from > key.From && s.root == all[len(all)-1].root {
+			break // all further ones begin later too
+		}
 		if s.isUnusable || !s.mayKnow(key) {
 			continue
 		}
 		if !s.isSearchable() {
-			s.makeSearchable()
+			s.readAhead(key)
+			if err := s.makeSearchable(); x.listAgain(err) {
+				return x.locate(kind, key)
+			}
 		}
 		if i, ok := s.places[key.Member]; ok {
 			return s.use(i, s.open().entries[i].data), true

@@ -72,15 +72,26 @@ func (x *Index) Announce(kinds []Kind, files []Listed) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	slices.SortFunc(files, func(a, b Listed) int { return idOf(a.Key).compare(idOf(b.Key)) })
+	x.announced = announcement{kinds, files}
+	x.announce(x.announced)
+}
+
+// announcement has the arguments of Announce, with the files in order.
+type announcement struct {
+	kinds []Kind
+	files []Listed
+}
+
+func (x *Index) announce(a announcement) {
 	byRoot := map[uint64]*listing{}
 	var concerned []*termSegment
-	for _, kind := range kinds {
+	for _, kind := range a.kinds {
 		segments := x.termsOf(kind)
 		announced := countOf(len(segments), func(i int) bool { return segments[i].isAnnounced })
 		ahead := 0 // so many further segments are asked without listed files
 		for _, s := range segments {
 			if byRoot[s.root] == nil {
-				byRoot[s.root] = s.below(files)
+				byRoot[s.root] = s.below(a.files)
 			}
 			_, bytes := byRoot[s.root].between(fileID{s.from, 0}, fileID{s.to, math.MaxUint64})
 			isListed, isAhead := bytes > 0, ahead > 0 && len(byRoot[s.root].ids) > 0
@@ -122,6 +133,7 @@ type storedBlock struct {
 	block
 	segment      *termSegment // nil: it is not yet written
 	file, number int
+	key          Key // by which it was found
 }
 
 // FindTerms returns the notes and the terms of a block of a listed range. For the zero Part it returns those of the
@@ -158,13 +170,16 @@ func (x *Index) blocksOf(kind Kind, key Key) (all []storedBlock) {
 			continue
 		}
 		file, ok := s.numberOf(id)
+		if s.isReplaced() {
+			return x.blocksOf(kind, key)
+		}
 		if !ok {
 			s.warn()
 			continue
 		}
 		blocks, first := s.roster.blocksOf(file)
 		for i, b := range blocks {
-			all = append(all, storedBlock{b, s, file, first + i})
+			all = append(all, storedBlock{b, s, file, first + i, key})
 		}
 	}
 	for _, b := range x.batchOf(kind).lists[id] {

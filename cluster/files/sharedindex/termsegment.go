@@ -18,7 +18,7 @@ type termSegment struct {
 	roster    *roster // nil until the head is read
 	termPages []section
 	used      bitset // by file: a listed file has needed it
-	isNew     bool   // this Index has written it, so all its files are needed
+	isNew     bool   // it is newer than the first listing, so all its files count as needed
 
 	isAnnounced bool                       // it is asked along with the other such segments
 	listedBytes int64                      // of the listed files that it may have
@@ -27,6 +27,19 @@ type termSegment struct {
 }
 
 const pageLengthBytes = 4
+
+// relistedTerms returns the segment of a listed file. known has those of an earlier listing, or is nil.
+func relistedTerms(f segmentFile, known map[Kind][]*termSegment) *termSegment {
+	if i := slices.IndexFunc(known[f.kind], func(s *termSegment) bool { return s.object == f.object }); i >= 0 {
+		return known[f.kind][i]
+	}
+	return &termSegment{segmentFile: f, isNew: known != nil}
+}
+
+// isReplaced reports whether a writer has merged s, and the index has been listed since then.
+func (s *termSegment) isReplaced() bool {
+	return isGone(s.err) && (!slices.Contains(s.index.terms[s.kind], s) || s.index.listAgain(s.err))
+}
 
 func (s *termSegment) layout() postings.Layout {
 	return postings.Layout{Pages: len(s.termPages), Blocks: s.roster.blocks}

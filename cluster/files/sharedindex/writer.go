@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/diag/redact"
@@ -22,7 +21,11 @@ const (
 type writer struct {
 	batches map[Kind]*batch // of all kinds that were looked up or added
 	pending int64           // bytes of their entries
+	written int             // entries
 	err     error           // the first
+
+	undeleted []uint64 // the IDs for the next tombstone
+	refusal   error    // see Refusal
 }
 
 // batch holds the entries or terms of one kind that are not yet written.
@@ -98,7 +101,7 @@ func (x *Index) writeError() error {
 // flush writes b as a segment.
 func (x *Index) flush(b *batch) {
 	if len(b.entries) > 0 && x.writeError() == nil {
-		x.err = x.write(b.kind, b.entries)
+		x.err = x.write(b.kind, b.entries, noTag)
 	}
 	if len(b.lists) > 0 && x.writeError() == nil {
 		x.err = x.writeLists(b)
@@ -108,23 +111,23 @@ func (x *Index) flush(b *batch) {
 	b.entries, b.bytes = nil, 0
 }
 
-func (x *Index) write(kind Kind, entries []entry) error {
-	slices.SortFunc(entries, func(a, b entry) int { return cmp.Compare(a.From, b.From) })
+func byTime(a, b entry) int { return cmp.Compare(a.From, b.From) }
+
+func (x *Index) write(kind Kind, entries []entry, tag uint64) error {
+	slices.SortFunc(entries, byTime)
 	last := slices.MaxFunc(entries, func(a, b entry) int { return cmp.Compare(a.To, b.To) })
 	stripe := windowsOf(entries)
 	head := (&directory{entries: entries, ends: []int64{int64(len(stripe)) + checksumBytes}}).encode()
-	return x.create(x.newName(Format, kind, Span{entries[0].From, last.To}, len(head)), func(w *sectionWriter) error {
+	n := x.newName(Format, kind, Span{entries[0].From, last.To}, len(head))
+	if tag != noTag {
+		n.unique = tag<<tagShift | n.unique>>(64-tagShift)
+	}
+	x.written += len(entries)
+	return x.create(n, func(w *sectionWriter) error {
 		w.write(head)
 		w.write(stripe)
 		return nil
 	})
-}
-
-// remove removes a segment, unless its replacement may be missing.
-func (x *Index) remove(f *segmentFile) {
-	if remover, ok := x.store.(connectors.Remover); ok && x.writeError() == nil {
-		x.err = remover.Remove(x.ctx, f.object.Path)
-	}
 }
 
 // EndRound merges the new segments of a long ANALYZE, and frees the memory for the files that were looked up so far.
@@ -145,9 +148,9 @@ func (x *Index) EndRound() {
 	x.segments = nil
 }
 
-// Commit writes what was added, merges the table's small segments, and removes the damaged ones. If allFiles is set,
-// all files of the table were looked up, so the entries that were not returned are useless: segments that mostly consist
-// of them are rewritten too.
+// Commit writes what was added, merges the table's small and overlapping segments, and removes the damaged ones. If
+// allFiles is set, all files of the table were looked up, so the entries that were not returned are useless: segments
+// that mostly consist of them are rewritten too.
 func (x *Index) Commit(allFiles bool) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -157,6 +160,9 @@ func (x *Index) Commit(allFiles bool) error {
 	for kind := range x.batches {
 		x.tidyTerms(kind, allFiles)
 	}
+	x.sortSegments()
+	x.writeTombstone()
+	x.deleteLeftovers()
 	return x.writeError()
 }
 
@@ -165,9 +171,12 @@ func (x *Index) commitEntries(b *batch, allFiles bool) {
 	// A late segment may be one that b has written. Its entries would pass for repetitions.
 	own := slices.DeleteFunc(slices.Clone(x.of(b.kind)), func(s *segment) bool { return s.owner != x.owner || s.isLate })
 	slices.SortStableFunc(own, func(a, b *segment) int { return cmp.Compare(a.object.Size, b.object.Size) })
+	allFiles = allFiles && !x.lostUsed
 	var replaced []*segment
+	usual := b.usualTime()
 	for _, s := range own {
-		if x.absorb(b, s, allFiles) {
+		isNear := s.head <= smallBytes || (s.from-segmentSeconds <= usual && usual <= s.to+segmentSeconds)
+		if x.absorb(b, s, allFiles, isNear) {
 			replaced = append(replaced, s)
 			b.forgetWritten()
 		}
@@ -179,11 +188,21 @@ func (x *Index) commitEntries(b *batch, allFiles bool) {
 	}
 }
 
+// usualTime returns the median of the times of the entries, on which a few late files have no effect.
+func (b *batch) usualTime() int64 {
+	if len(b.entries) == 0 {
+		return 0
+	}
+	slices.SortFunc(b.entries, byTime)
+	return b.entries[len(b.entries)/2].From
+}
+
 // absorb adds the useful entries of s to b if that is due, and reports whether s can then be removed. It is due if they
-// are no more than those of b, so an entry is written once more whenever its segment has doubled.
-func (x *Index) absorb(b *batch, s *segment, allFiles bool) bool {
+// are no more than those of b, so an entry is written once more whenever its segment has doubled. isNear says that they
+// would not undo the order of time.
+func (x *Index) absorb(b *batch, s *segment, allFiles, isNear bool) bool {
 	if s.used == nil { // the number of its entries is unknown
-		mayBeSmall := len(b.entries) > 0 && s.object.Size <= b.bytes
+		mayBeSmall := isNear && len(b.entries) > 0 && s.object.Size <= b.bytes
 		if !allFiles && !mayBeSmall && !s.opened {
 			return false
 		}
@@ -195,7 +214,7 @@ func (x *Index) absorb(b *batch, s *segment, allFiles bool) bool {
 	isUseful := func(i int) bool { return !allFiles || s.used[i] }
 	useful := countOf(len(s.used), isUseful)
 	isSmall := useful <= min(len(b.entries), segmentEntries-len(b.entries)) && s.object.Size <= segmentBytes-b.bytes
-	if isMostlyUseful := 2*useful > len(s.used); isMostlyUseful && !isSmall {
+	if isMostlyUseful := 2*useful > len(s.used); isMostlyUseful && !(isSmall && isNear) {
 		return false
 	}
 	return useful == 0 || x.copyEntries(b, s, isUseful)

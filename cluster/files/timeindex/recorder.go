@@ -33,12 +33,18 @@ func (r *Recorder) Note(record Record) {
 	}
 }
 
-// onlyLate deletes the records of the files that a query finds without the index.
-func (r *Recorder) onlyLate(records []Record) []Record {
+// FilesOf returns the files of records.
+func FilesOf(records []Record) []timecolumn.File {
 	files := make([]timecolumn.File, len(records))
 	for i, record := range records {
 		files[i] = record.File
 	}
+	return files
+}
+
+// onlyLate deletes the records of the files that a query finds without the index.
+func (r *Recorder) onlyLate(records []Record) []Record {
+	files := FilesOf(records)
 	column := r.Column(files)
 	r.gaps = append(r.gaps, gapsOf(files, column)...)
 	if column == nil {

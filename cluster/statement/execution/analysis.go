@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/cluster/files/timeindex"
 	"github.com/winnowdb/winnow/cluster/wire"
+	"github.com/winnowdb/winnow/connectors/stores/listing"
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -29,6 +30,9 @@ type analysisRun struct {
 	unstored  int64 // files that another ANALYZE would read again
 
 	farthest []timeindex.Record // beyond the slack, of each round
+	// late has the late files of the rounds before the last, for queries that use only the disk cache. Their other
+	// records go only to the shared index, since each addition to the cache rewrites all that it has of the table.
+	late []timeindex.Record
 }
 
 const (
@@ -53,6 +57,7 @@ func (r *analysisRun) run(ctx context.Context) error {
 		}
 		return r.round(ctx, listed)
 	}
+	defer r.cacheLate()
 	last := listings{}
 	for _, stage := range r.plan.Plan.Stages {
 		for _, src := range stage.Scans { // there is at most one
@@ -73,6 +78,8 @@ func (r *analysisRun) fullRounds(
 	cfg, most := r.s.files.Config(), budget.Lower(roundFiles, r.s.executor.MemoryBytes/roundFileBytes)
 	rest := &splits.Listing{}
 	var files, bytes int64
+	r.s.defersTimes = true
+	defer func() { r.s.defersTimes = false }()
 	return rest, splits.List(ctx, r.s.stores, src, spec, cfg, rest.Warn, func(split *winnowpb.Split) error {
 		if files >= most || bytes >= roundBytes {
 			if err := cfg.View().Prolong(ctx); err != nil {
@@ -128,10 +135,23 @@ func (r *analysisRun) keepTimes(ctx context.Context, scanned *logical.Scan) erro
 			r.farthest = append(r.farthest, record)
 		}
 	}
+	if s.defersTimes {
+		r.late = append(r.late, lateOf(scanned, records)...)
+	}
+	if len(r.late) >= listing.KeptFiles {
+		r.cacheLate()
+	}
 	if err := s.timeIndex(r.table).With(s.analysis.Index).Share(records); err != nil {
 		return err
 	}
 	return s.keepLateFiles(ctx, r.table, records)
+}
+
+func (r *analysisRun) cacheLate() {
+	if len(r.late) > 0 {
+		r.s.timeIndex(r.table).Add(r.late)
+		r.late = nil
+	}
 }
 
 func (r *analysisRun) runPlan(ctx context.Context, listed listings) error {

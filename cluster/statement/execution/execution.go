@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/doctor"
 	"github.com/winnowdb/winnow/cluster/files/pinned"
 	"github.com/winnowdb/winnow/cluster/files/rotation"
+	"github.com/winnowdb/winnow/cluster/files/sharedindex"
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/cluster/files/versions"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
@@ -63,6 +64,7 @@ type Executor struct {
 	Folders *versions.Folders
 
 	results   *resultcache.Cache
+	sections  *sharedindex.Cache
 	extents   doctor.ExtentCache
 	trash     *trash.Trash
 	metastore CachedCatalog // nil: none
@@ -85,6 +87,9 @@ const broadcastPart = 8
 // resultsPart is the divisor of the process's memory for the result cache.
 const resultsPart = 16
 
+// The cache of shared indexes takes at most sectionsBytes, and the process's memory divided by sectionsPart.
+const sectionsBytes, sectionsPart = 64 << 20, 32
+
 // New returns an Executor for a warehouse, given that warehouse's trash. metastore may be nil.
 func New(c Cluster, trash *trash.Trash, metastore CachedCatalog) *Executor {
 	if c.Splits.TargetBytes == 0 {
@@ -104,7 +109,8 @@ func New(c Cluster, trash *trash.Trash, metastore CachedCatalog) *Executor {
 	}
 	return &Executor{
 		Cluster: c, results: resultcache.New(c.ResultCacheBytes), trash: trash, metastore: metastore,
-		Folders: &versions.Folders{Source: trash.Source, Set: c.Set, Now: c.Machine.Now},
+		sections: sharedindex.NewCache(budget.Lower(sectionsBytes, c.ProcessBytes/sectionsPart)),
+		Folders:  &versions.Folders{Source: trash.Source, Set: c.Set, Now: c.Machine.Now},
 	}
 }
 
@@ -172,6 +178,7 @@ type Statement struct {
 	unshared      bool  // the statement has restarted with a scan for each branch of a union; see Correct
 	admittedEarly bool  // Arrive has taken the slot, so the quota of bytes is still to be checked
 	analyzes      bool  // the statement is an ANALYZE
+	defersTimes   bool  // the run is a round of ANALYZE before its last; see analysisRun.late
 	checkedSample bool  // ANALYZE has stored the corrections of its path, and started again without them
 	hidden        bool  // see HideStatistics
 	planned       bool  // planning has begun in some attempt, so errors may reveal data

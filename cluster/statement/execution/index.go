@@ -31,10 +31,14 @@ func (s *Statement) indexOf(t *catalog.Table) *sharedindex.Place {
 	root, _ := connectors.Glob(t.Location)
 	files := fmt.Sprint(strings.TrimSuffix(t.Location, "/"), t.Partition, property.Exclude.Get(props),
 		property.Recursive.Get(props), property.Template.Get(props))
-	return &sharedindex.Place{
+	place := &sharedindex.Place{
 		Stores: s.Set, Folder: strings.TrimPrefix(folder, "file://"), Root: root, Files: files,
 		Memory: s.executor.MemoryBytes, Spill: s.executor.Machine.Spill,
 	}
+	if looksForDamage := s.analyzes || s.ChecksFiles; s.cache() != nil && !looksForDamage {
+		place.Cache = s.executor.sections
+	}
+	return place
 }
 
 // statisticsOf returns where the scans of p find and keep file statistics.

@@ -2,6 +2,7 @@ package execution
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -69,7 +70,7 @@ func (s *Statement) watchTimes(p *planner.Planned) *timeWatch {
 		if !w.analyzing {
 			recorder.Column = func(files []timecolumn.File) *timecolumn.Column { return expectedTime(scan, files) }
 		}
-		if property.Cache.Get(scan.Table.Properties()) {
+		if property.Cache.Get(scan.Table.Properties()) && !s.defersTimes {
 			recorder.Index = timeindex.Of(s.cache(), scan.Table)
 		}
 		w.recorders[scan.ID] = recorder
@@ -88,6 +89,12 @@ func expectedTime(scan *logical.Scan, files []timecolumn.File) *timecolumn.Colum
 	}
 	column, _ := doctor.DeclarationFor(scan.Table, files, nil)
 	return column
+}
+
+// lateOf returns those records of a scan that a query which prunes by time would need.
+func lateOf(scan *logical.Scan, records []timeindex.Record) []timeindex.Record {
+	column := expectedTime(scan, timeindex.FilesOf(records))
+	return slices.DeleteFunc(slices.Clone(records), func(r timeindex.Record) bool { return column == nil || !r.IsLate(column) })
 }
 
 // keepTimes stores what the run has seen, and gives the advice that follows from it. It returns the error of the run.

@@ -26,7 +26,8 @@ import (
 func (s *Statement) BuildStatistics(
 	ctx context.Context, t *catalog.Table, a skipping.Analysis, allFiles bool, query func() (logical.Node, error),
 ) (outcome string, err error) {
-	a.Index, s.analyzes = s.indexOf(t).Open(ctx), true
+	s.analyzes = true
+	a.Index = s.indexOf(t).Open(ctx)
 	if s.cache() == nil && a.Index == nil {
 		return "", errors.New("statistics are stored in the cache, which is disabled")
 	}
@@ -39,6 +40,11 @@ func (s *Statement) BuildStatistics(
 		failed := a.Index.Commit(allFiles && err == nil) // what was built before an error is kept
 		if hasRead && failed != nil {
 			return "", failed
+		}
+		if refusal := a.Index.Refusal(); refusal != nil {
+			s.Warn(warning.Statistics.Newf("the index of %s is complete, but its replaced files cannot be deleted yet "+
+				"(%v): if a retention policy or a lock keeps them for long, put the index in another bucket",
+				t.FullName(), refusal).AsNote())
 		}
 	}
 	if err == nil && !s.checkedSample {
