@@ -5,9 +5,10 @@
 //
 // The key has two halves. PlanDigest is computed from the plan and not from the SQL text, so it covers the definitions
 // of tables and views, row filters and masks. FilesDigest needs a complete listing, which a query otherwise does while
-// it runs, so the caller lists ahead only if Cache.Has finds the plan. A result is stored under the listing of the run
-// that computed it, and only if it was read to its end and all its files were settled before that listing began (see
-// Writer.Store). A file that changes during the run therefore causes a miss the next time.
+// it runs, so the caller lists ahead only if Cache.Has finds the plan, or another query is running it (see
+// Writer.Await). A result is stored under the listing of the run that computed it, and only if that run has succeeded
+// and all its files were settled before that listing began (see Writer.Store). A file that changes during the run
+// therefore causes a miss the next time.
 package resultcache
 
 import (
@@ -93,10 +94,14 @@ type Cache struct {
 	size   int64
 	// gathered is the number of bytes of results that are still being read.
 	gathered int64
+	// leaders has, by plan, the writer whose result other queries may wait for.
+	leaders map[Digest]*Writer
 }
 
 // New returns a cache with the given size limit in bytes.
-func New(most int64) *Cache { return &Cache{MaxBytes: most, byPlan: map[Digest]*list.Element{}} }
+func New(most int64) *Cache {
+	return &Cache{MaxBytes: most, byPlan: map[Digest]*list.Element{}, leaders: map[Digest]*Writer{}}
+}
 
 // Has reports whether the cache holds a result for plan, regardless of which files it was computed from.
 func (k *Cache) Has(plan Digest) bool {
@@ -151,17 +156,27 @@ func (k *Cache) gather(size, n int64) bool {
 	return true
 }
 
-// Writer copies the rows of a result for the cache while they are read.
+// Writer copies the rows of a result for the cache while they are computed.
 type Writer struct {
 	into    *Cache
 	set     *connectors.Set
+	plan    Digest
+	begun   time.Time // before the files were listed
 	batches []*winnowpb.Batch
 	size    int64
-	Closed  bool // nothing more is copied: the result is too large, was not read to its end, or is in the cache
+	Closed  bool // nothing more is copied: the result is too large, is incomplete, or is in the cache
+
+	// These are set when it becomes a leader.
+	files    Digest        // zero: they are listed while the plan runs
+	released chan struct{} // closed when it is no longer worth waiting for
+	leads    bool          // released is open; the mutex of the cache guards it
 }
 
-// NewWriter returns a writer of one result to the cache. set contains the stores of its files.
-func NewWriter(into *Cache, set *connectors.Set) *Writer { return &Writer{into: into, set: set} }
+// NewWriter returns a writer of one result of plan. set contains the stores of its files, and begun is a time before
+// they were listed. Unless Await returns a result or an error, the caller must end with Store or Stop.
+func (k *Cache) NewWriter(set *connectors.Set, plan Digest, begun time.Time) *Writer {
+	return &Writer{into: k, set: set, plan: plan, begun: begun}
+}
 
 // Add copies a batch of the result.
 func (k *Writer) Add(rec arrow.Record) {
@@ -192,22 +207,18 @@ var errNoRoom = errors.New("the result cache has no room")
 func (k *Writer) Stop() {
 	k.into.gather(k.size, -k.size)
 	k.batches, k.size, k.Closed = nil, 0, true
+	k.Release()
 }
 
-// Store puts the result into the cache. It is called after the last batch. It takes the file listings of the plan's scans, and a time before those
-// listings started. The result is not cached if a listing is incomplete, or if a file is so new that a later change could go unnoticed.
-func (k *Writer) Store(plan Digest, listed map[uint32]*splits.Listing, stats *winnowpb.Stats, begun time.Time) {
-	for _, l := range listed {
-		if !l.Settled(k.set, begun) {
-			listed = nil
-		}
-	}
+// Store puts the result into the cache. It is called after the last batch, with the file listings of the plan's scans.
+// The result is not cached if a listing is incomplete, or if a file is so new that a later change could go unnoticed.
+func (k *Writer) Store(listed map[uint32]*splits.Listing, stats *winnowpb.Stats) {
+	defer k.Stop()
 	mayBeMisread := len(stats.WarningList().WithCode(warning.DamagedFile)) > 0 // the network may have done the damage
-	if listed == nil || mayBeMisread || stats.FilesGrown > 0 {
-		k.Stop()
+	if listed == nil || !k.areSettled(listed, k.begun) || mayBeMisread || stats.FilesGrown > 0 {
 		return
 	}
-	a := &Result{plan: plan, files: FilesDigest(listed), batches: k.batches, size: k.size + resultOverhead}
+	a := &Result{plan: k.plan, files: FilesDigest(listed), batches: k.batches, size: k.size + resultOverhead}
 	kept := &winnowpb.Stats{
 		BadRows: stats.BadRows, BadValues: stats.BadValues, ExtraFields: stats.ExtraFields, LongLines: stats.LongLines,
 		BadUtf8: stats.BadUtf8, Bad: stats.Bad,
@@ -218,8 +229,16 @@ func (k *Writer) Store(plan Digest, listed map[uint32]*splits.Listing, stats *wi
 	if n := int64(proto.Size(kept)); n > 0 {
 		a.stats, a.size = kept, a.size+statsOverhead+statsFactor*n
 	}
-	k.Stop()
 	k.into.put(a)
+}
+
+func (k *Writer) areSettled(listed map[uint32]*splits.Listing, at time.Time) bool {
+	for _, l := range listed {
+		if !l.Settled(k.set, at) {
+			return false
+		}
+	}
+	return true
 }
 
 // Cacheable reports whether the result of plan may be cached. The plan must read only files and use only deterministic functions, so that it returns the

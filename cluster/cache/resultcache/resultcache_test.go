@@ -61,13 +61,13 @@ func TestSmallResultsCountTheirMemory(t *testing.T) {
 		k, before := New(2<<20), heap()
 		var plan Digest
 		for i := range 3000 {
-			w, stats := NewWriter(k, nil), &winnowpb.Stats{}
+			plan = Digest{byte(i), byte(i >> 8)}
+			w, stats := k.NewWriter(nil, plan, time.Time{}), &winnowpb.Stats{}
 			if warned {
 				stats.Warn(warning.EmptyPartition.Newf("the folder of partition %d does not exist", i))
 			}
 			w.Add(rec)
-			plan = Digest{byte(i), byte(i >> 8)}
-			w.Store(plan, map[uint32]*splits.Listing{}, stats, time.Time{})
+			w.Store(map[uint32]*splits.Listing{}, stats)
 		}
 		held := heap() - before
 		t.Logf("%d results of %d bytes, counted as %d", len(k.byPlan), held/int64(len(k.byPlan)), k.size/int64(len(k.byPlan)))
@@ -84,7 +84,7 @@ func TestSmallResultsCountTheirMemory(t *testing.T) {
 func TestDamageIsNotCached(t *testing.T) {
 	k, stats := New(1<<20), &winnowpb.Stats{}
 	stats.Warn(warning.DamagedFile.New("a.gz is skipped"))
-	NewWriter(k, nil).Store(Digest{1}, map[uint32]*splits.Listing{}, stats, time.Time{})
+	k.NewWriter(nil, Digest{1}, time.Time{}).Store(map[uint32]*splits.Listing{}, stats)
 	if k.Has(Digest{1}) {
 		t.Error("the result is cached")
 	}

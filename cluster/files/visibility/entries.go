@@ -7,6 +7,7 @@ import (
 
 	"github.com/winnowdb/winnow/connectors"
 	cached "github.com/winnowdb/winnow/connectors/stores/listing"
+	"github.com/winnowdb/winnow/connectors/stores/sharing"
 )
 
 // An entry is a marker that stays as long as its table. It is an empty folder, because patterns such as table/*/* match
@@ -55,7 +56,7 @@ func children(ctx context.Context, set *connectors.Set, folder string) (objects 
 	if lister, ok := store.(connectors.DirLister); ok {
 		list = lister.ListDir
 	}
-	for o, err := range list(ctx, folder+"/") {
+	for o, err := range list(sharing.Alone(ctx), folder+"/") { // markers must be newer than the files that they judge
 		if err != nil {
 			return nil, err
 		}

@@ -121,12 +121,19 @@ func (s *statement) run(ctx context.Context, text string, st ast.Statement) (*Re
 // query runs a SELECT.
 func (s *statement) query(ctx context.Context, q *ast.Query) (*Result, error) {
 	restart := s.restartOf(ctx, q)
+	savesRows := s.scheduled != nil && s.scheduled.Keep
+	if _, err := s.Snapshot(ctx); err != nil {
+		return nil, err
+	}
+	if !savesRows {
+		ctx = s.ShareListings(ctx)
+	}
 	env, err := s.bindEnv(ctx)
 	if err != nil {
 		return nil, err
 	}
 	env.Shown = s.scheduled == nil
-	if savesRows := s.scheduled != nil && s.scheduled.Keep; !savesRows {
+	if !savesRows {
 		if err := s.HoldNamed(ctx, env, q); err != nil {
 			return nil, err
 		}
@@ -143,7 +150,7 @@ func (s *statement) query(ctx context.Context, q *ast.Query) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.scheduled != nil && s.scheduled.Keep {
+	if savesRows {
 		p = nil
 		if n, err = s.commands().SaveRows(ctx, n); err != nil {
 			return nil, err

@@ -4,9 +4,8 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
-	"errors"
-	"io"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -23,6 +22,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner"
+	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -50,7 +50,8 @@ func (s *Statement) reusesResults() bool {
 }
 
 // runCached runs p, or returns the rows from the result cache if the same plan has already run over the same files. The files are listed each time, so a
-// cached result is never stale.
+// cached result is never stale. If another query is computing that result, runCached waits for it. That query has its
+// own admission slot already, so the wait cannot deadlock.
 func (s *Statement) runCached(ctx context.Context, p *planner.Planned) (*Output, error) {
 	listed, err := s.files.Splits(p.Plan)
 	if err != nil {
@@ -66,16 +67,38 @@ func (s *Statement) runCached(ctx context.Context, p *planner.Planned) (*Output,
 	if s.isPart {
 		plan = withBatchSizes(plan, p)
 	}
-	if all := s.list(ctx, plan, p.Plan, listed); all != nil {
-		if a := s.executor.results.Get(plan, resultcache.FilesDigest(all)); a != nil {
+	cache := s.executor.results.NewWriter(s.Set, plan, s.Tracked.Started) // planning may have listed already
+	context.AfterFunc(ctx, cache.Release)
+	// Files are listed ahead only if there may be a result, so that a query that is alone reads while it lists.
+	if isAlone := !s.executor.results.Has(plan) && (mayEndEarly(p.Logical, false) || cache.Lead()); isAlone {
+		return s.startCaching(ctx, p, listed, cache), nil
+	}
+	if all := s.list(ctx, p.Plan, listed); all != nil {
+		a, err := cache.Await(ctx, all)
+		if err != nil {
+			return nil, err
+		}
+		if a != nil {
 			return cachedOutput(p, a)
 		}
 		maps.DeleteFunc(all, func(_ uint32, l *splits.Listing) bool { return l.Partial() })
 		listed = all
 	}
-	r := s.start(ctx, p, listed)
-	s.fillCache(r, plan, s.Tracked.Started) // planning may have listed already
-	return r, nil
+	return s.startCaching(ctx, p, listed, cache), nil
+}
+
+// mayEndEarly reports whether a LIMIT can end a scan in n before all its files are listed. Such a result is not cached.
+// isLimited says that n is the input of a LIMIT.
+func mayEndEarly(n logical.Node, isLimited bool) bool {
+	switch n.(type) {
+	case *logical.Scan:
+		return isLimited
+	case *logical.Limit:
+		isLimited = true
+	case *logical.Aggregate, *logical.Sort:
+		isLimited = false
+	}
+	return slices.ContainsFunc(n.Inputs(), func(input logical.Node) bool { return mayEndEarly(input, isLimited) })
 }
 
 // withBatchSizes adds to a digest how many files planning has chosen for each scan of p. The probes of a table without
@@ -105,12 +128,11 @@ func cachedOutput(p *planner.Planned, a *resultcache.Result) (*Output, error) {
 	return out, nil
 }
 
-// list returns the file listing of every scan of p, by scan ID. It reuses the existing listings that are passed in. It returns nil if the cache has no
-// result for the plan, or if a listing fails; running the plan then reports that error.
-func (s *Statement) list(ctx context.Context, plan resultcache.Digest, p *winnowpb.Plan, some map[uint32]*splits.Listing) map[uint32]*splits.Listing {
-	if !s.executor.results.Has(plan) {
-		return nil
-	}
+// list returns the file listing of every scan of p, by scan ID. It reuses the existing listings that are passed in.
+// It returns nil if a listing fails; running the plan then reports that error.
+func (s *Statement) list(
+	ctx context.Context, p *winnowpb.Plan, some map[uint32]*splits.Listing,
+) map[uint32]*splits.Listing {
 	listed := map[uint32]*splits.Listing{}
 	scans := wire.ScanNodes(p.Stages...)
 	for _, stage := range p.Stages {
@@ -128,37 +150,28 @@ func (s *Statement) list(ctx context.Context, plan resultcache.Digest, p *winnow
 	return listed
 }
 
-// fillCache makes r store its rows in the result cache once all of them have been read. The given time must precede the listing of the files.
-func (s *Statement) fillCache(r *Output, plan resultcache.Digest, begun time.Time) {
-	running := r.Rows.(*runningRows)
-	r.Rows = &cachingRows{running, resultcache.NewWriter(s.executor.results, s.Set), plan, begun}
-}
-
-// cachingRows copies the rows of a running plan for the result cache.
-type cachingRows struct {
-	*runningRows
-	writer *resultcache.Writer
-	key    resultcache.Digest
-	start  time.Time // before the files were listed
-}
-
-// Next implements Rows.
-func (c *cachingRows) Next(ctx context.Context) (arrow.Record, error) {
-	rec, err := c.runningRows.Next(ctx)
-	switch {
-	case err == nil:
-		c.writer.Add(rec)
-	case errors.Is(err, io.EOF) && !c.writer.Closed:
-		q := c.query.Load()
-		c.writer.Store(c.key, q.Listed(), q.Progress().Stats, c.start)
-	default:
-		c.writer.Stop()
+// cacheAndSend is like send, and copies rec for the result cache. The plan does that and not the reader, so that other
+// queries get a small result even if nobody reads it. They stop waiting once the reader has held up the plan for
+// slowClient in total.
+func (r *runningRows) cacheAndSend(ctx context.Context, rec arrow.Record) error {
+	if r.cache == nil || r.cache.Closed {
+		return r.send(ctx, rec)
 	}
-	return rec, err
+	r.cache.Add(rec)
+	begun, slow := time.Now(), time.AfterFunc(slowClient-r.blocked, r.cache.Release)
+	err := r.send(ctx, rec)
+	slow.Stop()
+	r.blocked += time.Since(begun)
+	return err
 }
 
-// Close implements Rows.
-func (c *cachingRows) Close() error {
-	c.writer.Stop()
-	return c.runningRows.Close()
+// endCaching stores the copied rows, unless the plan has ended with an error.
+func (r *runningRows) endCaching(err error) {
+	switch q := r.query.Load(); {
+	case r.cache == nil || r.cache.Closed:
+	case err != nil:
+		r.cache.Stop()
+	default:
+		r.cache.Store(q.Listed(), q.Progress().Stats)
+	}
 }

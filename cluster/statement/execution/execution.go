@@ -26,6 +26,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/connectors/stores/prefetch"
+	"github.com/winnowdb/winnow/connectors/stores/sharing"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/op/supplied"
@@ -65,6 +66,7 @@ type Executor struct {
 
 	results   *resultcache.Cache
 	sections  *sharedindex.Cache
+	listings  *sharing.Pool
 	extents   doctor.ExtentCache
 	trash     *trash.Trash
 	metastore CachedCatalog // nil: none
@@ -84,11 +86,14 @@ type CachedCatalog interface {
 // broadcastPart is a divisor: a table is broadcast if its estimated size is at most 1/broadcastPart of a query's memory.
 const broadcastPart = 8
 
-// resultsPart is the divisor of the process's memory for the result cache.
+// resultsPart is the divisor of the process's memory for the result cache, and again for shared listings.
 const resultsPart = 16
 
 // The cache of shared indexes takes at most sectionsBytes, and the process's memory divided by sectionsPart.
 const sectionsBytes, sectionsPart = 64 << 20, 32
+
+// sharedListingBytes limits the pages of listings that are kept for slower queries. It is enough for about 200.
+const sharedListingBytes = 64 << 20
 
 // New returns an Executor for a warehouse, given that warehouse's trash. metastore may be nil.
 func New(c Cluster, trash *trash.Trash, metastore CachedCatalog) *Executor {
@@ -110,6 +115,7 @@ func New(c Cluster, trash *trash.Trash, metastore CachedCatalog) *Executor {
 	return &Executor{
 		Cluster: c, results: resultcache.New(c.ResultCacheBytes), trash: trash, metastore: metastore,
 		sections: sharedindex.NewCache(budget.Lower(sectionsBytes, c.ProcessBytes/sectionsPart)),
+		listings: sharing.NewPool(budget.Lower(sharedListingBytes, c.ProcessBytes/resultsPart)),
 		Folders:  &versions.Folders{Source: trash.Source, Set: c.Set, Now: c.Machine.Now},
 	}
 }
@@ -162,6 +168,7 @@ type Statement struct {
 	judge     *tableformat.Judge
 	logs      *rotation.Scope // nil before KeepLogs, and if it uses that of a search
 	downloads *prefetch.Kept  // nil before KeepDownloads
+	sharing   *sharing.Query  // nil before ShareListings
 
 	spooled    *budget.Budget // of its spools; nil before the first
 	planMemory *budget.Budget // what the last plan itself takes

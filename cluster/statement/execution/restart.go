@@ -104,11 +104,20 @@ func (s *Statement) beginListing(ctx context.Context, n logical.Node) error {
 	if err != nil {
 		return err
 	}
+	s.sharing.Begin() // the snapshot and the view must precede every request
 	s.view, s.stores, s.listed = view, s.folders.ForQueries(listing.Once(ctx, s.Set)), keptListings{}
 	if mayKeep {
 		s.listed = keptListings{stores: s.stores, version: s.snap.Version}
 	}
 	return nil
+}
+
+// ShareListings returns a copy of ctx whose listings may use the requests that other queries send from now on. It is
+// for one attempt of a statement that changes nothing, and has taken its snapshot.
+func (s *Statement) ShareListings(ctx context.Context) context.Context {
+	s.sharing.End()
+	ctx, s.sharing = s.executor.listings.Join(ctx)
+	return ctx
 }
 
 // KeepDownloads returns a copy of ctx in which the correction of an inferred table downloads no file again.

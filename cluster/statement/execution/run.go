@@ -9,6 +9,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/cluster/cache/resultcache"
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/cluster/node/dispatch"
 	"github.com/winnowdb/winnow/cluster/node/feature"
@@ -42,17 +43,12 @@ func (s *Statement) Query(ctx context.Context, n logical.Node, p *planner.Planne
 		return out, err
 	}
 	mayBeWrong := s.Guesses.Any() || s.strict()
-	if running, ok := out.Rows.(heldRows); ok && mayBeWrong {
+	if running, ok := out.Rows.(*runningRows); ok && mayBeWrong {
 		if err := running.holdBack(ctx, n); err != nil {
 			return nil, err
 		}
 	}
 	return s.withInputs(ctx, n, out), nil
-}
-
-// heldRows is implemented by the rows of a running plan.
-type heldRows interface {
-	holdBack(ctx context.Context, bound logical.Node) error
 }
 
 // Execute runs n to completion and passes every batch to the callback. It adds the metrics of the run to the statement's metrics.
@@ -160,7 +156,15 @@ func (s *Statement) execute(ctx context.Context, n logical.Node) (*Output, error
 
 // start runs p. listed contains the scans whose files are already listed.
 func (s *Statement) start(ctx context.Context, p *planner.Planned, listed map[uint32]*splits.Listing) *Output {
+	return s.startCaching(ctx, p, listed, nil)
+}
+
+// startCaching is like start, and also gives the rows to cache, which may be nil.
+func (s *Statement) startCaching(
+	ctx context.Context, p *planner.Planned, listed map[uint32]*splits.Listing, cache *resultcache.Writer,
+) *Output {
 	r := &runningRows{s: s, plan: p, schema: Schema(p.Logical), rows: make(chan batch, buffered), ended: make(chan error, 1)}
+	r.cache, r.sharing = cache, s.sharing
 	r.times, r.before = s.watchTimes(p), s.warningsWith(nil)
 	if !s.isAside {
 		s.Tracked.SetWarnings(r.before)

@@ -13,9 +13,11 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
+	"github.com/winnowdb/winnow/cluster/cache/resultcache"
 	"github.com/winnowdb/winnow/cluster/node/dispatch"
 	"github.com/winnowdb/winnow/cluster/offload"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/stores/sharing"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/exec/values/vec"
 	"github.com/winnowdb/winnow/planner"
@@ -57,6 +59,11 @@ type runningRows struct {
 	continues bool
 	remote    *offload.RemoteQuery
 	times     *timeWatch // nil for a TAIL
+	sharing   *sharing.Query
+
+	// Only the goroutine of the plan uses these.
+	cache   *resultcache.Writer // nil: the rows are not cached
+	blocked time.Duration       // how long the rows have waited for the reader
 }
 
 func (r *runningRows) run(ctx context.Context) {
@@ -64,7 +71,7 @@ func (r *runningRows) run(ctx context.Context) {
 		if err := r.refusal(); err != nil {
 			return err
 		}
-		return r.send(ctx, rec)
+		return r.cacheAndSend(ctx, rec)
 	}
 	err := r.refusal()
 	if err == nil {
@@ -76,12 +83,14 @@ func (r *runningRows) run(ctx context.Context) {
 	}
 	err = withTimeRemedies(r.keepTimes(ctx, err), r.times.scans...)
 	err = r.query.Load().EndUploads(ctx, err)
+	r.endCaching(err)
 	if r.remote != nil { // The bytes that another engine has read count towards the quota. Exceeding it refuses only the next query.
 		r.s.Tracked.CountRead(r.remote.Count(r.query.Load().Progress()).Stats.BytesRead)
 	}
 	goesOn := r.continues || (err == nil && r.s.measuresInputs())
 	if !goesOn && !isMisfit(err) { // after a misfit the statement runs again, or ends immediately
 		r.s.Tracked.ReleaseSlot()
+		r.sharing.End()
 		if outcome(err) != nil && r.s.Tracked.Expired() { // its client may never fetch the error
 			r.s.Tracked.End(err)
 		}

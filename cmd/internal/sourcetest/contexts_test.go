@@ -32,6 +32,7 @@ var contextValues = []string{
 	"connectors/stores/prefetch/kept.go: keptKey{}",
 	"connectors/stores/s3/protection.go: observedKey{}",
 	"connectors/stores/s3route/nodes.go: coordinatorKey{}",
+	"connectors/stores/sharing/sharing.go: contextKey{}",
 	"connectors/unwanted.go: unwantedKey{}",
 	"connectors/uploads.go: heldUploadsKey{}",
 	"exec/op/supplied/supplied.go: tablesKey{}",

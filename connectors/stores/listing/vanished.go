@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/stores/sharing"
 )
 
 // subfolders are the sorted folders that a listing of their parent has shown.
@@ -29,7 +30,7 @@ func (s *Store) noteLevel(dir string, entries []connectors.Object) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.levels[dir] = subfolders{foldersAmong(entries), sync.OnceValues(func() ([]string, error) {
-		again, err := sorted(s.Pager.ListDir(s.ctx, dir))
+		again, err := sorted(s.Pager.ListDir(sharing.Alone(s.ctx), dir))
 		return foldersAmong(again), err
 	})}
 }

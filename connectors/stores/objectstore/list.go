@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/stores/sharing"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 )
@@ -93,6 +94,7 @@ func refusesListing(err error) bool {
 // clear error. If the listing is denied too, named returns the zero Object and no error. That happens if the user's permissions cover only the objects
 // under a folder.
 func (b *Bucket) named(ctx context.Context, base, key string) (connectors.Object, error) {
+	ctx = sharing.Alone(ctx) // like the HEAD request, it must see the object as it is now
 	pages := pager{b: b, listing: listing{base: base, prefix: key}}
 	page, more, err := pages.next(ctx)
 	found := func() bool { return len(page) > 0 && page[0].Path == base+key }
@@ -134,6 +136,8 @@ type listing struct {
 	after     string // the key after which to begin; "" is all
 	delimiter string // "" or "/"
 	markers   bool   // also the empty markers "folder/"
+
+	previous sharing.Tick // when its last response arrived
 }
 
 // pager requests the pages of a listing in sequence. It detects the end by Page.More and never by the size of a page, because a page in the middle of
@@ -152,7 +156,7 @@ type pager struct {
 // next returns the entries of the next page, sorted bytewise by path, and reports whether more pages follow.
 func (p *pager) next(ctx context.Context) ([]connectors.Object, bool, error) {
 	request := PageRequest{Prefix: p.prefix, After: p.after, Delimiter: p.delimiter, Token: p.token}
-	out, err := p.b.protocol.ListPage(ctx, request)
+	out, err := p.listPage(ctx, request)
 	if err != nil {
 		return nil, false, err
 	}

@@ -4,6 +4,7 @@
 // Each bucket has one retry loop and one limit for concurrent requests (retry.go, package prefetch). Readers continue
 // after the last good byte of the listed version (read.go). Long listings run in parallel (ranges.go, outline.go) and
 // skip unwanted folders (skip.go), as far as the order of the server allows (order.go).
+// Simultaneous queries share pages (shared.go).
 //
 // Read Protocol first, then Reader.
 package objectstore

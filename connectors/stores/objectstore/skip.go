@@ -41,7 +41,7 @@ func (p *rangePager) noteWaste(ctx context.Context, page []connectors.Object) {
 
 // levelToSkip returns the listing of one level that shows how far p can skip, or nil if that is not worth a request.
 func (p *rangePager) levelToSkip(ctx context.Context) *pager {
-	level := &pager{b: p.b, listing: listing{base: p.base, prefix: p.prefix, delimiter: "/"}}
+	level := &pager{b: p.b, listing: listing{base: p.base, prefix: p.prefix, delimiter: "/", previous: p.previous}}
 	tolerated := max(p.pageSize, convincing) / 2
 	if len(p.ranges) > 0 { // a skip discards them
 		tolerated = longListing
