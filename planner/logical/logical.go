@@ -135,6 +135,8 @@ type Scan struct {
 	// Narrowed is set if the plan was built without reading data, whereas a real run would first compute some values and use them to prune partitions
 	// further.
 	Narrowed bool
+	// Lookup is set if the plan counts on the index to leave few files. If it leaves many, the statement is planned again.
+	Lookup bool
 	// Limit is the number of rows after which a task may stop, or 0 for no limit. If the partitions have groups, no task reads two of them.
 	Limit  int64
 	Sample *Sample

@@ -34,10 +34,16 @@ func (c *chooser) endFiles(ctx context.Context, key expr.Expr, wants []want) (*l
 	if at < 0 {
 		return nil, nil
 	}
+	if c.seeksID() && c.mayLookUp() {
+		return c.lookup(), nil
+	}
 	var files []logical.File
 	var ends []keepFunc
 	for _, w := range wants {
 		some, keep, err := c.filesAtEnd(ctx, key, columns[at], w)
+		if c.gaveUp {
+			return c.lookup(), nil
+		}
 		if some == nil || err != nil {
 			return nil, err
 		}
@@ -52,6 +58,18 @@ func (c *chooser) endFiles(ctx context.Context, key expr.Expr, wants []want) (*l
 		return nil, err
 	}
 	return s, nil
+}
+
+// mayLookUp reports whether a plain scan may be tried in place of probes. The guess that the index leaves few files can
+// be wrong, as for the ID of a busy customer, so the statement must be able to start again.
+func (c *chooser) mayLookUp() bool {
+	return c.isOnlyScan && c.env.Files.HasIndex(c.scan.Table) && c.env.Files.MayTryLookup()
+}
+
+func (c *chooser) lookup() *logical.Scan {
+	s := *c.scan
+	s.Lookup = true
+	return &s
 }
 
 // unnarrowed returns the scan for a table without a time column, with a note if one would have narrowed it.
@@ -127,7 +145,7 @@ func (c *chooser) firstFiles(
 		return nil, nil, err
 	}
 	files = append([]logical.File{}, files...)
-	for size, timed := 2, int64(0); timed < w.rows; {
+	for size, probes, timed := 2, 1, int64(0); timed < w.rows; probes++ {
 		batch, err := all.take(size)
 		if len(batch) == 0 || err != nil {
 			return files, nil, err
@@ -143,6 +161,9 @@ func (c *chooser) firstFiles(
 		if found.timed > 0 {
 			timed += found.timed
 			worst = append(worst, found.worst)
+		}
+		if c.gaveUp = fallsShort(probes, found.timed, w.rows-timed) && c.seeksWords() && c.mayLookUp(); c.gaveUp {
+			return nil, nil, nil
 		}
 		files = append(files, slices.DeleteFunc(batch, func(f logical.File) bool { return !found.origins[f.Path] })...)
 	}

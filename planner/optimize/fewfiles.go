@@ -3,11 +3,13 @@ package optimize
 import (
 	"context"
 	"iter"
+	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/prune/bounds"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -17,6 +19,8 @@ const (
 	mostSought = 100_000
 	// fewFiles is the number of files or partitions up to which a table is simply read.
 	fewFiles = 32
+	// fewProbes is the number of batches after which the probes must come close to the wanted rows to go on.
+	fewProbes = 3
 )
 
 // chooseFiles narrows a scan to the files that decide a LIMIT, the newest or oldest rows, or min and max of the time.
@@ -25,10 +29,15 @@ const (
 // time, it then adds the files whose dates allow a better row than the worst one found, and those that are known to
 // have one. The rest of the plan stays as it is and computes the result from these files, so ties, offsets and
 // further sort keys need no care here.
+//
+// A rare value never gives enough rows, and a plain scan finds it with fewer requests. So there are no probes for an ID
+// that the index looks up, and they end after a few batches that fall short. For an order by time, a plain scan has to
+// read all files with a match, so it replaces the probes only as a lookup; see mayLookUp.
 func chooseFiles(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	if env.Rows == nil || env.Files == nil {
 		return n, nil
 	}
+	hasOneScan := len(Partitions(n)) == 1
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		input, wants := wantsOf(n)
 		s, key := scanBelow(input, wants)
@@ -42,7 +51,7 @@ func chooseFiles(ctx context.Context, env *Env, n logical.Node) (logical.Node, e
 		if err != nil {
 			return nil, err
 		}
-		c := &chooser{keyFilter: k, input: input}
+		c := &chooser{keyFilter: k, input: input, isOnlyScan: hasOneScan}
 		var narrowed *logical.Scan
 		if key == nil {
 			narrowed, err = c.firstPartitions(ctx, wants[0])
@@ -156,7 +165,27 @@ func withScan(n logical.Node, s *logical.Scan) logical.Node {
 // chooser narrows one scan. Its methods return nil if all files must be read.
 type chooser struct {
 	*keyFilter
-	input logical.Node // computes rows from the scan
+	input      logical.Node // computes rows from the scan
+	isOnlyScan bool         // the plan has no other, so a sort above it returns no row before the scan has ended
+	gaveUp     bool         // the probes have fallen short, and a lookup is to replace them
+}
+
+// seeksID reports whether the index decides a condition of the scan that seems to seek an ID.
+func (c *chooser) seeksID() bool {
+	isOnPaths := func(cond expr.Expr) bool {
+		return slices.ContainsFunc(c.scan.Columns, func(col logical.ScanColumn) bool {
+			return col.Source == logical.FileName && covers([]logical.Field{col.Field}, cond)
+		})
+	}
+	return slices.ContainsFunc(c.scan.Filters, func(cond expr.Expr) bool {
+		isIndexed := !c.takes(cond) && !isOnPaths(cond) && statisticsFor(cond)&(bounds.Words|bounds.Values) != 0
+		return isIndexed && bounds.SeemsToSeek(cond, bounds.LooksLikeID)
+	}) && c.env.Files.HasIndex(c.scan.Table)
+}
+
+// fallsShort reports whether a few probes have run, and two more at the rate of the last would not find the missing rows.
+func fallsShort(probes int, found, missing int64) bool {
+	return probes >= fewProbes && (4+16)*found < missing
 }
 
 // firstPartitions returns a scan of the first partitions that have the wanted number of rows.
@@ -164,6 +193,9 @@ func (c *chooser) firstPartitions(ctx context.Context, w want) (*logical.Scan, e
 	t := c.scan.Table
 	if property.Layout.Get(t.Props) != "" && !strings.Contains(t.Location, "://") {
 		return nil, nil // two probes could count the same rows through a link
+	}
+	if c.seeksID() { // a plain scan too stops when it has enough rows
+		return nil, nil
 	}
 	if err := c.relyOnConditions(ctx); err != nil {
 		return nil, err
@@ -174,7 +206,7 @@ func (c *chooser) firstPartitions(ctx context.Context, w want) (*logical.Scan, e
 		return nil, err
 	}
 	out := c.over(nil)
-	for size := 1; w.rows > 0; {
+	for size, probes := 1, 1; w.rows > 0; probes++ {
 		batch, err := all.take(size)
 		if len(batch) == 0 || err != nil {
 			return out, err
@@ -186,6 +218,9 @@ func (c *chooser) firstPartitions(ctx context.Context, w want) (*logical.Scan, e
 		}
 		size = c.nextSize(size, found)
 		w.rows -= found.rows
+		if fallsShort(probes, found.rows, w.rows) {
+			return nil, nil
+		}
 		for _, p := range s.Pruned.Partitions {
 			if found.origins[p.Name] {
 				out.Pruned.Partitions = append(out.Pruned.Partitions, p)

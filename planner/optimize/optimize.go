@@ -88,6 +88,8 @@ type Files interface {
 	KeepsStatistics(t *catalog.Table) bool
 	// HasIndex reports whether the statement looks up the words and values of t in a shared index.
 	HasIndex(t *catalog.Table) bool
+	// MayTryLookup reports whether the statement can still be planned again if a logical.Scan.Lookup fails.
+	MayTryLookup() bool
 }
 
 // Peek describes the first files of a scan.

@@ -24,10 +24,14 @@ func narrowPaths(s *logical.Scan) {
 	s.Pruned.Filter.Asked = &asked
 }
 
-// namesFiles reports whether a filter of s has a list of whole paths, and no more than most.
+// namesFiles reports whether a filter of s has a list of whole paths, and no more than most. Its alternatives
+// must restrict the start of the path.
 func namesFiles(s *logical.Scan, most int64) bool {
 	return slices.ContainsFunc(s.Filters, func(cond expr.Expr) bool {
 		call, ok := cond.(*expr.Call)
+		if ok && call.Name == "or" && prefixesOf(s, call) != nil {
+			call, ok = call.Args[0].(*expr.Call)
+		}
 		if !ok || !slices.Contains([]string{"=", "in"}, dialect.PlainName(call.Name)) {
 			return false
 		}

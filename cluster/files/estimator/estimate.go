@@ -104,8 +104,8 @@ func (l *Lister) count(
 		src = proto.CloneOf(src)
 		src.SampleBytes = 0
 	}
-	cut := l.Config()
-	cut.Begun = now // nothing is stored, so the time need not precede the listing
+	cut := l.Config().Unconfirmed() // an estimate may be off by a concurrent write, but must not fail because of it
+	cut.Begun = now                 // nothing is stored, so the time need not precede the listing
 	if err := splits.List(ctx, l.stores, src, n.GetScan(), cut, warning.Discard, ahead.Add); err != nil {
 		return r, err
 	}

@@ -2,15 +2,12 @@ package skipping
 
 import (
 	"cmp"
-	"net/netip"
 	"slices"
-	"strings"
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/prune/bounds"
 	"github.com/winnowdb/winnow/exec/text/words"
 	"github.com/winnowdb/winnow/exec/values/datatype"
-	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -81,7 +78,7 @@ func (s *Scan) searchBy(predicate *expr.Call) *search {
 	}
 	isSearch := slices.ContainsFunc(found.inColumns, s.isSearch)
 	if hasPatterns := found.inColumns != nil && found.inColumns[0].AnyOf[0] != nil; !isSearch && !hasPatterns {
-		isSearch = s.testsStoredValues(predicate) && bounds.SeemsToSeek(predicate, looksLikeID)
+		isSearch = s.testsStoredValues(predicate) && bounds.SeemsToSeek(predicate, bounds.LooksLikeID)
 	}
 	if !isSearch {
 		return nil
@@ -120,7 +117,7 @@ func (s *Scan) isSearch(in *bounds.Search) bool {
 		return !isBlank(in.AnyOf[0])
 	}
 	hasID := func(p words.Pattern) bool {
-		return slices.ContainsFunc(p, func(part words.Part) bool { return looksLikeID(part.Text) })
+		return slices.ContainsFunc(p, func(part words.Part) bool { return bounds.LooksLikeID(part.Text) })
 	}
 	return slices.ContainsFunc(in.AnyOf, hasID) || losesWordsToCase(&in.Sought)
 }
@@ -134,20 +131,6 @@ func losesWordsToCase(sought *words.Sought) bool {
 // isBlank reports whether p has only wildcards, and so asks for all records.
 func isBlank(p words.Pattern) bool {
 	return len(p) > 0 && !slices.ContainsFunc(p, func(part words.Part) bool { return part.Text != "" })
-}
-
-// compactTime matches words such as 20240301 and 20240301t1030z.
-var compactTime = lazyregexp.New(`^20\d\d(?:0[1-9]|1[0-2])[0-3]\d(?:t?(?:\d\d){1,3}z?)?$`)
-
-func looksLikeID(text string) bool {
-	const shortestID = 8
-	if words.HasAddress(text) {
-		_, notNetwork := netip.ParsePrefix(text)
-		return notNetwork != nil
-	}
-	return slices.ContainsFunc(words.Of(text), func(word string) bool {
-		return len(word) >= shortestID && strings.ContainsAny(word, "0123456789") && !compactTime().MatchString(word)
-	})
 }
 
 // advice returns the note of the scan, at most once, if all ranges are read although the table has an index.

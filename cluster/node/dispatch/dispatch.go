@@ -59,6 +59,8 @@ type Config struct {
 	MaxAttempts uint32
 	// MaxScanBytes is how many bytes of text all tasks may read; 0 means unlimited.
 	MaxScanBytes int64
+	// LookupBytes, unless it is 0, ends the query with ErrManyFiles before a scan reads more than so many stored bytes.
+	LookupBytes int64
 	// ScannedBefore is how many of those bytes earlier plans of the statement have read.
 	ScannedBefore int64
 	// Read is called with the number of stored bytes that each task has read. If it returns an error, the query fails. It may be nil.

@@ -59,6 +59,8 @@ func Outcome(err error) (state string, kind diag.Kind, text string) {
 		return history.Finished, "", ""
 	case kind == diag.Cancelled || errors.Is(err, context.Canceled):
 		return history.Cancelled, diag.Cancelled, err.Error()
+	case kind == diag.Internal && errors.Is(err, context.DeadlineExceeded): // the deadline of a client, as gRPC sends it
+		return history.Failed, diag.Timeout, err.Error()
 	}
 	return history.Failed, kind, err.Error()
 }

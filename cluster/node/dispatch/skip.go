@@ -6,6 +6,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/files/skipping"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -25,6 +26,9 @@ func (m *taskMaker) toRead(split *winnowpb.Split) (*winnowpb.Split, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := m.chargeLookup(split); err != nil {
+		return nil, err
+	}
 	m.q.note(func(p *Progress) {
 		p.Stats.FilesSkipped += skipped.Files
 		p.Stats.BytesSkipped += skipped.Bytes
@@ -37,6 +41,23 @@ func (m *taskMaker) toRead(split *winnowpb.Split) (*winnowpb.Split, error) {
 		}
 	})
 	return split, m.addCounts(skipped.Counts)
+}
+
+// ErrManyFiles ends a query that would read more than Config.LookupBytes. The caller then finds the rows in another way.
+var ErrManyFiles = diag.Errorf(diag.Cancelled, "the lookup was stopped, because the index leaves too many files to read")
+
+// requestBytes is about what can be read in the time of a request, and so the least that a file costs.
+const requestBytes = 256 << 10
+
+// chargeLookup counts a split that is to be read against Config.LookupBytes. split may be nil.
+func (m *taskMaker) chargeLookup(split *winnowpb.Split) error {
+	for _, f := range split.GetFiles() {
+		m.charged += max(f.Length, requestBytes)
+	}
+	if limit := m.q.cfg.LookupBytes; limit > 0 && m.charged > limit {
+		return ErrManyFiles
+	}
+	return nil
 }
 
 // keepSummaries stores the file statistics that the successful attempt of t has returned, so that later queries can skip files.

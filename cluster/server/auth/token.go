@@ -173,10 +173,7 @@ func (u *Users) isToken(text string) bool {
 	return strings.HasPrefix(text, accessPrefix) || u.isJWT(text)
 }
 
-func (u *Users) isJWT(text string) bool { return u.Issuer != nil && IsJWT(text) }
-
-// IsJWT reports whether text has the form of a JWT.
-func IsJWT(text string) bool { return strings.Count(text, ".") == 2 }
+func (u *Users) isJWT(text string) bool { return u.Issuer != nil && strings.Count(text, ".") == 2 }
 
 // hashOf returns the hash of a user's password, or "" if the users file has no such user.
 func (u *Users) hashOf(name string) string {

@@ -59,7 +59,7 @@ func (s *server) ingestRows(ctx context.Context, cmd *flightpb.CommandStatementI
 	if err := admit(ctx); err != nil {
 		return 0, err
 	}
-	if cmd.Temporary && callOf(ctx).bareJWT {
+	if cmd.Temporary && callOf(ctx).bareToken {
 		return 0, lostChangeError()
 	}
 	r, err := flight.NewRecordReader(in, ipc.WithAllocator(memory.DefaultAllocator))

@@ -63,7 +63,7 @@ func (c *call) offersBearer(text string) bool {
 	switch {
 	case !c.caller.ownCredential || c.caller.sentBearer:
 		return true
-	case c.caller.access == "" || c.caller.sentCookie || c.keepsJWT():
+	case c.caller.access == "" || c.caller.sentCookie || c.keepsToken():
 		return false
 	case c.driver == adbc:
 		// ADBC takes every offer. With its own OAuth flow it then sends two authorization headers, which nginx refuses.

@@ -69,8 +69,8 @@ func newJWT(t *testing.T, users *auth.Users, file string) string {
 	return text + "." + encode(ed25519.Sign(key, []byte(text)))
 }
 
-// TestBareJWT has several clients of ADBC on one connection. Each runs one statement, and then checks its session.
-func TestBareJWT(t *testing.T) {
+// TestBareToken has several clients of ADBC on one connection. Each runs one statement, and then checks its session.
+func TestBareToken(t *testing.T) {
 	users, file, access := newUsers(t)
 	jwt := newJWT(t, users, file+".keys")
 	address, _ := serveFor(t, users)
@@ -96,13 +96,18 @@ func TestBareJWT(t *testing.T) {
 		{pool, jwt, "prepare p from select 9", "execute p", "9", true},
 		{pool, jwt, "use default", zone, "UTC", false},
 		{pool, jwt, "create database if not exists d", zone, "UTC", false},
-		{pool, access, "select 1", zone, "UTC", true},
+		{pool, access, "select 1", zone, "UTC", false},
+		{pool, access, setZone, zone, "Asia/Tokyo", true},
+		{pool, access, "create temporary table t as select 6", "select * from t", "6", true},
+		{pool, access, "select 1", zone, "UTC", false},
+		{direct, access, "select 1", zone, "UTC", false},
+		{direct, access, "select 1", zone, "UTC", true},
 		{direct, jwt, "select 1", zone, "UTC", false}, // like each call through a proxy without a pool
 		{direct, jwt, "select 1", zone, "UTC", true},
 	} {
 		header := "Bearer " + tt.token
 		ctx := metadata.AppendToOutgoingContext(t.Context(), "authorization", header)
-		if tt.c == pool && tt.token == jwt {
+		if tt.c == pool {
 			_, err := tt.c.ExecuteUpdate(ctx, tt.sql)
 			if refused := err != nil && strings.Contains(err.Error(), "cookie"); refused != tt.replaced {
 				t.Errorf("%s by DoPut: %v", tt.sql, err)

@@ -16,7 +16,6 @@ import (
 	"google.golang.org/grpc/stats"
 	"google.golang.org/grpc/status"
 
-	"github.com/winnowdb/winnow/cluster/server/auth"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/cluster/statement/requests"
 	"github.com/winnowdb/winnow/cluster/statement/sessions"
@@ -220,7 +219,7 @@ type call struct {
 	gone        <-chan struct{} // closed when the client can no longer get a response
 	shared      bool            // the session is the connection's, and earlier calls have used it
 	acted       bool            // the call has run a statement with side effects, or set an option
-	bareJWT     bool            // the client is ADBC with a JWT, and has no session of its own
+	bareToken   bool            // the client is ADBC with an access token or a JWT, and has no session of its own
 	asksSQLInfo bool            // the call is GetFlightInfoSqlInfo
 	headersSent bool            // the response needs no further session headers
 
@@ -272,12 +271,12 @@ func (s *server) begin(ctx context.Context) (*call, error) {
 		}
 		return c, nil
 	}
-	c.bareJWT = auth.IsJWT(caller.access) && c.driver == adbc
+	c.bareToken = caller.access != "" && c.driver == adbc
 	key := caller.user
 	for _, header := range []string{"authorization", "user-agent", "x-forwarded-for"} {
 		key += "\x00" + first(md, header)
 	}
-	if c.bareJWT { // clients with one JWT can have different options in their headers
+	if c.bareToken { // clients with one token can have different options in their headers
 		key += fmt.Sprint(s.initialToken(c).State)
 	}
 	l.mu.Lock()

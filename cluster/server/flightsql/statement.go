@@ -295,7 +295,7 @@ func (o *outcome) release() {
 // act calls execStatement on the session in which the effects of sql belong.
 func (s *server) act(ctx context.Context, sql string, params arrow.Record, held *budget.Budget) (out *outcome, err error) {
 	c := callOf(ctx)
-	if c.bareJWT {
+	if c.bareToken {
 		if changes, creates := c.session.effectOf(sql); changes {
 			err = s.changeSession(ctx, creates, func(ss *session) error {
 				out, err = ss.execStatement(ctx, sql, params, held)

@@ -13,7 +13,6 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"strings"
 	"time"
 
 	"google.golang.org/grpc"
@@ -65,15 +64,6 @@ func (r *recordedResponse) WriteHeader(status int) { r.Status = status }
 func (r *recordedResponse) Write(b []byte) (int, error) {
 	r.Body = append(r.Body, b...)
 	return len(b), nil
-}
-
-// baseURL returns the URL under which the client of r reaches the server.
-func baseURL(r *http.Request) string {
-	scheme := "http"
-	if r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https" {
-		scheme = "https"
-	}
-	return scheme + "://" + r.Host + strings.TrimSuffix(r.Header.Get("X-Forwarded-Prefix"), "/")
 }
 
 // route returns a handler that has the statement's coordinator answer. If that has left the cluster, this one answers.

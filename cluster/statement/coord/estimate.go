@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/estimator"
 	"github.com/winnowdb/winnow/cluster/statement/execution"
 	"github.com/winnowdb/winnow/cluster/statement/pathtables"
@@ -30,6 +31,12 @@ func (n *Conn) EstimateScans(ctx context.Context, sql string) ([]estimator.Estim
 	}
 	return estimates, err
 }
+
+// ErrManyFiles ends a query that would exceed Options.LookupBytes.
+var ErrManyFiles = execution.ErrManyFiles
+
+// HasIndex reports whether the statements of the connection use a shared index for t.
+func (n *Conn) HasIndex(t *catalog.Table) bool { return n.newInspection().HasIndex(t) }
 
 // estimateScans is like EstimateScans, but takes a parsed statement. If the statement reads a table that is partly hidden from the user, it returns no
 // estimates and the error passed as ifHidden, which may be nil.

@@ -130,6 +130,9 @@ type Options struct {
 	// Repeatable says that the caller runs the query again after a late misfit. A temporary table then fails as a path
 	// does, instead of losing the value with a warning.
 	Repeatable bool
+	// LookupBytes, unless it is 0, says that the caller expects few files to be read. The query ends with ErrManyFiles
+	// before a scan reads more than so many bytes, unless the sizes of files are hidden from the user.
+	LookupBytes int64
 }
 
 // Request holds the session, catalog, privileges and callbacks with which the plans of a statement run.

@@ -27,11 +27,11 @@ const (
 	restartDelay = 50 * time.Millisecond
 )
 
-// MayRestart reports whether err means changed files or lost outputs, and the statement can still start again.
+// MayRestart reports whether err means changed files, lost outputs or a failed lookup, and the statement can start again.
 // If Rows.Next returns such an error, the statement has not ended: the caller restarts it or closes the rows.
 func (s *Statement) MayRestart(err error) bool {
 	changed := diag.KindOf(connectors.ExplainChange(err)) == diag.Changed
-	mayPass := changed || errors.Is(err, dispatch.ErrIrreplaceable)
+	mayPass := changed || errors.Is(err, dispatch.ErrIrreplaceable) || s.isFailedLookup(err)
 	return mayPass && !s.delivered && s.restarts < maxRestarts
 }
 

@@ -202,7 +202,7 @@ func (s *Statement) queryConfig(p *planner.Planned, set *connectors.Set, listed 
 		Targets: s.Set, WriterBytes: p.WriterBytes, Strict: s.strict(),
 		NoWorkers: s.executor.NoWorkers, MaxAttempts: uint32(min(settings.Attempts.Get(s.Session.Settings), math.MaxUint32)),
 		MaxScanBytes: settings.MaxScanBytes.Get(s.Session.Settings), ScannedBefore: p.Read.GetBytesDecoded(),
-		Read:  s.Tracked.CountRead,
+		Read: s.Tracked.CountRead, LookupBytes: s.lookupLimit(p),
 		Cache: s.cache(), Fragments: s.cache() != nil && s.reusesResults() && s.analysis == nil, Hidden: s.hidden,
 		Analysis: s.analysis, Indexes: s.statisticsOf(p).Indexes,
 	}

@@ -1,7 +1,9 @@
 package bounds
 
 import (
+	"net/netip"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/winnowdb/winnow/exec/expr"
@@ -9,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/text/words"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/exec/values/vec"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
 // This file finds the strings and numbers that a predicate seeks in a column.
@@ -201,8 +204,23 @@ func (t *tester) withWords(e *expr.Call, out []outcome) []outcome {
 	return out
 }
 
+// compactTime matches words such as 20240301 and 20240301t1030z.
+var compactTime = lazyregexp.New(`^20\d\d(?:0[1-9]|1[0-2])[0-3]\d(?:t?(?:\d\d){1,3}z?)?$`)
+
+// LooksLikeID guesses whether text has an ID or an address, which few records are likely to have.
+func LooksLikeID(text string) bool {
+	const shortestID = 8
+	if words.HasAddress(text) {
+		_, notNetwork := netip.ParsePrefix(text)
+		return notNetwork != nil
+	}
+	return slices.ContainsFunc(words.Of(text), func(word string) bool {
+		return len(word) >= shortestID && strings.ContainsAny(word, "0123456789") && !compactTime().MatchString(word)
+	})
+}
+
 // SeemsToSeek guesses whether a condition with any functions looks for a constant that accept accepts. Constants that
-// are excluded, that limit a range or that only help to compute an operand do not count. The guess suits only advice.
+// are excluded, that limit a range or that only help to compute an operand do not count. No result may rest on it.
 func SeemsToSeek(cond expr.Expr, accept func(text string) bool) bool {
 	e, ok := cond.(*expr.Call)
 	if !ok {

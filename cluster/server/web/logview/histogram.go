@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/cluster/logsearch"
+	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/exec/output/fieldrank"
 	"github.com/winnowdb/winnow/planner/ast"
 )
@@ -34,16 +35,17 @@ func seriesName(f *Field) string {
 
 // planHistogram sets the time range and the histogram of plan.
 func (v *survey) planHistogram(ctx context.Context, plan *Plan) (err error) {
-	v.tally = tally{from: v.match.Since, to: v.match.Until, cells: map[cell]int64{}}
-	if !plan.Untimed && !v.isClosed() && v.hasTerms() {
+	if !v.isLookup && !plan.Untimed && !v.isClosed() && v.hasTerms() {
 		if err := v.closeRangeIfCheap(ctx); err != nil {
 			return err
 		}
 	}
-	isCounted := false
-	if v.pays() {
+	isCounted := v.isLookup
+	switch {
+	case isCounted:
+	case v.pays():
 		isCounted, err = v.run(ctx, plan)
-	} else if !plan.Untimed && !v.hasBars() {
+	case !plan.Untimed && !v.hasBars():
 		err = v.closeRange(ctx, v.selected)
 	}
 	if err != nil {
@@ -102,7 +104,7 @@ func (s *source) timeRange(selected string) string {
 
 // closeRange takes the missing bounds from the first and the last of the selected records.
 func (v *survey) closeRange(ctx context.Context, selected string) error {
-	_, err := v.eachRow(ctx, v.src.timeRange(selected), func(r row) error {
+	_, err := v.eachRow(ctx, coord.Options{}, v.src.timeRange(selected), func(r row) error {
 		first, err := r.time(0)
 		if err != nil {
 			return err

@@ -50,7 +50,7 @@ type Filter struct {
 type Planner struct {
 	Conn *coord.Conn
 	Now  time.Time
-	// Small is how many bytes a query may read to give the view a wider time range.
+	// Small is how many bytes a query may read to give the view a wider time range, or to spare it an estimate.
 	Small int64
 }
 

@@ -41,7 +41,7 @@ type Plan struct {
 	// Written maps the queries that rest on what the planner has found to those that the user sees and edits.
 	Written map[string]string `json:"written,omitempty"`
 
-	Bytes int64 `json:"bytes"`          // that Records reads
+	Bytes int64 `json:"bytes"`          // that Records reads; 0 after a lookup, which needs no estimate
 	Held  bool  `json:"held,omitempty"` // that is more than was allowed, so no record was read and only Records is set
 }
 
@@ -88,11 +88,24 @@ func (p Planner) Plan(ctx context.Context, s Search, allowed int64) (*Plan, erro
 		Fields: []Field{}, Limit: maxRecords, Records: src.records(selected, s.Order == "oldest"),
 		Notes: src.notes, Reading: reading, Untimed: src.time == "", Written: map[string]string{},
 	}
-	cost, err := p.costOf(ctx, plan.Records)
+	series, err := src.seriesOf(s.Split)
 	if err != nil {
 		return nil, err
 	}
-	plan.Bytes = cost.bytes
+	v := &survey{
+		Planner: p, src: src, match: match, filters: s.Filters, selected: selected, series: series,
+		oldestFirst: s.Order == "oldest", tally: tally{from: from, to: to, cells: map[cell]int64{}},
+	}
+	if !s.Follow && allowed > 0 && v.seeksIndexedID() {
+		err = v.lookUp(ctx, plan, min(allowed, p.Small))
+	}
+	if err == nil && !v.isLookup {
+		v.cost, err = p.costOf(ctx, plan.Records)
+	}
+	if err != nil {
+		return nil, err
+	}
+	plan.Bytes = v.cost.bytes
 	selectsAll := s.Text == "" && len(clauses)+len(s.Filters) == 0 && !src.logs[0].View
 	readsOnlyEnd := s.Follow && selectsAll
 	if plan.Held = plan.Bytes > allowed && !readsOnlyEnd; plan.Held {
@@ -107,10 +120,6 @@ func (p Planner) Plan(ctx context.Context, s Search, allowed int64) (*Plan, erro
 	if err := plan.setKinds(src, s, match); err != nil {
 		return nil, err
 	}
-	series, err := src.seriesOf(s.Split)
-	if err != nil {
-		return nil, err
-	}
 	if series != nil {
 		plan.Split = series.Name
 	}
@@ -118,10 +127,6 @@ func (p Planner) Plan(ctx context.Context, s Search, allowed int64) (*Plan, erro
 	if s.Follow {
 		plan.Follow = src.tail(selected)
 		return plan, nil
-	}
-	v := &survey{
-		Planner: p, src: src, match: match, filters: s.Filters, selected: selected, series: series,
-		oldestFirst: s.Order == "oldest", cost: cost,
 	}
 	return plan, v.planHistogram(ctx, plan)
 }

@@ -43,8 +43,12 @@ func (r row) time(column int) (*time.Time, error) {
 }
 
 // eachRow calls f for the rows of a query, and returns its warnings.
-func (p Planner) eachRow(ctx context.Context, sql string, f func(row) error) (warning.List, error) {
-	res, err := p.Conn.Query(ctx, sql)
+func (p Planner) eachRow(ctx context.Context, o coord.Options, sql string, f func(row) error) (warning.List, error) {
+	text, st, err := p.Conn.Parse(ctx, sql)
+	if err != nil {
+		return nil, err
+	}
+	res, err := p.Conn.RunWith(ctx, o, text, st)
 	if err != nil {
 		return nil, err
 	}

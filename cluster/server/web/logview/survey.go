@@ -2,12 +2,18 @@ package logview
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/statement/coord"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/prune/bounds"
 )
 
 // The time range, the histogram, the top values of its series and the records would each take a pass over the files,
@@ -20,6 +26,7 @@ import (
 //     max_by takes twice the CPU time, and a shared CTE four times the memory.
 //
 // For an archive in an object store it always takes the second way, in which the browser need not list all files again.
+// If the index looks up an ID there, the pass also replaces the estimate, so that the archive is listed only once.
 
 const (
 	// fewFiles is the number of files of which a list of records is likely to need all.
@@ -39,7 +46,8 @@ type survey struct {
 	selected    string
 	series      *Field // nil: the histogram has one
 	oldestFirst bool
-	cost        cost // of the query of the records
+	cost        cost // of the query of the records; zero for a lookup
+	isLookup    bool // see lookUp
 	tally
 
 	listedFiles fileSet // see mayBeListed
@@ -78,14 +86,54 @@ func (v *survey) run(ctx context.Context, plan *Plan) (bool, error) {
 			return areAll, err
 		}
 	}
-	warnings, err := v.eachRow(ctx, v.groupsQuery(), v.addGroup)
-	if narrowed := v.inFiles(v.listedFiles); err == nil && !areFew && narrowed != v.selected {
+	return true, v.countGroups(ctx, plan, coord.Options{}, !areFew)
+}
+
+// seeksIndexedID reports whether the search is for an ID in object stores, and all its tables have a shared index.
+func (v *survey) seeksIndexedID() bool {
+	lacksIndex := func(s *source) bool { return !connectors.InObjectStore(s.table.Location) || !v.Conn.HasIndex(s.table) }
+	canBeNarrowed := v.src.time != "" && v.src.place != nil
+	return canBeNarrowed && v.pays() && v.seeks(bounds.LooksLikeID) && !slices.ContainsFunc(v.src.tables(), lacksIndex)
+}
+
+// lookUp counts the matches without an estimate, and sets isLookup, unless that would read more than the given bytes.
+func (v *survey) lookUp(ctx context.Context, plan *Plan, bytes int64) error {
+	v.isLookup = true
+	err := v.countGroups(ctx, plan, coord.Options{LookupBytes: bytes}, true)
+	if errors.Is(err, coord.ErrManyFiles) { // the query sorts its rows, so none was counted
+		v.isLookup = false
+		return nil
+	}
+	return err
+}
+
+// countGroups counts the matches by file. With narrow, it limits the query of the records to the files of the list.
+func (v *survey) countGroups(ctx context.Context, plan *Plan, o coord.Options, narrow bool) error {
+	warnings, err := v.eachRow(ctx, o, v.groupsQuery(), v.addGroup)
+	if narrowed := v.inFiles(v.listedFiles); err == nil && narrow && narrowed != v.selected {
 		plan.replace(&plan.Records, v.src.records(narrowed, v.oldestFirst))
 		for _, w := range warnings.Affecting() { // that query no longer warns of the other files
 			plan.Notes = append(plan.Notes, w.Text)
 		}
 	}
-	return true, err
+	return err
+}
+
+// clauses returns those of the query, and one for the text.
+func (v *survey) clauses() []clause {
+	return append(slices.Clone(v.match.clauses), clause{{value: v.match.Pattern.Text}})
+}
+
+// seeks reports whether a filter or all terms of a clause ask for records with a value that isRare accepts.
+func (v *survey) seeks(isRare func(value string) bool) bool {
+	clauses := v.clauses()
+	for _, f := range v.filters {
+		if f.Value != nil && !f.Template {
+			clauses = append(clauses, clause{{field: f.Column, value: *f.Value, not: f.Not}})
+		}
+	}
+	isCommon := func(t term) bool { return !isRare(t.value) || t.not || v.src.isPartition(t.field) }
+	return slices.ContainsFunc(clauses, func(c clause) bool { return !slices.ContainsFunc(c, isCommon) })
 }
 
 // expectsFew guesses whether the list can show all matches: a term looks like an ID, or few files have the words.
@@ -96,23 +144,13 @@ func (v *survey) expectsFew(ctx context.Context) (bool, error) {
 	if v.cost.listsMoreThan(archiveFiles) {
 		return false, nil
 	}
-	clauses := append(slices.Clone(v.match.clauses), clause{{value: v.match.Pattern.Text}})
-	isCommon := func(t term) bool {
-		hasDigit := strings.ContainsAny(t.value, "0123456789")
-		return !hasDigit || len(t.value) <= len("404") || t.not || v.src.isPartition(t.field)
-	}
-	hasOnlyIDs := func(c clause) bool { return !slices.ContainsFunc(c, isCommon) }
-	for _, f := range v.filters {
-		if f.Value != nil && !f.Template {
-			clauses = append(clauses, clause{{field: f.Column, value: *f.Value, not: f.Not}})
-		}
-	}
+	mayBeID := func(value string) bool { return strings.ContainsAny(value, "0123456789") && len(value) > len("404") }
 	termsSkipMost := v.isOfAllTime() && v.cost.skippedBytes > v.cost.bytes
-	if v.cost.files <= fewFiles || termsSkipMost || slices.ContainsFunc(clauses, hasOnlyIDs) {
+	if v.cost.files <= fewFiles || termsSkipMost || v.seeks(mayBeID) {
 		return true, nil
 	}
 	var words []clause
-	for _, c := range clauses {
+	for _, c := range v.clauses() {
 		whole := slices.Clone(c)
 		for i, t := range c {
 			if t.field == "" && t.value != "" {
@@ -138,7 +176,7 @@ func (v *survey) expectsFew(ctx context.Context) (bool, error) {
 func (v *survey) countRecords(ctx context.Context, sql string) (areAll bool, _ error) {
 	var groups []group
 	var first, last *time.Time
-	_, err := v.eachRow(ctx, sql, func(r row) (err error) {
+	_, err := v.eachRow(ctx, coord.Options{}, sql, func(r row) (err error) {
 		g := group{records: 1}
 		if v.src.time != "" {
 			g.first, err = r.time(0)
@@ -171,7 +209,7 @@ func (v *survey) groupsQuery() string {
 	bucket := "time_bucket(interval '1' minute, " + v.src.time + ")"
 	if v.isClosed() {
 		bucket = barsOf(v.from, v.to).sql(v.src.time)
-	} else if v.cost.files > 0 && v.cost.bytes <= v.Small/secondsPart {
+	} else if v.isLookup || (v.cost.files > 0 && v.cost.bytes <= v.Small/secondsPart) {
 		bucket = "time_bucket(interval '1' second, " + v.src.time + ")"
 	}
 	keys, series, path := bucket, "null", "null"
@@ -235,19 +273,30 @@ func (v *survey) mayBeListed(g group) bool {
 	return true
 }
 
+// fileCondition returns the condition for the given files, and for those into which CONCATENATE can merge them before
+// the browser runs its queries. A merged file is in the same folder, has a mark in its name, and is recent.
+func (v *survey) fileCondition(paths []string) string {
+	if len(paths) == 0 {
+		return "false"
+	}
+	quote := v.src.logs[0].Quote
+	var quoted, folders []string
+	for _, path := range paths {
+		quoted = append(quoted, quote(path))
+		folders = append(folders, "starts_with(`$path`, "+quote(connectors.Parent(path)+"/")+")")
+	}
+	const day = 24 * time.Hour
+	since := v.Now.UTC().Truncate(day).Add(-2 * day) // allows for long merges and any zone, and rarely changes the query
+	return fmt.Sprintf("(`$path` in (%s)\n    or %s and `$path` like '%%%s%%' and `$file_modified_time` >= %s)",
+		strings.Join(quoted, ", "), anyOf(slices.Compact(folders)), catalog.MergedMark, timestamp(since))
+}
+
 // inFiles returns the selection of the search, limited to the files if they are known.
 func (v *survey) inFiles(files fileSet) string {
 	if files.isUnknown || v.src.place == nil {
 		return v.selected
 	}
-	var paths []string
-	for _, path := range slices.Sorted(maps.Keys(files.paths)) {
-		paths = append(paths, v.src.logs[0].Quote(path))
-	}
-	condition := "`$path` in (" + strings.Join(paths, ", ") + ")"
-	if paths == nil {
-		condition = "false"
-	}
+	condition := v.fileCondition(slices.Sorted(maps.Keys(files.paths)))
 	hasWhere := len(v.filters) > 0
 	if v.src.table != nil {
 		hasWhere = v.selected != "from "+v.src.logs[0].From

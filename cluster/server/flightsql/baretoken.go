@@ -1,8 +1,9 @@
 package flightsql
 
-// ADBC takes every bearer token that it is offered, but a proxy can refuse the replacement of a JWT: because it checks
-// the JWT, because the response header is too long, or because ADBC's OAuth flow then sends two headers. So behind a
-// proxy ADBC keeps its bare JWT until it changes its session. No such change reaches the session of the connection.
+// ADBC takes every bearer token that it is offered, but a proxy can refuse the replacement of an access token or a JWT:
+// because it checks the JWT, because the response header is too long, or because ADBC then sends two headers, as it
+// does with OAuth or with a header of its connection. So behind a proxy ADBC keeps its bare token until it changes its
+// session. No such change reaches the session of the connection.
 
 import (
 	"context"
@@ -17,10 +18,10 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// keepsJWT reports whether the client is offered no bearer token yet. A direct client gets one at once, so that it can
+// keepsToken reports whether the client is offered no bearer token yet. A direct client gets one at once, so that it can
 // change its session with DoPut. A wrong guess about the proxy causes an error, and never a lost session.
-func (c *call) keepsJWT() bool {
-	if !c.bareJWT {
+func (c *call) keepsToken() bool {
+	if !c.bareToken {
 		return false
 	}
 	_, _, noPort := net.SplitHostPort(first(c.md, ":authority")) // nginx sends the name of its pool
@@ -30,12 +31,12 @@ func (c *call) keepsJWT() bool {
 	return proxied && !countsInserts
 }
 
-// changeSession calls change with the session of the call in ctx, or with a new one for a bare JWT. The client gets the
-// new one if it then has something to lose. creates means that change makes an object which no token carries.
+// changeSession calls change with the session of the call in ctx, or with a new one for a bare token. The client gets
+// the new one if it then has something to lose. creates means that change makes an object which no token carries.
 func (s *server) changeSession(ctx context.Context, creates bool, change func(*session) error) error {
 	c := callOf(ctx)
 	c.acted = true
-	if !c.bareJWT {
+	if !c.bareToken {
 		return change(c.session)
 	}
 	own := s.resume(s.initialToken(c), c.md)
@@ -49,11 +50,11 @@ func (s *server) changeSession(ctx context.Context, creates bool, change func(*s
 		return lostChangeError()
 	}
 	own.end.Reset(disconnectedTimeout)
-	c.session, c.shared, c.bareJWT = own, false, false
+	c.session, c.shared, c.bareToken = own, false, false
 	return nil
 }
 
-// lostChangeError refuses a change by DoPut with a bare JWT, because ADBC ignores the response headers of that call.
+// lostChangeError refuses a change by DoPut with a bare token, because ADBC ignores the response headers of that call.
 func lostChangeError() error {
 	return diag.Errorf(diag.Unsupported, "this change to the session would be lost, because the client returns no cookies").
 		WithHint("set ADBC's option adbc.flight.sql.rpc.with_cookie_middleware to true")
