@@ -149,7 +149,7 @@ func (f *branchFinder) add(s *logical.Scan, b unionBranch) {
 	if b.extremes && len(b.rowConds) == 0 { // the bounds of the files leave few of them to read
 		return
 	}
-	hasCounts := isColumnar(s) || (f.env.Files != nil && f.env.Files.HasIndex(s.Table))
+	hasCounts := isColumnar(s) || (!s.Strict && f.env.Files != nil && f.env.Files.HasIndex(s.Table))
 	if b.aggregated && hasCounts && allOf(logical.Columns(s.Fields()), choosesFiles) {
 		return
 	}

@@ -3,6 +3,7 @@ package sharedindex
 import (
 	"math"
 	"slices"
+	"strings"
 	"sync"
 )
 
@@ -137,7 +138,7 @@ type storedBlock struct {
 }
 
 // FindTerms returns the notes and the terms of a block of a listed range. For the zero Part it returns those of the
-// whole range, also if they were added as blocks with equal notes.
+// whole range, also if they were added as blocks whose notes are equal, except that those of the first may go on.
 func (x *Index) FindTerms(kind Kind, key Key, part Part) (_ Summary, ok bool) {
 	if x == nil {
 		return Summary{}, false
@@ -203,7 +204,7 @@ func covering(all []storedBlock, part Part) blockFilter {
 		}
 		var cut blockFilter
 		for _, b := range all {
-			if b.Part == (Part{first.Cut, len(cut), first.Count}) && b.notes == first.notes {
+			if b.Part == (Part{first.Cut, len(cut), first.Count}) && strings.HasPrefix(first.notes, b.notes) {
 				cut = append(cut, b)
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/prune/bounds"
 	"github.com/winnowdb/winnow/exec/text/words"
 	"github.com/winnowdb/winnow/exec/values/datatype"
@@ -24,9 +25,24 @@ type search struct {
 	compares  bool             // the ranges or values of a column can decide it too
 }
 
+// whyUnused returns a reason and a remedy if the table has an index that can serve none of its searches, or else "".
+func (s *Scan) whyUnused(cfg Config, src *winnowpb.ScanSource) string {
+	switch {
+	case cfg.Indexes[src.ScanId] == nil:
+		return ""
+	case len(s.spec.FieldIds) > 0:
+		return "it does not cover Iceberg tables; sort their files by the column, or add a condition on the partitions"
+	case property.Strict.Get(s.spec.Properties):
+		return "a strict table is read completely; unset its property strict, and set winnow.strict instead"
+	case s.index == nil:
+		return "a run with max.bad.rows or winnow.cache=false reads every file; remove that from the scheduled query"
+	}
+	return ""
+}
+
 // watchSearch keeps a filter for zones.advice if it has a search.
 func (s *Scan) watchSearch(cond expr.Expr) {
-	if s.index == nil || s.analyze || s.trusted != allStatistics {
+	if mayServe := s.index != nil && s.trusted != noStatistics; s.analyze || !(mayServe || s.unused != "") {
 		return
 	}
 	s.watched = append(s.watched, s.searchesIn([]expr.Expr{cond})...)
@@ -139,19 +155,43 @@ func (z *zones) advice() warning.List {
 	if s.watched == nil || len(z.files) == 0 || slices.Contains(z.excluded, true) {
 		return nil
 	}
-	var text *column
-	if at := slices.IndexFunc(s.texts, z.isFirstIndexed); at >= 0 {
-		text = s.texts[at]
-	} else if !s.indexLacksText() { // the file is new, or the table was never analyzed
-		return nil
+	why := s.unused
+	if why == "" {
+		why = z.whyFirstIsRead()
 	}
-	why, _ := z.judge(&search{allOf: s.watched}, text)
 	if why == "" {
 		return nil
 	}
 	s.watched = nil
 	note := warning.Statistics.Newf("the index of %s cannot skip files for this search, because %s", s.spec.Table, why)
 	return warning.List{note.OnTable(s.spec.Table).AsNote()}
+}
+
+// whyFirstIsRead returns a reason and a remedy, or "" if the first range is new or the index serves its searches.
+func (z *zones) whyFirstIsRead() string {
+	s := z.s
+	var text *column
+	if at := slices.IndexFunc(s.texts, z.isFirstIndexed); at >= 0 {
+		text = s.texts[at]
+	} else if serde.HasRecords(s.spec.Format) && !s.indexLacksText() || len(s.index.Warnings()) > 0 {
+		return "" // the file is new, or the table was never analyzed
+	}
+	if s.mayFail && !slices.ContainsFunc(s.columns, func(c *column) bool { return c.used&^bounds.Range != 0 }) {
+		return "strict mode must evaluate a condition that can fail in all rows; compare the column itself with a " +
+			"value of its type, and wrap conditions that convert values in try()"
+	}
+	why, served := z.judge(&search{allOf: s.watched}, text)
+	switch {
+	case !served || s.trusted != ifFaultless:
+		return why
+	case z.soundness(0) == faulty:
+		return "files such as " + z.files[0].Path + " have faults in the columns of the query; run winnow doctor, or " +
+			"select fewer columns"
+	case z.soundness(0) == unchecked && text != nil:
+		return "it does not record that the files have no faults under this definition; run ANALYZE again in strict " +
+			"mode, or with a new folder for the index"
+	}
+	return ""
 }
 
 func (z *zones) isFirstIndexed(text *column) bool {
@@ -190,6 +230,9 @@ func (z *zones) judge(cond *search, text *column) (why string, served bool) {
 // kind of its words, or nil.
 func (z *zones) whyUnserved(predicate *search, text *column) string {
 	const lacksWords = "it has no words for this definition of the columns; run ANALYZE with $raw on this table or path"
+	if predicate.inColumns == nil && !serde.HasRecords(z.s.spec.Format) {
+		return "it cannot look up the value through this expression; use =, IN or search() on the column itself"
+	}
 	if predicate.inColumns == nil {
 		return "it cannot look up the value through this expression; compare the column itself with = or IN, or " +
 			"seek whole words with grep -wF or with search() on $raw"
@@ -198,6 +241,8 @@ func (z *zones) whyUnserved(predicate *search, text *column) string {
 		c, sought := z.s.columns[in.Column.Index], &in.Sought
 		switch {
 		case z.columnServes(c, sought, predicate.compares):
+		case !serde.HasRecords(z.s.spec.Format):
+			return z.s.whyColumnUnserved(c, sought, predicate.compares)
 		case text == nil && z.s.readsLikeGrep():
 			return "it has no words for these files as grep reads them; run ANALYZE with $raw on this path, or if " +
 				"that was done, add --where true to search only the records of their format"
@@ -220,6 +265,22 @@ func (z *zones) whyUnserved(predicate *search, text *column) string {
 		}
 	}
 	return ""
+}
+
+// whyColumnUnserved is whyUnserved for a column of columnar files. It returns "" if only the first range is new.
+func (s *Scan) whyColumnUnserved(c *column, sought *words.Sought, compares bool) string {
+	isInStruct := strings.HasPrefix(s.spec.DataColumns[c.source.Index].Type, "struct<")
+	hasTerms := c.possible()&bounds.Values != 0 && (c.isPlain() || isInStruct)
+	switch own := s.index.OwnKinds(); {
+	case !hasTerms:
+		return "it covers no arrays, maps or parts of values in columnar files; store the value in a column of its own"
+	case !compares && s.lookups.OfWords(sought) == nil:
+		return "in columnar files it looks up only whole values and words; use =, IN or search() on the column"
+	case own[c.kind(bounds.Values)]:
+		return ""
+	}
+	name := s.spec.DataColumns[c.source.Index].Name
+	return "it has no values of " + name + " for this definition of the columns; run ANALYZE with FOR COLUMNS " + name
 }
 
 // readsLikeGrep reports whether the table is of the sort that winnow grep makes for a path to show all its lines.

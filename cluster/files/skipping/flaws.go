@@ -33,13 +33,25 @@ func notesOf(sum *winnowpb.FileSummary) (notes []byte) {
 
 // takeNotes decodes the notes of a summary of the file range i.
 func (z *zones) takeNotes(i int, notes []byte) {
+	flaws, header := z.parseNotes(notes)
+	if flaws != nil {
+		z.flaws[i] = append(z.flaws[i], flaws...)
+	}
+	if header != nil {
+		z.headers[i] = header
+	}
+}
+
+// parseNotes is the inverse of notesOf.
+func (z *zones) parseNotes(notes []byte) (flaws []flaw, header *winnowpb.Header) {
 	for text := range strings.SplitSeq(string(notes), "\x01") {
 		if code, column, ok := strings.Cut(text, " "); ok {
-			z.flaws[i] = append(z.flaws[i], flaw{warning.Code(code), column})
+			flaws = append(flaws, flaw{warning.Code(code), column})
 		} else if text != "" {
-			z.headers[i] = z.decodeHeader(text)
+			header = z.decodeHeader(text)
 		}
 	}
+	return flaws, header
 }
 
 // decodeHeader returns a stored header, or nil if it is damaged.

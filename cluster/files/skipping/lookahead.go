@@ -84,8 +84,10 @@ func (s *Scan) kindsOfTerms() (all []sharedindex.Kind) {
 			}
 		}
 	}
-	if s.supplement != nil && s.asksIndex(s.supplement, bounds.Words) {
-		all = append(all, s.supplement.kind(bounds.Words))
+	for _, c := range []*column{s.supplement, s.faults} {
+		if c != nil && s.asksIndex(c, bounds.Words) {
+			all = append(all, c.kind(bounds.Words))
+		}
 	}
 	return all
 }

@@ -138,12 +138,18 @@ func (z *zones) inverted(c *column, need bounds.Need, i int) (stored, bool) {
 		return stored{}, false
 	}
 	listed, part := z.s.partOf(z.files[i])
-	for _, m := range z.s.members(listed) {
-		if sum, ok := z.s.index.FindTerms(c.kind(need), indexKey(listed, m), part); ok {
-			return storedOf(sum, !z.noUnions || !sum.IsUnion())
+	sum, ok := z.s.termsOf(c.kind(need), listed, part)
+	return storedOf(sum, ok && (!z.noUnions || !sum.IsUnion()))
+}
+
+// termsOf returns the terms of a part of a listed range from the shared index.
+func (s *Scan) termsOf(kind sharedindex.Kind, listed *winnowpb.FileRange, part sharedindex.Part) (sharedindex.Summary, bool) {
+	for _, m := range s.members(listed) {
+		if sum, ok := s.index.FindTerms(kind, indexKey(listed, m), part); ok {
+			return sum, true
 		}
 	}
-	return stored{}, false
+	return sharedindex.Summary{}, false
 }
 
 // entered is like indexed, but only for the segments of entries.

@@ -26,6 +26,7 @@ import (
 	"github.com/winnowdb/winnow/exec/prune/bounds"
 	"github.com/winnowdb/winnow/exec/prune/scantimes"
 	"github.com/winnowdb/winnow/exec/prune/summary"
+	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -59,6 +60,9 @@ type Analysis struct {
 	undivided map[string]bool
 }
 
+// HasValues reports whether ANALYZE records more than the times. a may be nil.
+func (a *Analysis) HasValues() bool { return a != nil && (a.Text || len(a.Columns) > 0) }
+
 // Scan decides which file ranges one scan of a query reads. It is safe for concurrent use.
 type Scan struct {
 	cache   *diskcache.Cache   // nil: the scan uses none
@@ -76,11 +80,15 @@ type Scan struct {
 	memo    *bounds.Memo
 	lookups summary.Lookups
 	watched []*search // the filters that may deserve a note
+	unused  string    // why the scan uses no values of its table's index, for that note
+	// mayFail says that a filter so far can fail or warn in strict mode on a value that is no fault of its file.
+	mayFail bool
 
 	identity     scan.Identity
 	definition   uint64    // a hash of the whole table
 	texts        []*column // the kinds of word filters of the text that serve the table, if it needs any
 	supplement   *column   // the kind of their supplements; nil: the scan needs none
+	faults       *column   // the kind of the entries of faults; likewise
 	searches     bool      // a filter seeks words in $raw
 	analyzesText bool
 	findsLayouts bool
@@ -106,6 +114,8 @@ const (
 	// onlyTimes is for columnar files, which have their own statistics, and for a strict session, which looks for
 	// errors in all files of the times that it asks for.
 	onlyTimes
+	// ifFaultless is for both with a shared index. They use the other statistics too, but build none; see faults.go.
+	ifFaultless
 	allStatistics
 )
 
@@ -125,15 +135,21 @@ func New(ctx context.Context, cfg Config, stage *winnowpb.Stage, src *winnowpb.S
 		return s, nil
 	}
 	hasRecords := serde.HasRecords(s.spec.Format)
-	if scan.Cached(s.spec) && len(s.spec.FieldIds) == 0 && (hasRecords || scantimes.Has(s.spec)) {
-		s.cache, s.index = cfg.Cache, cfg.indexOf(ctx, src)
+	if scan.Cached(s.spec) && len(s.spec.FieldIds) == 0 {
+		s.index = cfg.indexOf(ctx, src)
+		if hasRecords || scantimes.Has(s.spec) {
+			s.cache = cfg.Cache
+		}
 	}
+	s.unused = s.whyUnused(cfg, src)
 	switch readsAll := cfg.Hidden || src.SampleBytes > 0 || property.Strict.Get(s.spec.Properties); {
 	case !s.hasStatistics() || readsAll:
-	case s.spec.Strict || !hasRecords:
-		s.trusted = onlyTimes
-	default:
+	case hasRecords && !s.spec.Strict:
 		s.trusted = allStatistics
+	case s.index != nil:
+		s.trusted = ifFaultless
+	default:
+		s.trusted = onlyTimes
 	}
 	if len(s.spec.Filters) == 0 && !s.hasStatistics() && s.spec.Time == nil {
 		return s, nil
@@ -154,11 +170,13 @@ func New(ctx context.Context, cfg Config, stage *winnowpb.Stage, src *winnowpb.S
 	if err != nil {
 		return nil, err
 	}
+	s.mayFail = s.spec.Strict && !s.spec.Guessed && slices.ContainsFunc(s.columns, s.isWatched)
 	for i, cond := range conds {
+		s.mayFail = s.mayFail || (s.spec.Strict && expr.MayComplain(cond))
 		s.addFilter(i, cond)
 	}
 	slices.SortStableFunc(s.filters, func(a, b filter) int { return int(a.needs) - int(b.needs) })
-	if s.analyze && s.hasStatistics() && hasRecords {
+	if s.analyze && s.hasStatistics() {
 		s.wantAll(cfg.Analysis.Columns)
 		s.analyzesText = cfg.Analysis.Text
 	} else if !s.analyze && len(conds) == 0 {
@@ -169,7 +187,7 @@ func New(ctx context.Context, cfg Config, stage *winnowpb.Stage, src *winnowpb.S
 	if err := s.planCounts(stage, conds); err != nil {
 		return nil, err
 	}
-	s.identify()
+	s.identify(cfg.Analysis)
 	s.listsHashes = s.fillsIndex() && len(s.kindsOfTerms()) > 0
 	s.division = s.newDivision(cfg)
 	return s, nil
@@ -179,13 +197,16 @@ func (cfg Config) indexOf(ctx context.Context, src *winnowpb.ScanSource) *shared
 	if cfg.Analysis != nil {
 		return cfg.Analysis.Index
 	}
+	if !settings.Cache.Get(cfg.Session.GetSettings()) {
+		return nil
+	}
 	return cfg.Indexes[src.ScanId].Open(ctx)
 }
 
 func (s *Scan) hasStatistics() bool { return s.cache != nil || s.index != nil }
 
 // identify computes the keys of the summaries that the scan uses.
-func (s *Scan) identify() {
+func (s *Scan) identify(a *Analysis) {
 	s.identity = scan.IdentityOf(s.spec)
 	id := s.unwatchedIdentity().OfValues()
 	whole := id.Whole()
@@ -202,7 +223,8 @@ func (s *Scan) identify() {
 			usesWords, s.searches = true, s.searches || c.isRecord()
 		}
 	}
-	if usesWords {
+	s.addFaults(id, a)
+	if usesWords && serde.HasRecords(s.spec.Format) {
 		s.addText(id)
 		s.addSupplement(id)
 	}
@@ -215,9 +237,9 @@ type NoStatistics string
 func (why NoStatistics) Error() string { return string(why) }
 
 // WhyNoStatistics returns the reason why the files of a scan cannot have statistics, or "" if they can.
-func WhyNoStatistics(spec *winnowpb.Scan) NoStatistics {
+func WhyNoStatistics(spec *winnowpb.Scan, a *Analysis) NoStatistics {
 	switch format := serde.Columnar(spec.Format); {
-	case format != nil && !scantimes.Has(spec):
+	case format != nil && !scantimes.Has(spec) && len(a.Columns) == 0:
 		return NoStatistics(format.Title + " files have their own statistics")
 	case len(spec.FieldIds) > 0:
 		return "the metadata of the table has its own statistics"
@@ -262,7 +284,11 @@ func (s *Scan) use(c *column, need bounds.Need) bounds.Need {
 	switch {
 	case s.trusted == allStatistics:
 		return c.use(need)
-	case s.trusted == onlyTimes && c.ofTime:
+	case s.trusted == ifFaultless && !s.mayFail:
+		wanted := c.wanted
+		need, c.wanted = c.use(need), wanted
+		return need
+	case s.trusted != noStatistics && c.ofTime:
 		return c.use(need & bounds.Range)
 	}
 	return 0
@@ -291,7 +317,7 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 	if s.findsLayouts {
 		return s.requestLayouts(split)
 	}
-	if !s.hasStatistics() && len(s.filters) == 0 && s.spec.Time == nil {
+	if !s.hasStatistics() && len(s.filters) == 0 && s.spec.Time == nil && s.watched == nil {
 		return split, Skipped{}, nil
 	}
 	s.mu.Lock()
@@ -317,7 +343,8 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 			}
 			continue
 		}
-		switch summarize, filterText := z.request(i, caching), z.lacksText(i); {
+		lacksFaults := z.requestFaults(i, caching)
+		switch summarize, filterText := z.request(i, caching) || lacksFaults, z.lacksText(i); {
 		case summarize || filterText:
 			out.Files = append(out.Files, s.marked(f, summarize, filterText))
 			s.division.noteIfUndivided(f)

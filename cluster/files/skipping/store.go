@@ -80,6 +80,9 @@ func (s *Scan) requested(sum *winnowpb.FileSummary) (*column, bounds.Need) {
 	if sum.Supplement {
 		return s.supplement, bounds.Words
 	}
+	if sum.Of.GetColumn() == scan.FaultsColumn {
+		return s.faults, bounds.Words
+	}
 	if sum.Of == nil {
 		return s.textOf(sum), bounds.Words
 	}

@@ -145,7 +145,7 @@ func (z *zones) textMayMatch(i int, lookups []*summary.Lookup) bool {
 // decompressing it, so a search does it only if it is not the first, and not for files that are cheap to search.
 func (z *zones) lacksText(i int) bool {
 	s, f := z.s, z.files[i]
-	learns := s.searches && s.cache != nil && !scan.IsPlainLocal(f) && !s.quota.isUsedUp()
+	learns := s.searches && s.trusted == allStatistics && s.cache != nil && !scan.IsPlainLocal(f) && !s.quota.isUsedUp()
 	if f.Pack == 0 || !(s.analyzesText || learns) {
 		return false
 	}

@@ -30,13 +30,14 @@ type zones struct {
 	headers map[int]*winnowpb.Header      // likewise
 	decoded map[string]*winnowpb.Header   // by their stored text, which most files share
 	known   map[*column]*bounds.Column
+	sound   map[int]soundness // by file range
 }
 
 func (s *Scan) zones(files []*winnowpb.FileRange) *zones {
 	return &zones{
 		s: s, files: files, excluded: make([]bool, len(files)), readable: make([]bool, len(files)),
 		entries: map[entryKey]*diskcache.Entry{}, known: map[*column]*bounds.Column{}, flaws: map[int][]flaw{},
-		headers: map[int]*winnowpb.Header{}, decoded: map[string]*winnowpb.Header{},
+		headers: map[int]*winnowpb.Header{}, decoded: map[string]*winnowpb.Header{}, sound: map[int]soundness{},
 		skipsCache: !s.quota.isWorthLooking(),
 	}
 }
@@ -88,9 +89,9 @@ func (z *zones) excludeByFilters() error {
 func (z *zones) isBlind() bool { return z.skipsCache && z.s.index == nil }
 
 // vouchesFor reports whether the summaries of file range i may stand in for reading it. A strict scan reads a file
-// with flaws, to report the first.
+// with flaws or faults, to report the first.
 func (z *zones) vouchesFor(i int) bool {
-	return z.readable[i] && !(z.s.spec.Strict && len(z.flaws[i]) > 0)
+	return z.readable[i] && !(z.s.spec.Strict && (len(z.flaws[i]) > 0 || z.soundness(i) == faulty))
 }
 
 // test evaluates cond against the statistics. It returns one verdict per file range, which says whether rows in that range can satisfy cond.
@@ -132,7 +133,7 @@ func (z *zones) summarized(c *column) *bounds.Column {
 
 // load returns a summary of column c for file range i, if that still needs one, and notes its flaws.
 func (z *zones) load(c *column, need bounds.Need, i int) (found stored, ok bool) {
-	if z.excluded[i] || z.onlyRanges && need != bounds.Range {
+	if z.excluded[i] || z.onlyRanges && need != bounds.Range || !z.mayUse(c, need, i) {
 		return found, false
 	}
 	found, ok = z.find(c, need, i)
@@ -160,8 +161,7 @@ func (z *zones) request(i int, caching *winnowpb.Caching) (lacks bool) {
 	}
 	for _, c := range z.s.columns {
 		for _, need := range kinds {
-			isTimeRange := c.ofTime && need == bounds.Range
-			isUnaffordable := !isTimeRange && z.s.quota.isUsedUp()
+			isUnaffordable := !c.isTimeRange(need) && z.s.quota.isUsedUp()
 			if c.wanted&need == 0 || isUnaffordable || z.has(c, need, i) {
 				continue
 			}

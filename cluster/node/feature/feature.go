@@ -34,7 +34,7 @@ const Newest = 13
 
 // Revision counts the changes of the messages and features, so that two builds with the same Newest can tell which is
 // older.
-const Revision = 10
+const Revision = 11
 
 // Next is the protocol of the features that were added while Newest could not be raised. Only workers with this
 // Revision have them; see member.Release.Has.
@@ -59,6 +59,8 @@ var (
 	// WholeFiles are read past their first stream or archive, and bytes after the last one are no damage. An older
 	// worker fails on those bytes, unless the table tolerates bad files. See also NeededFor.
 	WholeFiles = Feature{"joined streams and trailing bytes", Next, readsProperty(property.OnBadFile.Key)}
+	// Faults are what ANALYZE lists for a shared index, with the values of columnar files. Splits ask for them, not plans.
+	Faults = Feature{Name: "lists of faults", Protocol: Next}
 )
 
 var all = []Feature{

@@ -8,10 +8,8 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/cluster/files/filesource"
-	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
-	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -91,8 +89,7 @@ func (l lazyFiles) KeepsStatistics(t *catalog.Table) bool {
 	return isCached || t.Version != nil || l.s.indexOf(t) != nil
 }
 
-// HasIndex implements optimize.Files. Of columnar files, and for a strict session, an index only has the times.
+// HasIndex implements optimize.Files.
 func (l lazyFiles) HasIndex(t *catalog.Table) bool {
-	isStrict := settings.Strict.Get(l.s.Session.Settings) || property.Strict.Get(t.Properties())
-	return !isStrict && t.Version == nil && serde.HasRecords(t.Format.Reader()) && l.s.indexOf(t) != nil
+	return !property.Strict.Get(t.Properties()) && t.Version == nil && l.s.indexOf(t) != nil
 }

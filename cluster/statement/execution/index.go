@@ -19,13 +19,20 @@ import (
 // indexOf returns the place of the shared index of t, or nil if the statement uses none. The index has values of all
 // rows and columns, so that is also the case for a user who sees only some.
 func (s *Statement) indexOf(t *catalog.Table) *sharedindex.Place {
+	if !settings.Cache.Get(s.Session.Settings) {
+		return nil
+	}
+	return s.namedIndex(t)
+}
+
+// namedIndex is like indexOf, whatever the setting winnow.cache is.
+func (s *Statement) namedIndex(t *catalog.Table) *sharedindex.Place {
 	props := t.Properties()
 	folder, ok := property.Index.Lookup(props)
 	if !ok {
 		folder = s.executor.Index
 	}
-	keepsStatistics := settings.Cache.Get(s.Session.Settings) && property.Cache.Get(props)
-	if folder == "" || s.hidden || !keepsStatistics {
+	if folder == "" || s.hidden || !property.Cache.Get(props) {
 		return nil
 	}
 	root, _ := connectors.Glob(t.Location)
@@ -49,6 +56,9 @@ func (s *Statement) statisticsOf(p *planner.Planned) skipping.Config {
 	}
 	for _, scan := range optimize.Partitions(p.Logical) {
 		cfg.Indexes[scan.ID] = s.indexOf(scan.Table)
+		if s.Scheduled { // max.bad.rows turns the setting off, and a search must then say why it reads everything
+			cfg.Indexes[scan.ID] = s.namedIndex(scan.Table)
+		}
 	}
 	return cfg
 }

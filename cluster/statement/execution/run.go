@@ -207,6 +207,8 @@ func (s *Statement) queryConfig(p *planner.Planned, set *connectors.Set, listed 
 		Analysis: s.analysis, Indexes: s.statisticsOf(p).Indexes,
 	}
 	switch {
+	case s.analysis.HasValues() && s.analysis.Index != nil:
+		cfg.Needs = feature.Faults
 	case s.analysis != nil:
 		cfg.Needs = feature.RecordedTimes
 	case s.Scheduled: // warnings decide whether the run fails

@@ -69,7 +69,7 @@ func (s *Statement) HasIndex(t *catalog.Table) bool { return s.indexOf(t) != nil
 func (s *Statement) analyze(
 	ctx context.Context, t *catalog.Table, a *skipping.Analysis, allFiles bool, query func() (logical.Node, error),
 ) (outcome string, err error) {
-	p, err := s.statisticsPlan(ctx, query)
+	p, err := s.statisticsPlan(ctx, a, query)
 	if err != nil {
 		return "", err
 	}
@@ -149,7 +149,9 @@ func countOfFiles(n int64) string {
 }
 
 // statisticsPlan calls query to get the ANALYZE query, plans it and waits for an admission slot.
-func (s *Statement) statisticsPlan(ctx context.Context, query func() (logical.Node, error)) (*planner.Planned, error) {
+func (s *Statement) statisticsPlan(
+	ctx context.Context, a *skipping.Analysis, query func() (logical.Node, error),
+) (*planner.Planned, error) {
 	n, err := query()
 	if err != nil {
 		return nil, err
@@ -165,7 +167,7 @@ func (s *Statement) statisticsPlan(ctx context.Context, query func() (logical.No
 		return nil, err
 	}
 	for _, scan := range wire.ScanNodes(p.Plan.Stages...) {
-		if why := skipping.WhyNoStatistics(scan); why != "" {
+		if why := skipping.WhyNoStatistics(scan, a); why != "" {
 			return nil, why
 		}
 	}

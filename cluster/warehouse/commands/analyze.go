@@ -141,9 +141,16 @@ func (s *Statement) analysisOf(st *ast.Analyze, t *catalog.Table) (a skipping.An
 			s.Warn(warning.Statistics.Newf("ANALYZE skips %s: %s has no such column", id.Name, t.FullName()))
 		}
 	}
-	if !serde.HasRecords(t.Format.Reader()) && timeFields(t) != nil { // the files have the other statistics themselves
-		return skipping.Analysis{}
+	if serde.HasRecords(t.Format.Reader()) {
+		return a
 	}
+	if !s.HasIndex(t) || t.Version != nil { // the files or the metadata have the other statistics themselves
+		a.Columns = nil
+	} else if a.Text && !all {
+		s.Warn(warning.Statistics.Newf("the index of %s gets no words of $raw, because columnar files have no text; "+
+			"name the columns that you search, as in FOR COLUMNS id", t.FullName()).AsNote())
+	}
+	a.Text = false
 	return a
 }
 
@@ -156,6 +163,9 @@ func statisticsQuery(st *ast.Analyze, t *catalog.Table, a skipping.Analysis) (st
 	fields = append(fields, timeFields(t)...)
 	if a.Text {
 		fields = append(fields, "*")
+	}
+	if format := serde.Columnar(t.Format.Reader()); len(fields) == 0 && format != nil {
+		return "", skipping.NoStatistics(format.Title + " files have their own statistics")
 	}
 	if len(fields) == 0 {
 		return "", skipping.NoStatistics("none of the columns supports statistics")

@@ -68,6 +68,7 @@ type columnarRange struct {
 
 	byRows []*summarizer // the summaries that need the rows of the group
 	flawed bool          // it has caused a warning
+	faults faultList     // if ANALYZE wants them
 }
 
 func newColumnarScan(s *scan, kind *columnar.Format) (op.Operator, error) {
@@ -420,6 +421,11 @@ func (p *columnarScan) openRange(ctx context.Context, r *columnarRange) error {
 	if err != nil {
 		return err
 	}
+	if rng.Summarize && p.listsFaults() {
+		if err := p.listFaults(r); err != nil {
+			return err
+		}
+	}
 	stats := &winnowpb.Stats{}
 	if rng.Offset == 0 {
 		stats.Files = 1
@@ -480,6 +486,14 @@ func (p *columnarScan) warnOfNames(names []string, path string) {
 	if lacked < 0 {
 		return
 	}
+	if name, unknown := p.want[lacked].Name, p.undeclared(names); len(unknown) > 0 {
+		p.warn(warning.MissingColumn.Newf("%s has no column %s, which is NULL there, but has %s",
+			path, name, strings.Join(unknown, ", ")).InFile(path).OfColumn(name))
+	}
+}
+
+// undeclared removes from the names of a file's columns those that the table has, or has dropped.
+func (p *columnarScan) undeclared(names []string) []string {
 	declared := map[string]bool{columnar.RowNumbers: true}
 	for _, c := range slices.Concat(p.spec.DataColumns, p.spec.PartitionColumns) {
 		declared[strings.ToLower(c.Name)] = true
@@ -487,11 +501,7 @@ func (p *columnarScan) warnOfNames(names []string, path string) {
 	for name := range strings.SplitSeq(property.DroppedColumns.Get(p.spec.Properties), ",") {
 		declared[name] = true
 	}
-	unknown := slices.DeleteFunc(names, func(name string) bool { return declared[name] })
-	if name := p.want[lacked].Name; len(unknown) > 0 {
-		p.warn(warning.MissingColumn.Newf("%s has no column %s, which is NULL there, but has %s",
-			path, name, strings.Join(unknown, ", ")).InFile(path).OfColumn(name))
-	}
+	return slices.DeleteFunc(names, func(name string) bool { return declared[name] })
 }
 
 func (p *columnarScan) warn(w warning.Warning) {

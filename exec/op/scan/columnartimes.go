@@ -10,7 +10,8 @@ import (
 	"github.com/winnowdb/winnow/exec/funcs"
 )
 
-// This file records the range of the event times in a columnar file, so that later queries need not open it.
+// This file records the range of the event times in a columnar file, and the summaries of the columns that ANALYZE
+// names, so that later queries need not open it.
 
 // summarizeGroup adds a row group to the summaries for which its statistics suffice. The others need its rows, and
 // are abandoned if it is not read.
@@ -61,12 +62,28 @@ func (p *columnarScan) summarizeBatch() (err error) {
 		}
 		return one.addArrays(inputs)
 	})
-	return err
+	if err != nil || len(p.open.byRows) == 0 {
+		return err
+	}
+	return p.need("summaries", p.summaries.memory())
 }
 
-// finishSummaries is called at the end of a range. A file with a warning gets none, because they would hide it.
+// finishSummaries is called at the end of a range. A file with a warning gets none, because they would hide it, unless
+// its faults are listed. Each summary then has those of its columns as flaws.
 func (p *columnarScan) finishSummaries() {
-	if r := p.open; !r.flawed && len(r.rows.Changed()) == 0 {
+	r := p.open
+	isChecked := r.rng.Summarize && p.listsFaults()
+	if isChecked || (!r.flawed && len(r.rows.Changed()) == 0) {
 		r.stats.Summaries = p.summaries.finish(p.spec.ScanId, r.rng)
+	}
+	for _, fault := range r.faults {
+		for _, sum := range r.stats.Summaries {
+			if slices.Contains(p.summarizedNames(sum.Of), fault.Column) {
+				sum.Flaws = append(sum.Flaws, fault)
+			}
+		}
+	}
+	if isChecked {
+		r.stats.Summaries = append(r.stats.Summaries, p.summaryOfFaults(r.rng, r.faults, nil))
 	}
 }

@@ -47,6 +47,8 @@ type openFile struct {
 	misread      bool   // values of an exact table do not fit. Only its times are cached, since statistics would hide the file and its warning from later queries.
 	lostEscapes  bool
 
+	isReadThrough bool // to the end of the listed version
+
 	// These depend on the columns and the predicates of the scan.
 	stats    *winnowpb.Stats
 	matches  int64              // rows that have met the predicates
@@ -92,7 +94,7 @@ func (s *scan) open(ctx context.Context, rng *winnowpb.FileRange) error {
 	if rng.Excerpt != nil {
 		return s.openExcerpt(ctx, f)
 	}
-	if s.openCached(f) {
+	if !s.listsFaults() && s.openCached(f) {
 		return nil
 	}
 	return s.openStored(ctx, f)
@@ -217,6 +219,9 @@ func (s *scan) begin(f *openFile, src io.Reader, rng textfile.Range) error {
 	s.reader.Reset(src, rng)
 	s.text.begin(s.table, f)
 	s.beginSupplement()
+	if err := s.beginCheck(); err != nil {
+		return err
+	}
 	if err := s.beginShortlist(); err != nil || f.shortlisted {
 		return err
 	}

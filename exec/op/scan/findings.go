@@ -49,6 +49,7 @@ func (s *scan) reportFile(f *openFile) {
 	st.Warn(s.overfullWarnings(f)...)
 	s.addFlaws(f, all)
 	s.markCountable(f, all)
+	s.finishCheck(f, all)
 	s.refused = cmp.Or(s.refused, s.bad.refusal(all))
 	s.env.Counters.Add(st)
 }

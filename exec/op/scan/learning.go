@@ -236,6 +236,7 @@ func (s *scan) learned() {
 	if f.hasGrown() {
 		return
 	}
+	f.isReadThrough = true
 	if f.summarize {
 		s.summaries.keep(func(one *summarizer) bool { return one.ofTime || !f.misread })
 		f.stats.Summaries = s.summaries.finish(s.spec.ScanId, f.rng)

@@ -33,7 +33,7 @@ func (s *scan) openMemory(ctx context.Context) {
 func (s *scan) closeMemory() {
 	if s.memory.Exceeded() {
 		s.table, s.reader, s.cols, s.records, s.summaries = nil, nil, nil, nil, summaries{}
-		s.filtering, s.decoder, s.chunks, s.learning = nil, nil, nil, learning{}
+		s.filtering, s.decoder, s.chunks, s.learning, s.checker = nil, nil, nil, learning{}, nil
 	}
 	s.memory.Release()
 }

@@ -74,6 +74,7 @@ type scan struct {
 	learning   learning
 	summaries  summaries
 	text       textFilter
+	checker    *checker // nil until a file needs it
 	unfiltered unfiltered
 	early      cachedFilters
 	missed     *atomic.Bool // see missedKey
@@ -383,6 +384,7 @@ func (s *scan) decodeNext() (ended, err error) {
 		}
 	}
 	s.text.add(chunk, s.table.Framing)
+	s.checker.add(chunk)
 	return nil, s.addChunk(chunk)
 }
 

@@ -26,6 +26,7 @@ func (s *scan) endRecords() error {
 		last.Single = true
 	}
 	f.ahead.stopDecoding()
+	s.checker.add(last)
 	return s.addChunk(last)
 }
 

@@ -33,6 +33,9 @@ type summarizer struct {
 // open creates a summarizer for each requested summary, and for each computed time.
 func (m *summaries) open(s *scan) error {
 	for _, w := range s.caching.Summaries {
+		if isOfFaults(w) {
+			continue
+		}
 		var b *summary.Builder
 		if i := int(w.Column); s.isOfRecords(i) {
 			b = summary.NewBuilder(bounds.Need(w.Need), s.schema.Field(i).Type, w.Fields...)

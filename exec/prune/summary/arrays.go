@@ -10,49 +10,53 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 )
 
-// This file builds the summary for bounds.Range from Arrow arrays, and reads that of timestamps.
+// This file builds summaries from Arrow arrays, and reads that for bounds.Range of timestamps.
 
 // AddArray is like Add for the values of the summarized field. It reports whether it can summarize them.
 func (b *Builder) AddArray(a arrow.Array) bool {
-	e, ok := b.of.(*extremes)
-	if !ok {
-		return false
-	}
-	if texts, ok := a.(*array.String); ok {
-		e.add(copyTexts(texts), 0, a.Len())
-		return true
-	}
-	e.rows += int64(a.Len())
-	if wide, ok := a.(*array.Decimal128); ok && a.NullN() == 0 {
+	e, isRange := b.of.(*extremes)
+	if wide, ok := a.(*array.Decimal128); ok && isRange && a.NullN() == 0 {
+		e.rows += int64(a.Len())
 		for _, v := range wide.Values() {
 			e.include(wideNumber(v))
 		}
 		return true
 	}
-	for i := range a.Len() {
-		n, ok := numberAt(a, i)
-		if !ok {
-			return false
-		}
-		if a.IsValid(i) {
-			e.include(n)
-		}
+	if b.copied == nil {
+		b.copied = colbuf.NewColumn(a.DataType(), memory.DefaultAllocator)
 	}
+	defer b.copied.Truncate(0)
+	if !copyValues(b.copied, a) {
+		return false
+	}
+	b.of.add(b.copied, 0, a.Len())
 	return true
 }
 
-func copyTexts(a *array.String) *colbuf.Column {
-	c := colbuf.NewColumn(datatype.String, memory.DefaultAllocator)
-	var text []byte
+// copyValues appends a to a column of its type. It reports whether that type has summaries.
+func copyValues(c *colbuf.Column, a arrow.Array) bool {
 	for i := range a.Len() {
 		if a.IsNull(i) {
 			c.AppendNull()
 			continue
 		}
-		text = append(text[:0], a.Value(i)...)
-		c.AppendBytes(text)
+		switch a := a.(type) {
+		case *array.String:
+			c.Data = append(c.Data, a.Value(i)...)
+			c.EndBytes()
+		case *array.Binary:
+			c.AppendBytes(a.Value(i))
+		case *array.Boolean:
+			c.AppendBool(a.Value(i))
+		default:
+			n, ok := numberAt(a, i)
+			if !ok {
+				return false
+			}
+			n.appendTo(c)
+		}
 	}
-	return c
+	return true
 }
 
 // TakesBounds reports whether two bounds and the number of NULLs say as much as the values of some rows would. Bounds

@@ -16,6 +16,7 @@ import (
 type Builder struct {
 	fields []uint32
 	of     collector
+	copied *colbuf.Column // the buffer of AddArray
 }
 
 // collector gathers the values of one range.
@@ -40,11 +41,11 @@ func NewBuilder(need bounds.Need, t arrow.DataType, fields ...uint32) *Builder {
 	}
 	switch need {
 	case bounds.Range:
-		return &Builder{fields, &extremes{}}
+		return &Builder{fields: fields, of: &extremes{}}
 	case bounds.Values:
-		return &Builder{fields, &distinct{hash: appendValueHashes}}
+		return &Builder{fields: fields, of: &distinct{hash: appendValueHashes}}
 	case bounds.Words:
-		return &Builder{fields, &distinct{hash: new(wordHasher).appendHashes}}
+		return &Builder{fields: fields, of: &distinct{hash: new(wordHasher).appendHashes}}
 	}
 	return nil
 }
