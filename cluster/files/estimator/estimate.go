@@ -106,11 +106,17 @@ func (l *Lister) count(
 	}
 	cut := l.Config().Unconfirmed() // an estimate may be off by a concurrent write, but must not fail because of it
 	cut.Begun = now                 // nothing is stored, so the time need not precede the listing
+	if cut.Rest, err = scan.ListRanges(ctx, l.stores, src, cut); err != nil {
+		return r, err
+	}
 	if err := splits.List(ctx, l.stores, src, n.GetScan(), cut, warning.Discard, ahead.Add); err != nil {
 		return r, err
 	}
 	err = ahead.Flush()
 	r.SkippedFiles, r.SkippedBytes = int(skipped.Files), skipped.Bytes
 	r.Files, r.Bytes = r.Files-r.SkippedFiles, r.Bytes-r.SkippedBytes
+	if rest := cut.Rest; rest != nil {
+		r.SkippedFiles, r.SkippedBytes = r.SkippedFiles+int(rest.Files), r.SkippedBytes+rest.Bytes
+	}
 	return r, err
 }

@@ -26,6 +26,8 @@ type Request struct {
 	Filter    logical.FileFilter
 	// Following is set for TAIL, which holds empty files open and tracks all names of a file.
 	Following bool
+	// Rest replaces the listing of the partitions. It may be nil.
+	Rest *Rest
 
 	everyName  bool // empty files and further names of a file count too
 	withClosed bool // closed files and folders count too

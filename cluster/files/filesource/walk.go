@@ -31,7 +31,7 @@ func (s folders) List(ctx context.Context, location string, each batch) error {
 
 // Expect implements origin.
 func (s folders) Expect(ctx context.Context, locations []string) error {
-	if len(locations) < 2 {
+	if len(locations) < 2 || s.Rest != nil {
 		return nil
 	}
 	store, err := s.set.Store(locations[0])
@@ -235,6 +235,9 @@ func (w *walk) firstFork(ctx context.Context, b branch) (*level, error) {
 
 // narrows reports whether b is better listed by itself than with everything below it.
 func (w *walk) narrows(ctx context.Context, b branch) (bool, error) {
+	if w.Rest != nil {
+		return false, nil
+	}
 	if b.example != "" || !w.names.paths.All(b.prefix) {
 		return true, nil
 	}
@@ -250,7 +253,11 @@ func (w *walk) everything(ctx context.Context, b branch, each batch) error {
 	if b.prefix == w.top+"/" && !w.isFolder() {
 		location = w.top
 	}
-	listed := connectors.WithClosed(w.names.store).List(w.unwanted.Context(w.forListing(ctx)), location)
+	list := connectors.WithClosed(w.names.store).List
+	if w.Rest != nil {
+		list = w.listRest
+	}
+	listed := list(w.unwanted.Context(w.forListing(ctx)), location)
 	return w.visibleAmong(ctx, b.markers, w.watch.Listing(ctx, location, listed), each)
 }
 

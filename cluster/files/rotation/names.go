@@ -63,13 +63,15 @@ func (Rules) Logs(names []string) (logs []string) {
 // anyRelated is false if no path in a sorted list can be a rotation of another. It is much cheaper than Of.
 func anyRelated[T any](sorted []T, pathOf func(T) string) bool {
 	for i := 1; i < len(sorted); i++ {
-		a, b := pathOf(sorted[i-1]), pathOf(sorted[i])
-		if extends(b, stem(a)) || extends(a, stem(b)) {
+		if AreRelated(pathOf(sorted[i-1]), pathOf(sorted[i])) {
 			return true
 		}
 	}
 	return false
 }
+
+// AreRelated reports whether two neighbours in a sorted list of paths can be names of one log.
+func AreRelated(a, b string) bool { return extends(b, stem(a)) || extends(a, stem(b)) }
 
 func stem(file string) string { return file[:len(file)-len(path.Ext(file))] }
 

@@ -90,6 +90,11 @@ type Index struct {
 	// repetition may then be the only one.
 	lostUsed bool
 
+	listed          []segmentFile // all segments of the last listing
+	keyRanges       []*KeyRanges  // nil until they are read
+	hasFailed       bool          // a segment was damaged or could not be read
+	hasDroppedTerms bool          // a merge has left out files
+
 	searchableBytes int64     // of the entries that lookups have needed
 	overflow        *overflow // nil: they are all in memory
 }
@@ -157,11 +162,15 @@ func (x *Index) list(withTerms bool) error {
 		return cmp.Or(cmp.Compare(a.root, b.root), cmp.Compare(a.from, b.from), cmp.Compare(a.unique, b.unique))
 	})
 	knownTerms := x.terms
+	x.listed = all
 	if withTerms {
 		x.terms = map[Kind][]*termSegment{}
 	}
 	byName := map[name]*segment{}
 	for _, f := range all {
+		if f.format == rangesFormat {
+			continue
+		}
 		if f.format == termsFormat {
 			if withTerms {
 				x.terms[f.kind] = append(x.terms[f.kind], relistedTerms(f, knownTerms))
@@ -312,6 +321,7 @@ func isGone(err error) bool {
 
 // failed notes that a part of the index cannot be read.
 func (x *Index) failed(what string, err error) {
+	x.hasFailed = true
 	switch what = redact.Text(what); {
 	case isGone(err) || x.ctx.Err() != nil || len(x.warnings) > 0:
 	case errors.Is(err, errDamaged):

@@ -105,6 +105,7 @@ func (x *Index) writeMerged(inputs []*termSegment, allFiles bool) error {
 			return s.err
 		}
 		s.eachNeeded(allFiles, func(_ int, b fileBlock) { blocks = append(blocks, b) })
+		x.hasDroppedTerms = x.hasDroppedTerms || countOf(s.roster.files, s.needs(allFiles)) < s.roster.files
 		bytes += s.object.Size
 	}
 	if len(blocks) == 0 {

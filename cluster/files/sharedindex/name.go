@@ -14,6 +14,9 @@ const Format = 1
 // termsFormat is the version of the segments of terms.
 const termsFormat = 2
 
+// rangesFormat is the version of the segments of key ranges.
+const rangesFormat = 3
+
 // name is what the name of a segment says.
 type name struct {
 	format   int
@@ -49,7 +52,7 @@ func parseName(text string) (n name, ok bool) {
 	_, err := fmt.Sscanf(spaced(text), spaced(namePattern),
 		&n.format, &kind, &n.root, &n.owner, &n.from, &n.to, &n.head, &n.unique)
 	copy(n.kind[:], kind)
-	isKnown := n.format == Format || n.format == termsFormat
+	isKnown := n.format == Format || n.format == termsFormat || n.format == rangesFormat
 	return n, err == nil && isKnown && n.String() == text
 }
 

@@ -3,6 +3,7 @@ package skipping
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/format/serde"

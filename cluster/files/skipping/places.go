@@ -187,6 +187,9 @@ func (s *Scan) partOf(f *winnowpb.FileRange) (listed *winnowpb.FileRange, part s
 // find returns a summary of file range i from either place. The terms of the index come first, because a long list
 // passes a Bloom filter by chance.
 func (z *zones) find(c *column, need bounds.Need, i int) (stored, bool) {
+	if z.assumed != nil {
+		return z.assumed.find(c, need)
+	}
 	if found, ok := z.inverted(c, need, i); ok {
 		return found, true
 	}

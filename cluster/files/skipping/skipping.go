@@ -56,6 +56,12 @@ type Analysis struct {
 	// Layouts makes scans build no summaries, but find where the blocks of large files begin, for Index.
 	Layouts bool
 
+	// KeyRanges collects the ranges for Index.CommitKeyRanges.
+	KeyRanges []*sharedindex.KeyRanges
+	// PassesOver is set once a listing has passed over files, so that their entries must not count as unused. ListsAll
+	// is set once a listing has had all files, which the later ones then have too.
+	PassesOver, ListsAll bool
+
 	// undivided has the large files that are read as one block, by path. The value says that the codec is the cause.
 	undivided map[string]bool
 }

@@ -22,6 +22,8 @@ type zones struct {
 	skipsCache bool   // see quota
 	noUnions   bool   // the terms of blocks do not count as those of their listed range
 
+	assumed *fileWithoutMatch // replaces the stored summaries; nil: they are used
+
 	rows       rowKinds // the rows that derived ranges cover
 	hasDerived bool     // some range was derived
 

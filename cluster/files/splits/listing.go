@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/listing"
 	"github.com/winnowdb/winnow/proto/budget"
@@ -20,6 +21,7 @@ import (
 // Listing is the list of files that one scan reads: the splits that List returns, in their order, and its warnings.
 type Listing struct {
 	Splits []*winnowpb.Split // only the last ones if it is Partial
+	Rest   *filesource.Rest  // counts the files that the listing has passed over; may be nil
 
 	ranges       int       // in Splits
 	dropped      *digester // of the earlier splits; nil: there are none
@@ -121,7 +123,7 @@ func (l *Listing) Settled(set *connectors.Set, at time.Time) bool {
 
 // Collect is like List, but returns the Listing at the end. It may be Partial.
 func Collect(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, scan *winnowpb.Scan, cfg Config) (*Listing, error) {
-	l, memory := &Listing{}, budget.FromContext(ctx).Part(0)
+	l, memory := &Listing{Rest: cfg.Rest}, budget.FromContext(ctx).Part(0)
 	err := List(ctx, set, src, scan, cfg, l.Warn, func(s *winnowpb.Split) error {
 		l.Add(s, memory)
 		return nil

@@ -37,6 +37,10 @@ type Config struct {
 	Begun time.Time
 	// Requests holds the tables and filters of scans, by their IDs. Other scans read all of a table of the catalog.
 	Requests map[uint32]filesource.Request
+	// Rest replaces the listing of one scan. It may be nil.
+	Rest *filesource.Rest
+	// RangeObjects is the size of the key ranges that ANALYZE stores, or 0 for the usual one.
+	RangeObjects int
 }
 
 // Source returns the source of the files of src.
@@ -46,7 +50,7 @@ func (c Config) Source(set *connectors.Set, src *winnowpb.ScanSource, warn warni
 	if !ok {
 		r = filesource.Request{Table: visible.Table(src.Table), Recursive: src.Recursive, Links: src.Links}
 	}
-	r.Following = c.Following
+	r.Following, r.Rest = c.Following, c.Rest
 	return filesource.New(set, visible, r, warn)
 }
 
@@ -109,13 +113,14 @@ func pack(set *connectors.Set, src *winnowpb.ScanSource, scan *winnowpb.Scan, cf
 	}
 	err := listed(func(found part) error {
 		dir := found.dir
-		isEmpty := found.first && len(found.objects) == 0 && dir.Name != ""
+		hasFiles := len(found.objects) > 0 || cfg.Rest.HasPassedOver(dir.Location)
+		isEmpty := found.first && !hasFiles && dir.Name != ""
 		if isEmpty && !selective {
 			if err := listing.CheckEmpty(set, dir.Location); err != nil {
 				return err
 			}
 			empty = append(empty, dir)
-		} else if len(found.objects) > 0 {
+		} else if hasFiles {
 			tellEmpty(true)
 		}
 		return p.add(found)

@@ -3,6 +3,7 @@ package visibility
 import (
 	"context"
 	"iter"
+	"strings"
 	"sync"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -76,6 +77,14 @@ func (g *guard) hidesResult(ctx context.Context, t *catalog.Table, path string) 
 	}
 	published := t != nil && r.PlacedByAdmin(t) && connectors.Below(catalog.Canonical(path), catalog.Canonical(t.Location))
 	return !published, nil
+}
+
+// IsGuarded reports whether it can depend on the user if the file at path is read, left out or refused.
+func IsGuarded(path string) bool {
+	path = strings.ToLower(path)
+	isOfBackup := strings.HasSuffix(path, CatalogCopy) || strings.Contains(path, "/"+BackupData+"/"+BackupCatalog) ||
+		strings.Contains(path, "/"+BackupData+"/"+BackupFiles) || strings.Contains(path, "/"+BackupManifest)
+	return isOfBackup || isUnfinished(path) || LikeResult(path)
 }
 
 // CheckFile returns an error if path is in a backup, or is a result, that the user of set may not read.

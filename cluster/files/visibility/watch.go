@@ -244,10 +244,11 @@ func (w *watch) meet(ctx context.Context, name string, o connectors.Object, list
 }
 
 // confirm implements View.Confirm.
-func (w *watch) confirm(ctx context.Context) error {
+func (w *watch) confirm(ctx context.Context, expectsWrites bool) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if worthLooking := w.local || len(w.writes) > 0 || len(w.removals.empty) > 0; w.due && worthLooking && !w.torn {
+	worthLooking := w.local || expectsWrites || len(w.writes) > 0 || len(w.removals.empty) > 0
+	if w.due && worthLooking && !w.torn {
 		if err := w.look(ctx); err != nil {
 			return err
 		}

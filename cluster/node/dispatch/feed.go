@@ -5,6 +5,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/cluster/files/skipping"
 	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/exec/slots"
@@ -66,8 +67,15 @@ func (f *feed) eachSplit(ctx context.Context, each func(*winnowpb.Split) error) 
 	}
 	known := f.q.cfg.Listed[f.src.ScanId]
 	if known == nil {
-		return splits.List(ctx, f.q.cfg.Set, f.src, f.scan, f.q.cfg.Splits, warn, each)
+		cfg := f.q.cfg.Splits
+		var err error
+		if cfg.Rest, err = f.skip.ListRanges(ctx, f.q.cfg.Set, f.src, cfg); err != nil {
+			return err
+		}
+		f.countAsSkipped(cfg.Rest)
+		return splits.List(ctx, f.q.cfg.Set, f.src, f.scan, cfg, warn, each)
 	}
+	f.countAsSkipped(known.Rest)
 	for _, w := range known.Warnings() {
 		warn(w)
 	}
@@ -77,6 +85,16 @@ func (f *feed) eachSplit(ctx context.Context, each func(*winnowpb.Split) error) 
 		}
 	}
 	return nil
+}
+
+// countAsSkipped counts the files that a listing has passed over. rest may be nil.
+func (f *feed) countAsSkipped(rest *filesource.Rest) {
+	if rest != nil {
+		f.q.note(func(p *Progress) {
+			p.Stats.FilesSkipped += rest.Files
+			p.Stats.BytesSkipped += rest.Bytes
+		})
+	}
 }
 
 func (f *feed) forward(ctx context.Context, listed <-chan *winnowpb.Split, out chan<- *winnowpb.Split) error {

@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/budget"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -25,6 +26,10 @@ type analysisRun struct {
 	plan  planner.Planned // its Read has the metrics of the finished runs
 	// onlyWords is set if an earlier run has dealt with the layouts and the times.
 	onlyWords bool
+	allFiles  bool // the plan reads the whole table
+
+	ranges     *skipping.RangeUpdate // may be nil
+	passedOver int64                 // files in unchanged key ranges
 
 	unsettled int64 // files that were modified too recently to get statistics
 	unstored  int64 // files that another ANALYZE would read again
@@ -61,26 +66,36 @@ func (r *analysisRun) run(ctx context.Context) error {
 	last := listings{}
 	for _, stage := range r.plan.Plan.Stages {
 		for _, src := range stage.Scans { // there is at most one
-			rest, err := r.fullRounds(ctx, src, wire.ScanNode(stage, src).GetScan())
+			rest, err := r.fullRounds(ctx, stage, src)
 			if err != nil {
 				return err
 			}
 			last[src.ScanId] = rest
 		}
 	}
-	return r.round(ctx, last)
+	if err := r.round(ctx, last); err != nil {
+		return err
+	}
+	return r.finishRanges(ctx)
 }
 
 // fullRounds lists a scan and runs all rounds but the last, whose files it returns with the warnings of the listing.
 func (r *analysisRun) fullRounds(
-	ctx context.Context, src *winnowpb.ScanSource, spec *winnowpb.Scan,
-) (*splits.Listing, error) {
+	ctx context.Context, stage *winnowpb.Stage, src *winnowpb.ScanSource,
+) (_ *splits.Listing, err error) {
 	cfg, most := r.s.files.Config(), budget.Lower(roundFiles, r.s.executor.MemoryBytes/roundFileBytes)
-	rest := &splits.Listing{}
+	if cfg.Rest, err = r.passOver(ctx, stage, src); err != nil {
+		return nil, err
+	}
+	rest, spec := &splits.Listing{}, wire.ScanNode(stage, src).GetScan()
+	warn := func(w warning.Warning) {
+		r.ranges.Warned(w.File)
+		rest.Warn(w)
+	}
 	var files, bytes int64
 	r.s.defersTimes = true
 	defer func() { r.s.defersTimes = false }()
-	return rest, splits.List(ctx, r.s.stores, src, spec, cfg, rest.Warn, func(split *winnowpb.Split) error {
+	return rest, splits.List(ctx, r.s.stores, src, spec, cfg, warn, func(split *winnowpb.Split) error {
 		if files >= most || bytes >= roundBytes {
 			if err := cfg.View().Prolong(ctx); err != nil {
 				return err
@@ -100,7 +115,11 @@ func (r *analysisRun) fullRounds(
 
 func (r *analysisRun) round(ctx context.Context, listed listings) error {
 	if r.onlyWords {
-		return r.runPlan(ctx, listed)
+		if err := r.runPlan(ctx, listed); err != nil || r.ranges == nil {
+			return err
+		}
+		_, err := r.lacking(ctx, listed, scan.CountsFile)
+		return err
 	}
 	for _, l := range listed {
 		for _, split := range l.Splits {
@@ -181,7 +200,8 @@ func (r *analysisRun) findLayouts(ctx context.Context, listed listings) error {
 	return cmp.Or(err, a.Index.CommitLayouts())
 }
 
-// lacking returns how many of the listed ranges that ANALYZE would still have to read are accepted by counts.
+// lacking returns how many of the listed ranges that ANALYZE would still have to read are accepted by counts. After
+// the pass that builds summaries, it also notes the files that need no further look.
 func (r *analysisRun) lacking(
 	ctx context.Context, listed listings, counts func(*winnowpb.FileRange) bool,
 ) (ranges int64, _ error) {
@@ -197,6 +217,9 @@ func (r *analysisRun) lacking(
 					return 0, err
 				}
 				ranges += countRanges(left, counts)
+				if !r.s.analysis.Layouts {
+					r.ranges.Cover(skip, split, left)
+				}
 			}
 		}
 	}

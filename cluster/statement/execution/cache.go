@@ -17,7 +17,6 @@ import (
 	"github.com/winnowdb/winnow/cluster/node/dispatch"
 	"github.com/winnowdb/winnow/cluster/node/feature"
 	"github.com/winnowdb/winnow/cluster/node/member"
-	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/values/datatype"
@@ -25,7 +24,6 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/settings"
-	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // cache returns the cache on the disk, or nil if the statement uses none.
@@ -73,7 +71,7 @@ func (s *Statement) runCached(ctx context.Context, p *planner.Planned) (*Output,
 	if isAlone := !s.executor.results.Has(plan) && (mayEndEarly(p.Logical, false) || cache.Lead()); isAlone {
 		return s.startCaching(ctx, p, listed, cache), nil
 	}
-	if all := s.list(ctx, p.Plan, listed); all != nil {
+	if all := s.list(ctx, p, listed); all != nil {
 		a, err := cache.Await(ctx, all)
 		if err != nil {
 			return nil, err
@@ -131,16 +129,15 @@ func cachedOutput(p *planner.Planned, a *resultcache.Result) (*Output, error) {
 // list returns the file listing of every scan of p, by scan ID. It reuses the existing listings that are passed in.
 // It returns nil if a listing fails; running the plan then reports that error.
 func (s *Statement) list(
-	ctx context.Context, p *winnowpb.Plan, some map[uint32]*splits.Listing,
+	ctx context.Context, p *planner.Planned, some map[uint32]*splits.Listing,
 ) map[uint32]*splits.Listing {
 	listed := map[uint32]*splits.Listing{}
-	scans := wire.ScanNodes(p.Stages...)
-	for _, stage := range p.Stages {
+	for _, stage := range p.Plan.Stages {
 		for _, src := range stage.Scans {
 			l := some[src.ScanId]
 			if l == nil {
 				var err error
-				if l, err = splits.Collect(ctx, s.stores, src, scans[src.ScanId], s.files.Config()); err != nil {
+				if l, err = s.collect(ctx, p, stage, src); err != nil {
 					return nil
 				}
 			}

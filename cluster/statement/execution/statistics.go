@@ -31,13 +31,17 @@ func (s *Statement) BuildStatistics(
 	if s.cache() == nil && a.Index == nil {
 		return "", errors.New("statistics are stored in the cache, which is disabled")
 	}
+	if a.Index != nil {
+		a.Index.KeyRanges() // to find out which are intact, before the index changes
+	}
 	outcome, err = s.analyze(withoutArchived(ctx), t, &a, allFiles, query)
 	hasRead := err == nil || (t.Guessed && errors.As(err, new(skipping.NoStatistics))) // as for columnar files
 	if a.Index != nil {
 		if hasRead {
 			err = cmp.Or(s.Guesses.Share(ctx, a.Index), err)
 		}
-		failed := a.Index.Commit(allFiles && err == nil) // what was built before an error is kept
+		failed := a.Index.Commit(allFiles && err == nil && !a.PassesOver) // what was built before an error is kept
+		failed = cmp.Or(failed, a.Index.CommitKeyRanges(a.KeyRanges...))
 		if hasRead && failed != nil {
 			return "", failed
 		}
@@ -77,11 +81,12 @@ func (s *Statement) analyze(
 		return "", err
 	}
 	s.continues, s.analysis = true, a
-	r := &analysisRun{s: s, table: t, plan: *p}
+	r := &analysisRun{s: s, table: t, plan: *p, allFiles: allFiles}
 	if err := r.run(ctx); err != nil {
 		return "", err
 	}
 	stats := r.plan.Read
+	stats.FilesSkipped += r.passedOver
 	op.MergeStats(s.Stats, stats)
 	if r.unsettled > 0 {
 		s.Warn(warning.Statistics.Newf("%s of %s changed a moment ago, so a further change could go unnoticed: "+
@@ -102,7 +107,7 @@ func (s *Statement) analyze(
 			s.timeIndex(t).With(a.Index).MarkShared()
 		}
 	}
-	if err := s.filterEveryLine(ctx, t, query); err != nil {
+	if err := s.filterEveryLine(ctx, t, allFiles, query); err != nil {
 		return "", err
 	}
 	if s.checkedSample { // earlier attempts have built most of the statistics
@@ -121,7 +126,9 @@ func withoutArchived(ctx context.Context) context.Context {
 
 // filterEveryLine builds the word filters for winnow grep on the path of t, if those of t were built.
 // grep also reads the lines that t skips, so it cannot use the latter. The warnings about such lines do not concern t.
-func (s *Statement) filterEveryLine(ctx context.Context, t *catalog.Table, query func() (logical.Node, error)) error {
+func (s *Statement) filterEveryLine(
+	ctx context.Context, t *catalog.Table, allFiles bool, query func() (logical.Node, error),
+) error {
 	if !s.analysis.Text || !(t.Temporary || t.ByPath) || !property.SkipsText(t.Props) {
 		return nil
 	}
@@ -133,12 +140,12 @@ func (s *Statement) filterEveryLine(ctx context.Context, t *catalog.Table, query
 		scan.Table, scan.Strict = scan.Table.Clone(), false
 		scan.Table.Props, scan.Table.Guessed = property.ForEveryLine(scan.Table.Props), false
 	}
-	s.analysis = &skipping.Analysis{Text: true, Index: s.analysis.Index}
+	s.analysis.Columns = nil
 	p, err := s.PlanAndAdmit(ctx, n)
 	if err != nil {
 		return err
 	}
-	return (&analysisRun{s: s, plan: *p, onlyWords: true}).run(ctx)
+	return (&analysisRun{s: s, table: t, plan: *p, onlyWords: true, allFiles: allFiles}).run(ctx)
 }
 
 func countOfFiles(n int64) string {

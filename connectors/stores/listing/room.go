@@ -76,6 +76,16 @@ func (s *Store) listRest(ctx context.Context, prefix string, had []connectors.Ob
 	}
 }
 
+// Has reports whether set has cached the listing of everything below folder, which ends with a slash.
+func Has(set *connectors.Set, folder string) bool {
+	s, ok := set.Stores[connectors.Scheme(folder)].(*Store)
+	if !ok {
+		return false
+	}
+	t, _ := s.known(folder)
+	return t != nil
+}
+
 // Overflows reports whether set caches listings, but has no room for that of folder.
 func Overflows(set *connectors.Set, folder string) bool {
 	s, ok := set.Stores[connectors.Scheme(folder)].(*Store)
