@@ -40,8 +40,8 @@ func (r *Rest) startingWith(prefix string) []connectors.Object {
 // listRest is like Store.List.
 func (w *walk) listRest(ctx context.Context, location string) iter.Seq2[connectors.Object, error] {
 	return func(yield func(connectors.Object, error) bool) {
-		if w.Rest.HasWrites && w.visible != nil {
-			w.visible.View.ExpectWrites()
+		if w.Rest.HasPassedOver(w.top) && w.visible != nil {
+			w.visible.PassOver(w.set, w.Table, w.top, w.Rest.HasWrites)
 		}
 		if location == w.selector.Folder { // an object with the name of the table's folder is in no range
 			if o, err := connectors.Find(ctx, w.names.store, location); err != nil {

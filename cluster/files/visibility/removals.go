@@ -18,6 +18,7 @@ type removals struct {
 	set     *connectors.Set   // of the first listing
 	samples map[string]string // the path of one listed file, by folder
 	empty   map[string]bool   // the folders in which the long listing has found nothing
+	passed  map[string]bool   // the folders with files that the listing has passed over
 	nested  bool              // partitions are read as mere subfolders, so an empty one does not show
 }
 
@@ -27,7 +28,7 @@ func (w *watch) sample(folder string, files []connectors.Object) {
 	defer w.mu.Unlock()
 	r := &w.removals
 	if len(files) == 0 {
-		if w.long.Load() && r.samples[folder] == "" {
+		if w.long.Load() && r.samples[folder] == "" && !r.passed[folder] {
 			r.empty[folder] = true
 		}
 		return

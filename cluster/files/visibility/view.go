@@ -21,8 +21,6 @@ type View struct {
 	begun time.Time   // before the first listing, including that of partitions
 	long  atomic.Bool // see Prolong
 
-	expectsWrites atomic.Bool
-
 	mu      sync.Mutex
 	watches map[string]*watch // by Root
 }
@@ -54,17 +52,7 @@ func NewView(ctx context.Context, set *connectors.Set, snap *catalog.Snapshot, e
 
 // Confirm must be called after a listing. It returns connectors.ErrChanged if the files that have been listed may be
 // from both before and after a write. v may be nil.
-func (v *View) Confirm(ctx context.Context) error {
-	return v.each(ctx, func(w *watch, ctx context.Context) error { return w.confirm(ctx, v.expectsWrites.Load()) })
-}
-
-// ExpectWrites makes Confirm read the markers, as if the listing had met another warehouse. It is for a listing that
-// has passed over files of winnow. v may be nil.
-func (v *View) ExpectWrites() {
-	if v != nil {
-		v.expectsWrites.Store(true)
-	}
-}
+func (v *View) Confirm(ctx context.Context) error { return v.each(ctx, (*watch).confirm) }
 
 // Prolong must be called before a listing begins to wait for its tasks, so that the appends that run meanwhile are
 // skipped. v may be nil.

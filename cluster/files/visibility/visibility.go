@@ -108,6 +108,17 @@ func (f *Filter) Among(
 	return l.pass(ctx, each)
 }
 
+// PassOver tells the View that the listing of location lacks files which need not be read. hasWrites says that winnow
+// may have written some of them, so that the markers of other warehouses are worth reading.
+func (f *Filter) PassOver(set *connectors.Set, t *catalog.Table, location string, hasWrites bool) {
+	l := &listing{Filter: f, set: set, table: t, folder: strings.TrimSuffix(location, "/")}
+	w := l.watchOf(Root(t, l.folder))
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.removals.passed[l.folder], w.listed[l.folder], w.due = true, true, true
+	w.hasUnseenWrites = w.hasUnseenWrites || hasWrites
+}
+
 // watchOf returns the watch that the listings of root share.
 func (l *listing) watchOf(root string) *watch {
 	if l.View == nil {

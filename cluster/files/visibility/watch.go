@@ -46,6 +46,8 @@ type watch struct {
 	torn     bool
 	removals removals
 	waited   time.Time // when the listing began to wait for its tasks, if it had reached root
+
+	hasUnseenWrites bool // a listing has passed over files that winnow has written
 }
 
 // otherWrite is what a watch knows about a write.
@@ -63,7 +65,7 @@ func newWatch(set *connectors.Set, snap *catalog.Snapshot, root string, begun ti
 		set: &connectors.Set{Stores: maps.Clone(set.Stores)}, root: root, begun: begun,
 		local: connectors.Scheme(catalog.Canonical(root)) == "",
 		homes: map[string]bool{root: true}, listed: map[string]bool{}, writes: map[string]*otherWrite{},
-		removals: removals{set: set, samples: map[string]string{}, empty: map[string]bool{}},
+		removals: removals{set: set, samples: map[string]string{}, empty: map[string]bool{}, passed: map[string]bool{}},
 	}
 	for scheme, store := range set.Stores {
 		if cache, ok := store.(*cached.Store); ok {
@@ -244,10 +246,10 @@ func (w *watch) meet(ctx context.Context, name string, o connectors.Object, list
 }
 
 // confirm implements View.Confirm.
-func (w *watch) confirm(ctx context.Context, expectsWrites bool) error {
+func (w *watch) confirm(ctx context.Context) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	worthLooking := w.local || expectsWrites || len(w.writes) > 0 || len(w.removals.empty) > 0
+	worthLooking := w.local || w.hasUnseenWrites || len(w.writes) > 0 || len(w.removals.empty) > 0
 	if w.due && worthLooking && !w.torn {
 		if err := w.look(ctx); err != nil {
 			return err

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/winnowdb/winnow/cluster/files/splits"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/connectors/stores/s3"
@@ -18,8 +19,8 @@ import (
 	"github.com/winnowdb/winnow/proto/scaletest"
 )
 
-// archive is a table in a bucket whose key ranges have two or three objects, so that most changes are on a border.
-type archive struct {
+// rangedTable is a table in a bucket whose key ranges have two or three objects, so that most changes are on a border.
+type rangedTable struct {
 	*rig
 	rnd     *rand.Rand
 	bucket  *s3test.Server
@@ -42,20 +43,21 @@ var archiveLayouts = []archiveLayout{
 }
 
 const (
-	archiveFiles, archiveIDs = 60, 50
+	archiveFiles, archiveIDs = 80, 50 // a page of 64 keys shows that the server sorts
 	analyzeArchive           = "analyze table logs compute statistics for columns `$raw`"
 )
 
 func withBucket(rangeObjects int) func(*coord.Config) {
 	return func(cfg *coord.Config) {
 		cfg.Set.Stores["s3"] = s3.New(s3.Config{}, cfg.Machine)
-		cfg.Index, cfg.Splits.RangeObjects = "s3://b/index", rangeObjects
+		cfg.Index, cfg.Splits = "s3://b/index", splits.DefaultConfig
+		cfg.Splits.RangeObjects = rangeObjects
 	}
 }
 
-func newArchive(t *testing.T, seed int) *archive {
-	a := &archive{rnd: rand.New(rand.NewPCG(uint64(seed), 4)), bucket: enginetest.StartBucket(t)}
-	a.layout, a.bucket.PageSize = pick(a.rnd, archiveLayouts...), pick(a.rnd, 3, 7, 1000, 1000)
+func newRangedTable(t *testing.T, seed int) *rangedTable {
+	a := &rangedTable{rnd: rand.New(rand.NewPCG(uint64(seed), 4)), bucket: enginetest.StartBucket(t)}
+	a.layout, a.bucket.PageSize = pick(a.rnd, archiveLayouts...), pick(a.rnd, 7, 65, 1000, 1000)
 	if goesByFolders := a.rnd.IntN(5) == 0; goesByFolders {
 		a.bucket.Order = func(key string) string { return strings.ReplaceAll(key, "/", "\x00") }
 	}
@@ -73,11 +75,11 @@ func newArchive(t *testing.T, seed int) *archive {
 	return a
 }
 
-func (a *archive) create(r *rig) {
+func (a *rangedTable) create(r *rig) {
 	r.run(r.cached, "create external table logs (ts timestamp, id string, n int, msg string) "+a.layout.definition)
 }
 
-func (a *archive) before(w http.ResponseWriter, r *http.Request) bool {
+func (a *rangedTable) before(w http.ResponseWriter, r *http.Request) bool {
 	q := r.URL.Query()
 	if q.Get("prefix") != "logs/" || !q.Has("start-after") {
 		return false
@@ -92,14 +94,14 @@ func (a *archive) before(w http.ResponseWriter, r *http.Request) bool {
 	return false
 }
 
-func (a *archive) id() string { return fmt.Sprintf("id%02d", a.rnd.IntN(archiveIDs)) }
+func (a *rangedTable) id() string { return fmt.Sprintf("id%02d", a.rnd.IntN(archiveIDs)) }
 
-func (a *archive) record(day int) string {
+func (a *rangedTable) record(day int) string {
 	return fmt.Sprintf(`{"ts":"2024-03-%02d 0%d:00:00","id":"%s","n":%d,"msg":"from m%s","c1":"%s"}`+"\n",
 		day, a.rnd.IntN(9), a.id(), a.rnd.IntN(99), a.id(), a.id())
 }
 
-func (a *archive) putIn(day int, name, text string) {
+func (a *rangedTable) putIn(day int, name, text string) {
 	folder := fmt.Sprintf(a.layout.folder, day)
 	if hasAccounts := strings.HasPrefix(folder, "a/"); hasAccounts {
 		folder = pick(a.rnd, "a", "a-b") + folder[1:]
@@ -107,31 +109,33 @@ func (a *archive) putIn(day int, name, text string) {
 	a.bucket.Put("logs/"+folder+"/"+name, []byte(text))
 }
 
-func (a *archive) name() string {
+func (a *rangedTable) name() string {
 	return fmt.Sprintf("%c%c.json", 'a'+a.rnd.IntN(26), 'a'+a.rnd.IntN(26))
 }
 
-func (a *archive) add() {
+func (a *rangedTable) add() {
 	day := 2 + a.rnd.IntN(7)
 	a.putIn(day, a.name(), a.record(day))
 }
 
-func (a *archive) addAtEnd() {
+func (a *rangedTable) addAtEnd() {
 	day := pick(a.rnd, 1, 9)
 	a.putIn(day, a.name(), a.record(day))
 }
 
-func (a *archive) addLate() { a.putIn(5, a.name(), a.record(2)) }
+func (a *rangedTable) addLate() { a.putIn(5, a.name(), a.record(2)) }
 
-func (a *archive) addFlawed() {
+func (a *rangedTable) addFlawed() {
 	text := pick(a.rnd, `{"id":"`+a.id()+`","n":"many"}`, "no JSON", "")
 	a.putIn(2+a.rnd.IntN(7), a.name(), text)
 }
 
-func (a *archive) addUnreadable() { a.putIn(2+a.rnd.IntN(7), a.name()+".gz", "\x1f\x8b\x08 no gzip") }
+func (a *rangedTable) addUnreadable() {
+	a.putIn(2+a.rnd.IntN(7), a.name()+".gz", "\x1f\x8b\x08 no gzip")
+}
 
 // anyKey returns a key with the given prefix, or "".
-func (a *archive) anyKey(prefix string) string {
+func (a *rangedTable) anyKey(prefix string) string {
 	keys := slices.DeleteFunc(a.bucket.Keys(), func(key string) bool { return !strings.HasPrefix(key, prefix) })
 	if len(keys) == 0 {
 		return ""
@@ -139,32 +143,32 @@ func (a *archive) anyKey(prefix string) string {
 	return pick(a.rnd, keys...)
 }
 
-func (a *archive) delete(key string) {
+func (a *rangedTable) delete(key string) {
 	a.bucket.Answer(httptest.NewRecorder(), httptest.NewRequest(http.MethodDelete, "/b/"+key, nil))
 }
 
-func (a *archive) remove() { a.delete(a.anyKey("logs/")) }
+func (a *rangedTable) remove() { a.delete(a.anyKey("logs/")) }
 
-func (a *archive) replace() {
+func (a *rangedTable) replace() {
 	if key := a.anyKey("logs/"); strings.HasSuffix(key, ".json") {
 		a.bucket.Put(key, []byte(a.record(5)))
 	}
 }
 
-func (a *archive) addTwin() {
+func (a *rangedTable) addTwin() {
 	if key := a.anyKey("logs/"); strings.HasSuffix(key, ".json") {
 		a.bucket.Put(key+".gz", []byte(gzipped(string(a.bucket.Object(key)))))
 	}
 }
 
-func (a *archive) freeze() { a.bucket.Archive(a.anyKey("logs/"), "GLACIER", a.rnd.IntN(2) == 0) }
+func (a *rangedTable) freeze() { a.bucket.Archive(a.anyKey("logs/"), "GLACIER", a.rnd.IntN(2) == 0) }
 
-func (a *archive) addColumn() {
+func (a *rangedTable) addColumn() {
 	a.columns++
 	a.run(a.cached, fmt.Sprintf("alter table logs add columns (c%d string)", a.columns))
 }
 
-func (a *archive) damage() {
+func (a *rangedTable) damage() {
 	key := a.anyKey("index/" + pick(a.rnd, "", "_winnow-index/_2_", "_winnow-index/_3_"))
 	data := slices.Clone(a.bucket.Object(key))
 	if len(data) == 0 || a.rnd.IntN(2) == 0 {
@@ -175,10 +179,10 @@ func (a *archive) damage() {
 	a.bucket.Put(key, data)
 }
 
-func (a *archive) slowDown() { a.slowed.Store(2) }
+func (a *rangedTable) slowDown() { a.slowed.Store(2) }
 
 // analyze may fail, as for an unreadable file. Queries must be right all the same.
-func (a *archive) analyze() {
+func (a *rangedTable) analyze() {
 	sql := pick(a.rnd, analyzeArchive, analyzeArchive, analyzeArchive+", id", "analyze logs", "analyze 's3://b/logs'")
 	if _, _, err := enginetest.Rows(a.cached, sql); err != nil {
 		a.Log(err)
@@ -186,7 +190,7 @@ func (a *archive) analyze() {
 }
 
 // write lets another warehouse write to the table, and searches before each of its changes to the bucket.
-func (a *archive) write() {
+func (a *rangedTable) write() {
 	if !strings.HasPrefix(a.layout.folder, "day=") {
 		return
 	}
@@ -215,7 +219,7 @@ func (a *archive) write() {
 	a.bucket.Before(a.before)
 }
 
-func (a *archive) query() string {
+func (a *rangedTable) query() string {
 	id := a.id()
 	conditions := []string{
 		"id = '" + id + "'", "id = '" + id + "'", "id in ('" + id + "', 'absent')", grep(true, "m"+id),
@@ -237,7 +241,7 @@ func answer(conn *coord.Conn, sql string) (rows string, err error) {
 }
 
 // compare checks a query against a scan without the index. That also fails for a file that the index rules out.
-func (a *archive) compare(conn *coord.Conn, sql string) {
+func (a *rangedTable) compare(conn *coord.Conn, sql string) {
 	plain := a.coord.Connect("ann")
 	_, err := answer(plain, "set winnow.cache=false")
 	got, failed := answer(conn, sql)
@@ -248,7 +252,7 @@ func (a *archive) compare(conn *coord.Conn, sql string) {
 }
 
 // search runs queries of several users at once.
-func (a *archive) search() {
+func (a *rangedTable) search() {
 	var all sync.WaitGroup
 	sql := a.query()
 	for _, user := range []string{"ann", "bob", "cy"}[:pick(a.rnd, 1, 1, 3)] {
@@ -262,7 +266,7 @@ func TestKeyRangeHistories(t *testing.T) {
 	var ranged int64
 	for seed := range scaletest.Count(t, 6) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			a := newArchive(t, seed)
+			a := newRangedTable(t, seed)
 			usual := []func(){a.add, a.add, a.addAtEnd, a.addLate, a.replace, a.remove, a.analyze, a.analyze, a.analyze}
 			rare := []func(){
 				a.addFlawed, a.addUnreadable, a.addTwin, a.freeze, a.addColumn, a.damage, a.damage, a.slowDown, a.write,
