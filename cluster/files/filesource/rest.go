@@ -19,7 +19,7 @@ type Rest struct {
 	// Files and Bytes count the data files that were passed over. Folders has the partitions with such files.
 	Files, Bytes int64
 	Folders      map[string]bool // without a slash at the end
-	HasWrites    bool            // winnow has written some of those files
+	HasWrites    bool            // winnow may have written some of those files
 }
 
 // HasPassedOver reports whether the partition at location has data files that r lacks. r may be nil.

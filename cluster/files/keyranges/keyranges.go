@@ -39,6 +39,7 @@ type Folder struct {
 	store      connectors.Pager
 	path       string          // with its slash
 	partitions map[string]bool // their folders, without a slash at the end
+	parents    map[string]bool // the folders directly above those, with a slash; a partition can also be a file
 	size       int             // of a range
 	isCached   bool            // the statement has listed the partitions already
 }
@@ -46,7 +47,8 @@ type Folder struct {
 // Open returns the folder of a scan, or nil if it cannot be listed in ranges. size is the number of objects in a new
 // range, or 0 for the usual one.
 func Open(set *connectors.Set, source *filesource.Source, src *winnowpb.ScanSource, size int) *Folder {
-	f := &Folder{source: source, path: source.RangeFolder(), partitions: map[string]bool{}, size: cmp.Or(size, usualSize)}
+	f := &Folder{source: source, path: source.RangeFolder(), size: cmp.Or(size, usualSize)}
+	f.partitions, f.parents = map[string]bool{}, map[string]bool{}
 	f.store, _ = set.Stores[connectors.Scheme(f.path)].(connectors.Pager)
 	if f.path == "" || f.store == nil {
 		return nil
@@ -57,7 +59,8 @@ func Open(set *connectors.Set, source *filesource.Source, src *winnowpb.ScanSour
 		if folder = connectors.WithSlash(folder); !strings.HasPrefix(folder, f.path) {
 			return nil
 		}
-		f.partitions[folder[:len(folder)-1]] = true
+		name := folder[:len(folder)-1]
+		f.partitions[name], f.parents[name[:strings.LastIndexByte(name, '/')+1]] = true, true
 		if listing.Has(set, folder) {
 			cached++
 		}

@@ -3,6 +3,7 @@ package keyranges
 import (
 	"context"
 	"encoding/binary"
+	"path"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -163,8 +164,8 @@ func (f *Folder) eachPage(ctx context.Context, r *keyRange, each func([]connecto
 }
 
 func countUpToPath(sorted []connectors.Object, last string) int {
-	n, has := slices.BinarySearchFunc(sorted, last, func(o connectors.Object, path string) int {
-		return strings.Compare(o.Path, path)
+	n, has := slices.BinarySearchFunc(sorted, last, func(o connectors.Object, end string) int {
+		return strings.Compare(o.Path, end)
 	})
 	if has {
 		n++
@@ -221,25 +222,33 @@ func (l *Listing) dropCovered(ctx context.Context, r *keyRange, candidates map[u
 
 // count adds the files that are in the partitions of the scan to rest.
 func (f *Folder) count(files []connectors.Object, rest *filesource.Rest) {
-	folder, isInScan := "", false
+	folder, isInScan, hasPartitions := "", false, false
 	for _, o := range files {
-		if parent := connectors.Parent(o.Path); parent != folder {
-			folder, isInScan = parent, false
-			for above := folder; len(above) >= len(f.path)-1; above = connectors.Parent(above) {
-				if f.partitions[above] {
-					rest.Folders[above], isInScan = true, true
-				}
-			}
+		name, isBelow := strings.CutPrefix(o.Path, folder)
+		if isFirstOfFolder := folder == "" || !isBelow || strings.Contains(name, "/"); isFirstOfFolder {
+			folder, name = path.Split(o.Path)
+			isInScan, hasPartitions = f.notePartitionsAbove(folder, rest), f.parents[folder]
 		}
-		if f.partitions[o.Path] {
+		if hasPartitions && f.partitions[o.Path] {
 			rest.Folders[o.Path] = true
 		} else if !isInScan {
 			continue
 		}
 		rest.Files++
 		rest.Bytes += o.Size
-		rest.HasWrites = rest.HasWrites || catalog.WriteOf(o.Path) != ""
+		mayBeWritten := strings.HasPrefix(name, catalog.FilePrefix) || strings.Contains(name, catalog.MergedMark)
+		rest.HasWrites = rest.HasWrites || mayBeWritten
 	}
+}
+
+// notePartitionsAbove adds the partitions that contain folder to rest, and reports whether there are any.
+func (f *Folder) notePartitionsAbove(folder string, rest *filesource.Rest) (found bool) {
+	for above := connectors.Parent(folder); len(above) >= len(f.path)-1; above = connectors.Parent(above) {
+		if f.partitions[above] {
+			rest.Folders[above], found = true, true
+		}
+	}
+	return found
 }
 
 func (l *Listing) joinRests() *filesource.Rest {

@@ -42,6 +42,12 @@ func (z *zones) soundness(i int) soundness {
 	if known, ok := z.sound[i]; ok || s.faults == nil {
 		return known
 	}
+	if z.assumed != nil { // a file with any fault is not covered
+		if _, isChecked := z.assumed.find(s.faults, bounds.Words); isChecked {
+			return faultless
+		}
+		return unchecked
+	}
 	listed, _ := s.partOf(z.files[i])
 	found, ok := s.termsOf(s.faults.kind(bounds.Words), listed, sharedindex.Part{})
 	faults, header := z.parseNotes(found.Data)

@@ -9,14 +9,20 @@ import (
 	"strings"
 	"sync"
 	"time"
+	"unsafe"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
+
+	"github.com/winnowdb/winnow/connectors"
 )
 
 // contents takes the objects out of the response to a listing, because the SDK needs several times as much CPU to parse
 // them. The SDK gets the rest of the document, or all of it if an object has an unusual form.
-type contents struct{ objects []types.Object }
+type contents struct{ objects []connectors.Object } // as from objectsOf
+
+// mostKeys is the number of objects in a full page.
+const mostKeys = 1000
 
 // pageBuffers saves growing a buffer for each response, which may not state its length.
 var pageBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
@@ -35,24 +41,32 @@ func (c *contents) AfterTransmit(_ context.Context, in *smithyhttp.InterceptorCo
 		return &smithyhttp.RequestSendError{Err: err}
 	}
 	var rest string
-	c.objects, rest = cutContents(body.String())
-	resp.Body, resp.ContentLength = io.NopCloser(strings.NewReader(rest)), int64(len(rest))
+	c.objects, rest = cutContents(unsafe.String(unsafe.SliceData(body.Bytes()), body.Len()))
+	resp.Body, resp.ContentLength = io.NopCloser(strings.NewReader(strings.Clone(rest))), int64(len(rest))
 	return nil
 }
 
-// cutContents returns all objects of a document or none, and the document without them. Their keys are parts of it.
-func cutContents(document string) (_ []types.Object, rest string) {
+// cutContents returns all objects of a document or none, and the document without them. The objects do not refer to it.
+func cutContents(document string) (_ []connectors.Object, rest string) {
 	const open = "<Contents>"
 	start := strings.Index(document, open)
 	if start < 0 || strings.Contains(document[:start], "<!") {
 		return nil, document
 	}
-	objects := make([]types.Object, 0, strings.Count(document, open))
+	var objects []connectors.Object
+	var keys strings.Builder // one allocation, since the caller copies them
 	for rest = document[start:]; strings.HasPrefix(rest, open); {
 		o, after, ok := cutObject(rest[len(open):])
 		if !ok {
 			return nil, document
 		}
+		if objects == nil { // the others are about as long
+			count := min(mostKeys, 1+len(rest)/(len(rest)-len(after)))
+			objects = make([]connectors.Object, 0, count)
+			keys.Grow(count * len(o.Path))
+		}
+		keys.WriteString(o.Path)
+		o.Path = keys.String()[keys.Len()-len(o.Path):]
 		objects, rest = append(objects, o), after
 	}
 	rest = document[:start] + rest
@@ -63,13 +77,7 @@ func cutContents(document string) (_ []types.Object, rest string) {
 }
 
 // cutObject parses the fields of an object and its end tag.
-func cutObject(text string) (o types.Object, rest string, ok bool) {
-	var v struct { // one allocation
-		key, etag string
-		size      int64
-		modified  time.Time
-	}
-	o = types.Object{Key: &v.key, ETag: &v.etag, Size: &v.size, LastModified: &v.modified}
+func cutObject(text string) (o connectors.Object, rest string, ok bool) {
 	for {
 		if rest, ends := strings.CutPrefix(text, "</Contents>"); ends {
 			return o, rest, true
@@ -78,16 +86,17 @@ func cutObject(text string) (o types.Object, rest string, ok bool) {
 		var err error
 		switch name {
 		case "Key":
-			v.key, ok = value, ok && isPlain(value)
+			o.Path, ok = value, ok && isPlain(value)
 		case "ETag":
-			v.etag = withQuotes(value)
-			ok = ok && isPlain(v.etag)
+			etag := withQuotes(value)
+			o.ETag, ok = version(&etag), ok && isPlain(etag)
 		case "Size":
-			v.size, err = strconv.ParseInt(value, 10, 64)
+			o.Size, err = strconv.ParseInt(value, 10, 64)
 		case "LastModified":
-			v.modified, err = time.Parse(time.RFC3339, value)
+			o.ModTime, err = time.Parse(time.RFC3339, value)
+			o.ModTime = o.ModTime.UTC()
 		case "StorageClass":
-			o.StorageClass, ok = types.ObjectStorageClass(value), ok && isPlain(value)
+			o.Archive, ok = archiveOf(types.ObjectStorageClass(value), false), ok && isPlain(value)
 		case "Owner", "ChecksumAlgorithm", "ChecksumType":
 		default:
 			ok = false
@@ -103,18 +112,35 @@ func cutObject(text string) (o types.Object, rest string, ok bool) {
 func cutElement(text string) (name, value, rest string, ok bool) {
 	tag, rest, _ := strings.Cut(text, ">")
 	name, isTag := strings.CutPrefix(tag, "<")
+	if end := strings.IndexByte(rest, '<'); end >= 0 && startsWithEndTag(rest[end:], name) { // most have only text
+		return name, rest[:end], rest[end+len("</>")+len(name):], isTag
+	}
 	value, rest, ends := strings.Cut(rest, "</"+name+">")
 	return name, value, rest, isTag && ends
 }
 
-// isPlain reports whether XML text stands for itself.
-func isPlain(text string) bool {
-	for i := range len(text) {
-		if c := text[i]; c < ' ' || c > '~' || c == '&' || c == '<' {
-			return false
+func startsWithEndTag(text, name string) bool {
+	end := len("</") + len(name)
+	return len(text) > end && text[1] == '/' && text[2:end] == name && text[end] == '>'
+}
+
+// escaped is 1 for the bytes that do not stand for themselves in XML text, or are no printable ASCII.
+var escaped = func() (table [256]byte) {
+	for c := range table {
+		if c < ' ' || c > '~' || c == '&' || c == '<' {
+			table[c] = 1
 		}
 	}
-	return true
+	return table
+}()
+
+// isPlain reports whether XML text stands for itself.
+func isPlain(text string) bool {
+	var found byte
+	for i := range len(text) {
+		found |= escaped[text[i]]
+	}
+	return found == 0
 }
 
 // withQuotes returns a copy of an ETag in which the quotes around it are not escaped.

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -53,12 +54,10 @@ func (b *bucket) ListPage(ctx context.Context, r objectstore.PageRequest) (objec
 		in.OptionalObjectAttributes = []types.OptionalObjectAttributes{types.OptionalObjectAttributesRestoreStatus}
 	}
 	var out *s3.ListObjectsV2Output
+	var c contents
 	err := b.do(ctx, "s3.list", 3*b.s.Stall, func(ctx context.Context, region func(*s3.Options)) (err error) {
-		var c contents
+		c = contents{}
 		out, err = b.conn.client.ListObjectsV2(ctx, in, region, func(o *s3.Options) { o.Interceptors.AddAfterTransmit(&c) })
-		if err == nil && c.objects != nil {
-			out.Contents = c.objects
-		}
 		// The SDK accepts any document, even <Error>, as an empty listing.
 		if err == nil && out.Name == nil && out.IsTruncated == nil {
 			err = objectstore.ErrBadResponse
@@ -68,11 +67,12 @@ func (b *bucket) ListPage(ctx context.Context, r objectstore.PageRequest) (objec
 	if err != nil {
 		return objectstore.Page{}, err
 	}
-	if !restores && archive == "" && slices.ContainsFunc(out.Contents, inArchive) {
+	objects := append(c.objects, objectsOf(out.Contents)...) // one of the two is empty
+	if !restores && archive == "" && slices.ContainsFunc(objects, inArchive) {
 		b.archives.Store(true)
 		return b.ListPage(ctx, r)
 	}
-	return pageOf(out, archive)
+	return pageOf(out, objects, archive)
 }
 
 func optional(text string) *string {
@@ -82,43 +82,63 @@ func optional(text string) *string {
 	return &text
 }
 
-// pageOf converts a response. archive is the session's value of settings.Archived, if any.
-func pageOf(out *s3.ListObjectsV2Output, archive string) (objectstore.Page, error) {
-	text := func(s *string) (string, error) { return aws.ToString(s), nil }
+// objectsOf converts the objects of a response. Their keys may still be escaped.
+func objectsOf(contents []types.Object) (objects []connectors.Object) {
+	for _, c := range contents {
+		isRestored := c.RestoreStatus != nil && c.RestoreStatus.RestoreExpiryDate != nil
+		objects = append(objects, connectors.Object{
+			Path: aws.ToString(c.Key), Size: aws.ToInt64(c.Size), ETag: version(c.ETag),
+			ModTime: aws.ToTime(c.LastModified).UTC(), Archive: archiveOf(c.StorageClass, isRestored),
+		})
+	}
+	return objects
+}
+
+// pageOf converts a response with its objects. archive is the session's value of settings.Archived, if any.
+func pageOf(out *s3.ListObjectsV2Output, objects []connectors.Object, archive string) (_ objectstore.Page, err error) {
+	unescape := func(key string) (string, error) { return key, nil }
 	if out.EncodingType == types.EncodingTypeUrl {
-		text = func(s *string) (string, error) { return url.QueryUnescape(aws.ToString(s)) }
+		unescape = unescapeKey
 	}
 	page := objectstore.Page{
-		Objects: make([]connectors.Object, 0, len(out.Contents)),
-		More:    aws.ToBool(out.IsTruncated), Token: aws.ToString(out.NextContinuationToken),
+		Objects: objects, More: aws.ToBool(out.IsTruncated), Token: aws.ToString(out.NextContinuationToken),
 	}
 	for _, folder := range out.CommonPrefixes {
-		key, err := text(folder.Prefix)
+		key, err := unescape(aws.ToString(folder.Prefix))
 		if err != nil {
 			return page, err
 		}
 		page.Folders = append(page.Folders, key)
 	}
-	for _, c := range out.Contents {
-		key, err := text(c.Key)
-		if err != nil {
+	for i := range objects {
+		o := &objects[i]
+		if o.Path, err = unescape(o.Path); err != nil {
 			return page, err
 		}
-		o := connectors.Object{
-			Path: key, Size: aws.ToInt64(c.Size), ETag: version(c.ETag), ModTime: aws.ToTime(c.LastModified).UTC(),
+		if inArchive(*o) {
+			o.Archive = objectstore.ArchiveState(archive, o.Archive == connectors.Restored)
 		}
-		if inArchive(c) {
-			o.Archive = objectstore.ArchiveState(archive, c.RestoreStatus != nil && c.RestoreStatus.RestoreExpiryDate != nil)
-		}
-		page.Objects = append(page.Objects, o)
 	}
 	return page, nil
 }
 
-// inArchive reports whether an object has a storage class that cannot be read before it is restored.
-func inArchive(o types.Object) bool {
-	return o.StorageClass == types.ObjectStorageClassGlacier || o.StorageClass == types.ObjectStorageClassDeepArchive
+// unescapeKey is url.QueryUnescape, but faster for the usual key that has nothing escaped.
+func unescapeKey(key string) (string, error) {
+	if !strings.Contains(key, "%") && !strings.Contains(key, "+") {
+		return key, nil
+	}
+	return url.QueryUnescape(key)
 }
+
+// archiveOf returns the state of an object in a session without a rule for archived objects.
+func archiveOf(class types.ObjectStorageClass, isRestored bool) connectors.Archive {
+	if class != types.ObjectStorageClassGlacier && class != types.ObjectStorageClassDeepArchive {
+		return connectors.Readable
+	}
+	return objectstore.ArchiveState("", isRestored)
+}
+
+func inArchive(o connectors.Object) bool { return o.Archive != connectors.Readable }
 
 // version returns the ETag unchanged, except that it converts an empty quoted ETag (`""`) to the empty string.
 func version(etag *string) string {
