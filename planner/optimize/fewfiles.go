@@ -218,7 +218,7 @@ func (c *chooser) firstPartitions(ctx context.Context, w want) (*logical.Scan, e
 		}
 		size = c.nextSize(size, found)
 		w.rows -= found.rows
-		if fallsShort(probes, found.rows, w.rows) {
+		if fallsShort(probes, found.rows, w.rows) && c.seeksWords() && c.env.Files.HasIndex(t) { // few files are read again
 			return nil, nil
 		}
 		for _, p := range s.Pruned.Partitions {

@@ -144,6 +144,7 @@ func (x *Index) CommitKeyRanges(fresh ...*KeyRanges) error {
 	for _, f := range obsolete {
 		x.remove(&f)
 	}
+	x.writeTombstone()
 	return x.writeError()
 }
 

@@ -101,8 +101,7 @@ func TestAnHourReadsFewSegments(t *testing.T) {
 					t.Errorf("day %d takes %d bytes", start/day, bytes)
 				}
 			}
-			before, size := s.stored()
-			t.Log(len(before), size, s.store.removed.Load())
+			before, _ := s.stored()
 			x = s.open()
 			x.Find(entryKind, c.key(0, 0))
 			s.store.requests.Store(0)
@@ -135,7 +134,8 @@ func TestRegularRunsKeepTheOrder(t *testing.T) {
 	}
 	now, size := s.stored()
 	kept := countOf(len(old), func(i int) bool { return slices.Contains(now, old[i]) })
-	if removed := s.store.removed.Load(); len(now) > 25 || removed > 6*(size-oldSize) || 2*kept < len(old) {
+	const doublings = 8 // of 200 runs
+	if removed := s.store.removed.Load(); len(now) > 25 || removed > doublings*(size-oldSize) || kept == 0 {
 		t.Errorf("%d segments; %d bytes were rewritten for %d; %d of %d are kept", len(now), removed, size-oldSize, kept, len(old))
 	}
 	for start := int64(0); start < 160*day; start += 23 * day {

@@ -32,7 +32,7 @@ func (s *Scan) whyUnused(cfg Config, src *winnowpb.ScanSource) string {
 	case cfg.Indexes[src.ScanId] == nil:
 		return ""
 	case len(s.spec.FieldIds) > 0:
-		return "it does not cover Iceberg tables; sort their files by the column, or add a condition on the partitions"
+		return "it does not cover tables whose metadata lists their files; sort those by the column, or add a condition on the partitions"
 	case property.Strict.Get(s.spec.Properties):
 		return "a strict table is read completely; unset its property strict, and set winnow.strict instead"
 	case s.index == nil:

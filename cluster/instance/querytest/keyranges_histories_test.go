@@ -1,6 +1,7 @@
 package querytest
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -16,18 +17,20 @@ import (
 	"github.com/winnowdb/winnow/cluster/statement/coord"
 	"github.com/winnowdb/winnow/connectors/stores/s3"
 	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
+	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/scaletest"
 )
 
 // rangedTable is a table in a bucket whose key ranges have two or three objects, so that most changes are on a border.
 type rangedTable struct {
 	*rig
-	rnd     *rand.Rand
-	bucket  *s3test.Server
-	layout  archiveLayout
-	columns int          // that were added
-	ranged  atomic.Int64 // listings of the table's folder that start at a key
-	slowed  atomic.Int64 // the next requests to refuse
+	rnd      *rand.Rand
+	bucket   *s3test.Server
+	layout   archiveLayout
+	columns  int          // that were added
+	isStrict bool         // the next searches run in strict mode
+	ranged   atomic.Int64 // listings of the table's folder that start at a key
+	slowed   atomic.Int64 // the next requests to refuse
 }
 
 type archiveLayout struct{ folder, definition string }
@@ -184,7 +187,7 @@ func (a *rangedTable) slowDown() { a.slowed.Store(2) }
 // analyze may fail, as for an unreadable file. Queries must be right all the same.
 func (a *rangedTable) analyze() {
 	sql := pick(a.rnd, analyzeArchive, analyzeArchive, analyzeArchive+", id", "analyze logs", "analyze 's3://b/logs'")
-	if _, _, err := enginetest.Rows(a.cached, sql); err != nil {
+	if _, _, err := enginetest.Rows(a.cached, sql); err != nil && diag.KindOf(err) != diag.BadFile {
 		a.Log(err)
 	}
 }
@@ -206,7 +209,7 @@ func (a *rangedTable) write() {
 		mu.Lock()
 		defer mu.Unlock()
 		if a.rnd.IntN(3) == 0 {
-			a.compare(a.cached, "select n from logs where id in ('"+id+"', '"+a.id()+"')")
+			a.compare("ann", "select n from logs where id in ('"+id+"', '"+a.id()+"')")
 		}
 		a.bucket.Answer(w, r)
 		return true
@@ -241,12 +244,18 @@ func answer(conn *coord.Conn, sql string) (rows string, err error) {
 }
 
 // compare checks a query against a scan without the index. That also fails for a file that the index rules out.
-func (a *rangedTable) compare(conn *coord.Conn, sql string) {
-	plain := a.coord.Connect("ann")
-	_, err := answer(plain, "set winnow.cache=false")
+func (a *rangedTable) compare(user, sql string) {
+	conn, plain := a.coord.Connect(user), a.coord.Connect("ann")
+	setStrict := fmt.Sprint("set winnow.strict=", a.isStrict)
+	_, uncached := answer(plain, "set winnow.cache=false")
+	_, plainMode := answer(plain, setStrict)
+	_, mode := answer(conn, setStrict)
 	got, failed := answer(conn, sql)
 	want, plainFailed := answer(plain, sql)
-	if err != nil || (plainFailed == nil && (got != want || failed != nil)) {
+	differs := plainFailed == nil && (got != want || failed != nil)
+	asksAllTimes := !strings.Contains(sql, "ts")
+	hidesFault := a.isStrict && asksAllTimes && plainFailed != nil && failed == nil
+	if err := errors.Join(uncached, plainMode, mode); err != nil || differs || hidesFault {
 		a.Errorf("%s\ngot %q, %v\nwant %q, %v", sql, got, failed, want, err)
 	}
 }
@@ -254,10 +263,11 @@ func (a *rangedTable) compare(conn *coord.Conn, sql string) {
 // search runs queries of several users at once.
 func (a *rangedTable) search() {
 	var all sync.WaitGroup
+	a.isStrict = a.rnd.IntN(4) == 0
 	sql := a.query()
 	for _, user := range []string{"ann", "bob", "cy"}[:pick(a.rnd, 1, 1, 3)] {
 		own := pick(a.rnd, sql, a.query())
-		all.Go(func() { a.compare(a.coord.Connect(user), own) })
+		all.Go(func() { a.compare(user, own) })
 	}
 	all.Wait()
 }

@@ -128,7 +128,7 @@ func TestOnlyALongListingWaits(t *testing.T) {
 	for _, c := range []struct {
 		partitions, files int
 		pattern           string
-	}{{90, 900, ""}, {1, 250_000, ""}, {1, 250_000, "/f*"}, {2, 120_000, ""}, {300, 900, ""}, {3000, 90, ""}} {
+	}{{90, 900, ""}, {1, 250_000, ""}, {1, 250_000, "/f*"}, {2, 120_000, ""}, {500, 900, ""}, {3000, 90, ""}} {
 		synctest.Test(t, func(t *testing.T) {
 			store, src := pagedTable(c.partitions, c.files, c.pattern)
 			var early int64
@@ -179,7 +179,7 @@ func TestLongListingSeesAllOrNothingOfARemoval(t *testing.T) {
 	const files = 900
 	for _, c := range []struct{ first, last int }{{files, files}, {files, 0}, {0, files}} {
 		synctest.Test(t, func(t *testing.T) {
-			store, src := pagedTable(300, files, "")
+			store, src := pagedTable(500, files, "")
 			_, _, err := tryFeed(t, store, src, func() { store.objects = store.objects[c.first : len(store.objects)-c.last] })
 			if isTorn := c.first == c.last; isTorn && !errors.Is(err, connectors.ErrChanged) || !isTorn && err != nil {
 				t.Errorf("%v: got %v", c, err)

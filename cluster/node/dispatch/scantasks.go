@@ -148,6 +148,9 @@ func (m *taskMaker) closeLoad() {
 // release makes the tasks of the held loads until the backlog is full. Unless all is set, it also stops at the first
 // load that would be halved.
 func (m *taskMaker) release(ctx context.Context, all bool) error {
+	if mayBeStopped := m.q.cfg.LookupBytes > 0 && !m.balance.complete; mayBeStopped && !m.isFull() {
+		return nil // what a stopped lookup has read is wasted
+	}
 	for len(m.held) > 0 && m.q.q.wantsTasks(m.stage, m.q.window()) {
 		next := m.held[0]
 		if !all && m.balance.tooLarge(next.splits) {

@@ -29,6 +29,8 @@ var keyShapes = map[string]func(i int) string{
 	"hash":     func(i int) string { return hashOf(i) },
 	"date":     func(i int) string { return minute(i).Format("E1.2006-01-02-15.") + hashOf(i) },
 	"folders":  func(i int) string { return minute(i).Format("2006/01/02/15/04") },
+	"accounts": func(i int) string { return fmt.Sprint(i%7, minute(i).Format("/trail/01/02/15/"), hashOf(i)) },
+	"days":     func(i int) string { return minute(i).Format("2006/01/02/") + hashOf(i) },
 	"hosts":    func(i int) string { return fmt.Sprint("web", i%5, minute(i/5).Format("_20060102T1504")) },
 	"unicode":  func(i int) string { return fmt.Sprintf("é +%c%c", '日'+i/50, '😀'+i%50) },
 	"skew":     func(i int) string { return strings.Repeat("z", i%7*(i%3)) + hashOf(i) },
@@ -53,8 +55,17 @@ func (s *keyServer) ListPage(_ context.Context, r PageRequest) (page Page, _ err
 	if i < 0 {
 		return page, errors.New("invalid argument")
 	}
-	for n := 0; n < s.pageSize && i < len(s.keys); n++ {
-		name, _, isDeep := strings.Cut(s.keys[i], "/")
+	skipOthers := func() {
+		for i < len(s.keys) && !strings.HasPrefix(s.keys[i], r.Prefix) {
+			i++
+		}
+	}
+	for n := 0; n < s.pageSize; n++ {
+		if skipOthers(); i >= len(s.keys) {
+			break
+		}
+		name, _, isDeep := strings.Cut(s.keys[i][len(r.Prefix):], "/")
+		name = r.Prefix + name
 		if !isDeep || r.Delimiter == "" {
 			page.Objects = append(page.Objects, connectors.Object{Path: s.keys[i], Size: 1})
 			i++
@@ -65,6 +76,7 @@ func (s *keyServer) ListPage(_ context.Context, r PageRequest) (page Page, _ err
 			i++
 		}
 	}
+	skipOthers()
 	page.More, page.Token = i < len(s.keys), strconv.Itoa(i)
 	return page, nil
 }

@@ -181,7 +181,7 @@ func TestLimit(t *testing.T) {
 		}
 	}
 	trip(0)
-	want("good answers", 128, 128)
+	want("good answers", usualSlots, usualSlots)
 	for range 5 {
 		trip(0)
 	}

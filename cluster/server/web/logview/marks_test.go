@@ -3,6 +3,8 @@ package logview
 import (
 	"strings"
 	"testing"
+
+	"github.com/winnowdb/winnow/cluster/statement/coord"
 )
 
 // excerpts returns the excerpts of the records of a search, with | between those of two records.
@@ -16,7 +18,7 @@ func (f fixture) excerpts(table, query string) string {
 		}
 	}
 	var all []string
-	_, err := f.eachRow(f.Context(), plan.Records, func(r row) error {
+	_, err := f.eachRow(f.Context(), coord.Options{}, plan.Records, func(r row) error {
 		e, err := NewExcerpter(marks, r.batch.Schema(), r.zone)
 		if err != nil {
 			return err

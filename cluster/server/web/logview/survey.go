@@ -287,8 +287,12 @@ func (v *survey) fileCondition(paths []string) string {
 	}
 	const day = 24 * time.Hour
 	since := v.Now.UTC().Truncate(day).Add(-2 * day) // allows for long merges and any zone, and rarely changes the query
-	return fmt.Sprintf("(`$path` in (%s)\n    or %s and `$path` like '%%%s%%' and `$file_modified_time` >= %s)",
-		strings.Join(quoted, ", "), anyOf(slices.Compact(folders)), catalog.MergedMark, timestamp(since))
+	modified := "`$file_modified_time`"
+	if isUnion := v.src.table == nil; isUnion {
+		modified = "changed"
+	}
+	return fmt.Sprintf("(`$path` in (%s)\n    or %s and `$path` like '%%%s%%' and %s >= %s)",
+		strings.Join(quoted, ", "), anyOf(slices.Compact(folders)), catalog.MergedMark, modified, timestamp(since))
 }
 
 // inFiles returns the selection of the search, limited to the files if they are known.
