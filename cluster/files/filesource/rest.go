@@ -44,10 +44,12 @@ func (w *walk) listRest(ctx context.Context, location string) iter.Seq2[connecto
 			w.visible.PassOver(w.set, w.Table, w.top, w.Rest.HasWrites)
 		}
 		if location == w.selector.Folder { // an object with the name of the table's folder is in no range
-			if o, err := connectors.Find(ctx, w.names.store, location); err != nil {
+			o, err := firstOf(w.names.store.List(ctx, location))
+			if err != nil {
 				yield(connectors.Object{}, err)
 				return
-			} else if o != nil && !yield(*o, nil) {
+			}
+			if o.Path == location && !yield(o, nil) {
 				return
 			}
 		}
@@ -58,6 +60,14 @@ func (w *walk) listRest(ctx context.Context, location string) iter.Seq2[connecto
 			}
 		}
 	}
+}
+
+// firstOf returns the first object of a listing, or the zero Object.
+func firstOf(listed iter.Seq2[connectors.Object, error]) (connectors.Object, error) {
+	for o, err := range listed {
+		return o, err
+	}
+	return connectors.Object{}, nil
 }
 
 // RangeFolder returns the folder of the table with its slash, or "" if the files of s cannot come from a Rest.
