@@ -337,10 +337,10 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 	out, caching := &winnowpb.Split{ScanId: split.ScanId, Merged: split.Merged}, &winnowpb.Caching{Analyze: s.analyze}
 	out.Files = make([]*winnowpb.FileRange, 0, len(z.files))
 	for i, f := range z.files {
-		z.recordAgain(i)
-		if counted[i] {
+		if counted[i] { // the shared index has its times too
 			continue
 		}
+		z.recordAgain(i)
 		if z.excluded[i] {
 			skipped.add(f)
 			skipped.Headers = op.AppendHeader(skipped.Headers, z.headers[i], s.spec, f.Path)
