@@ -7,8 +7,8 @@
 //
 // The folder holds segments, which are written once under a name of their own and never changed. Each has one kind of
 // summary for thousands of files. There is no manifest and no lock: a reader lists the folder, and the names tell which
-// segments can know a file, by its folder and by the time of its last change. Logs arrive in the order of time, so a
-// query for one day opens one segment. A release ignores the names of formats that it does not know.
+// segments can know a file, by its folder and by the time of its last change. Segments of entries are kept in
+// the order of time (order.go), so a query for one day opens one. A release ignores the names of formats that it does not know.
 //
 // A segment is a sequence of sections. Each ends with a checksum that is seeded with the segment's name and the
 // section's offset.
@@ -26,6 +26,11 @@
 // The name has the length of the head. A lookup reads the heads of all segments at once, and then one page of each for
 // each term. It usually reads no page of files, because the digest shows that the listing has the same files. Segments
 // merge page by page, so their size does not depend on memory.
+//
+// Format 3 has the key ranges of a table's folder; see keyranges.go for its fields, and package keyranges for their use.
+//
+// A tombstone is an empty file named _0_RANDOM_ID_ID…, where each ID is the XXH3 of a segment's name, in hexadecimal.
+// It stands in for the deletion of those segments if the store refuses that. Earlier releases ignore it, and read them.
 //
 // # Memory
 //
@@ -48,7 +53,7 @@
 // entries are never outdated, only useless, and any subset of them is a valid index. Whatever is missing, fails its
 // checksum or has an unknown format counts as unknown, and the file is read. Two writers at once store some facts twice,
 // and a later one removes the repetitions. A merge removes its inputs after its output is complete. A reader whose
-// segment is merged away meanwhile reads those files.
+// segment is merged away meanwhile lists the folder again.
 //
 // The entries of package timeindex are the exception. They are found before the listing, and can only add files to it.
 //
