@@ -8,7 +8,8 @@
 // The folder holds segments, which are written once under a name of their own and never changed. Each has one kind of
 // summary for thousands of files. There is no manifest and no lock: a reader lists the folder, and the names tell which
 // segments can know a file, by its folder and by the time of its last change. Segments of entries are kept in
-// the order of time (order.go), so a query for one day opens one. A release ignores the names of formats that it does not know.
+// the order of time (order.go), so a query for one day opens one. A release ignores the names of formats that it
+// does not know.
 //
 // A segment is a sequence of sections. Each ends with a checksum that is seeded with the segment's name and the
 // section's offset.

@@ -1,7 +1,6 @@
 package querytest
 
 import (
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -243,20 +242,25 @@ func answer(conn *coord.Conn, sql string) (rows string, err error) {
 	return enginetest.Sort(rows), err
 }
 
+func (a *rangedTable) connect(user string, usesIndex bool) *coord.Conn {
+	conn := a.coord.Connect(user)
+	for key, value := range map[string]bool{"cache": usesIndex, "strict": a.isStrict, "time.infer": false} {
+		if _, err := answer(conn, fmt.Sprint("set winnow.", key, "=", value)); err != nil {
+			a.Error(err)
+		}
+	}
+	return conn
+}
+
 // compare checks a query against a scan without the index. That also fails for a file that the index rules out.
 func (a *rangedTable) compare(user, sql string) {
-	conn, plain := a.coord.Connect(user), a.coord.Connect("ann")
-	setStrict := fmt.Sprint("set winnow.strict=", a.isStrict)
-	_, uncached := answer(plain, "set winnow.cache=false")
-	_, plainMode := answer(plain, setStrict)
-	_, mode := answer(conn, setStrict)
-	got, failed := answer(conn, sql)
-	want, plainFailed := answer(plain, sql)
+	got, failed := answer(a.connect(user, true), sql)
+	want, plainFailed := answer(a.connect("ann", false), sql)
 	differs := plainFailed == nil && (got != want || failed != nil)
 	asksAllTimes := !strings.Contains(sql, "ts")
-	hidesFault := a.isStrict && asksAllTimes && plainFailed != nil && failed == nil
-	if err := errors.Join(uncached, plainMode, mode); err != nil || differs || hidesFault {
-		a.Errorf("%s\ngot %q, %v\nwant %q, %v", sql, got, failed, want, err)
+	hasFault := plainFailed != nil && diag.KindOf(plainFailed) != diag.Denied // an archived file has none
+	if hidesFault := a.isStrict && asksAllTimes && hasFault && failed == nil; differs || hidesFault {
+		a.Errorf("%s\ngot %q, %v\nwant %q, %v", sql, got, failed, want, plainFailed)
 	}
 }
 
