@@ -215,7 +215,8 @@ func (k *Writer) Stop() {
 func (k *Writer) Store(listed map[uint32]*splits.Listing, stats *winnowpb.Stats) {
 	defer k.Stop()
 	mayBeMisread := len(stats.WarningList().WithCode(warning.DamagedFile)) > 0 // the network may have done the damage
-	if listed == nil || !k.areSettled(listed, k.begun) || mayBeMisread || stats.FilesGrown > 0 {
+	areKnown := listed != nil && k.areSettled(listed, k.begun) && stats.FilesGrown == 0
+	if !areKnown || mayBeMisread {
 		return
 	}
 	a := &Result{plan: k.plan, files: FilesDigest(listed), batches: k.batches, size: k.size + resultOverhead}

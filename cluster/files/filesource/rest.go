@@ -74,7 +74,8 @@ func firstOf(listed iter.Seq2[connectors.Object, error]) (connectors.Object, err
 func (s *Source) RangeFolder() string {
 	_, isListed := s.origin.(folders)
 	needsOwnListing := s.Following || s.set.View != nil || s.Links
-	if !isListed || needsOwnListing || s.Table == nil || s.paths() != nil {
+	wantsAllPaths := s.Table != nil && s.paths() == nil
+	if !isListed || needsOwnListing || !wantsAllPaths {
 		return ""
 	}
 	return s.selector.Folder + "/"

@@ -90,7 +90,7 @@ func (f *Folder) cut(
 type cutter struct {
 	Coverage
 	size    int
-	waiting []connectors.Object // for the end of their range
+	waiting []connectors.Object // the objects whose range has not ended yet
 	ranges  []sharedindex.KeyRange
 	newest  int64
 }

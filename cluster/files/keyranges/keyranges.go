@@ -37,10 +37,10 @@ const (
 type Folder struct {
 	source     *filesource.Source
 	store      connectors.Pager
-	path       string          // with its slash
+	path       string          // the path of the folder, with its slash
 	partitions map[string]bool // their folders, without a slash at the end
 	parents    map[string]bool // the folders directly above those, with a slash; a partition can also be a file
-	size       int             // of a range
+	size       int             // the number of objects in a new range
 	isCached   bool            // the statement has listed the partitions already
 }
 
@@ -65,7 +65,7 @@ func Open(set *connectors.Set, source *filesource.Source, src *winnowpb.ScanSour
 			cached++
 		}
 	}
-	isTest := size != 0 // its table fits in the first page, which planning has cached
+	isTest := size != 0 // the table of a test fits in the first page, which planning has cached
 	f.isCached = 2*cached >= len(src.Partitions) && !isTest
 	return f
 }

@@ -11,7 +11,7 @@ type Cache struct {
 	mu       sync.Mutex
 	free     int64
 	sections map[sectionKey]*list.Element
-	recent   list.List // of cachedSection, the latest first
+	recent   list.List // a cachedSection for each, the most recently used first
 }
 
 // sectionKey names a section of one version of a segment.

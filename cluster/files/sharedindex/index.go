@@ -83,8 +83,8 @@ type Index struct {
 
 	givenUp    map[uint64]bool     // by name.id: the segments that x has removed, or that a tombstone names
 	leftovers  []connectors.Object // those that were listed nevertheless, and the tombstones
-	relistings int                 // by listAgain
-	announced  announcement        // the last one
+	relistings int                 // how often listAgain has listed the folder
+	announced  announcement        // the arguments of the last Announce
 	opened     map[Kind]int        // how often lookups have needed further segments
 	// lostUsed says that another writer has merged a segment that lookups have used. An entry that seems to be a
 	// repetition may then be the only one.

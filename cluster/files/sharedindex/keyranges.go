@@ -33,7 +33,7 @@ type KeyRanges struct {
 	Newest   int64  // the last change of any object, in seconds since 1970
 	Gone     int    // the number of objects that have left since an ANALYZE has looked up all files
 
-	segments uint64      // see segmentsDigest
+	segments uint64      // the segmentsDigest at the time of its writing
 	terms    []termsName // the segments that have the terms of the covered files
 	file     segmentFile
 	encoded  []byte
@@ -43,7 +43,7 @@ type KeyRanges struct {
 // KeyRange has the objects whose paths sort after the end of the previous range.
 type KeyRange struct {
 	Last   string // the path with which it ends; "" for the last range
-	Digest uint64 // of the paths, versions, sizes and storage classes of its objects
+	Digest uint64 // a hash of the paths, versions, sizes and storage classes of its objects
 	// Covered has a byte for each object. It is 1 for a data file that has all its summaries, and no flaw in them.
 	Covered []byte
 }

@@ -42,7 +42,9 @@ func (x *Index) sortSegments() {
 func (x *Index) staysInPlace(s *segment) bool {
 	hasStripes := s.object.Size > s.head+checksumBytes
 	isShort := s.lastStart() <= s.from
-	return s.owner != x.owner || x.givenUp[s.id()] || s.isUnusable || hasStripes || isShort || s.tag() == longTag
+	mayReplace := s.owner == x.owner && !x.givenUp[s.id()] && !s.isUnusable
+	wouldGain := !isShort && s.tag() != longTag
+	return !mayReplace || hasStripes || !wouldGain
 }
 
 // lastStart returns a time up to which the entries of a sorted segment certainly go on to begin.

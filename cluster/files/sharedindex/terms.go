@@ -134,7 +134,7 @@ type storedBlock struct {
 	block
 	segment      *termSegment // nil: it is not yet written
 	file, number int
-	key          Key // by which it was found
+	key          Key // the key by which the block was found
 }
 
 // FindTerms returns the notes and the terms of a block of a listed range. For the zero Part it returns those of the

@@ -25,7 +25,7 @@ type writer struct {
 	err     error           // the first
 
 	undeleted []uint64 // the IDs for the next tombstone
-	refusal   error    // see Refusal
+	refusal   error    // the error of the last refused deletion
 }
 
 // batch holds the entries or terms of one kind that are not yet written.

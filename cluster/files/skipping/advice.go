@@ -32,7 +32,8 @@ func (s *Scan) whyUnused(cfg Config, src *winnowpb.ScanSource) string {
 	case cfg.Indexes[src.ScanId] == nil:
 		return ""
 	case len(s.spec.FieldIds) > 0:
-		return "it does not cover tables whose metadata lists their files; sort those by the column, or add a condition on the partitions"
+		return "it does not cover tables whose metadata lists their files; sort those by the column, or add a " +
+			"condition on the partitions"
 	case property.Strict.Get(s.spec.Properties):
 		return "a strict table is read completely; unset its property strict, and set winnow.strict instead"
 	case s.index == nil:
@@ -43,7 +44,8 @@ func (s *Scan) whyUnused(cfg Config, src *winnowpb.ScanSource) string {
 
 // watchSearch keeps a filter for zones.advice if it has a search.
 func (s *Scan) watchSearch(cond expr.Expr) {
-	if mayServe := s.index != nil && s.trusted != noStatistics; s.analyze || !(mayServe || s.unused != "") {
+	mayServe := s.index != nil && s.trusted != noStatistics
+	if hasIndex := mayServe || s.unused != ""; s.analyze || !hasIndex {
 		return
 	}
 	s.watched = append(s.watched, s.searchesIn([]expr.Expr{cond})...)

@@ -102,7 +102,8 @@ func (u *RangeUpdate) Cover(s *Scan, split, left *winnowpb.Split) {
 	z, kinds := s.zones(split.Files), s.kindsOfTerms()
 	defer z.close()
 	for i, f := range split.Files {
-		if isWhole := f.Length == f.Size; !isWhole || f.Pack == 0 || lacks[f.Path] || visibility.IsGuarded(f.Path) {
+		isWhole, hasSummaries := f.Length == f.Size, f.Pack != 0 && !lacks[f.Path]
+		if !isWhole || !hasSummaries || visibility.IsGuarded(f.Path) {
 			continue
 		}
 		profile, ok := z.profileOf(i, kinds)

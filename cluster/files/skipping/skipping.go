@@ -323,7 +323,8 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 	if s.findsLayouts {
 		return s.requestLayouts(split)
 	}
-	if !s.hasStatistics() && len(s.filters) == 0 && s.spec.Time == nil && s.watched == nil {
+	maySkip := s.hasStatistics() || len(s.filters) > 0 || s.spec.Time != nil
+	if !maySkip && s.watched == nil {
 		return split, Skipped{}, nil
 	}
 	s.mu.Lock()

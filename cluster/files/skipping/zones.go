@@ -93,7 +93,10 @@ func (z *zones) isBlind() bool { return z.skipsCache && z.s.index == nil }
 // vouchesFor reports whether the summaries of file range i may stand in for reading it. A strict scan reads a file
 // with flaws or faults, to report the first.
 func (z *zones) vouchesFor(i int) bool {
-	return z.readable[i] && !(z.s.spec.Strict && (len(z.flaws[i]) > 0 || z.soundness(i) == faulty))
+	if !z.readable[i] || !z.s.spec.Strict {
+		return z.readable[i]
+	}
+	return len(z.flaws[i]) == 0 && z.soundness(i) != faulty
 }
 
 // test evaluates cond against the statistics. It returns one verdict per file range, which says whether rows in that range can satisfy cond.
@@ -135,7 +138,8 @@ func (z *zones) summarized(c *column) *bounds.Column {
 
 // load returns a summary of column c for file range i, if that still needs one, and notes its flaws.
 func (z *zones) load(c *column, need bounds.Need, i int) (found stored, ok bool) {
-	if z.excluded[i] || z.onlyRanges && need != bounds.Range || !z.mayUse(c, need, i) {
+	isPostponed := z.onlyRanges && need != bounds.Range
+	if z.excluded[i] || isPostponed || !z.mayUse(c, need, i) {
 		return found, false
 	}
 	found, ok = z.find(c, need, i)

@@ -46,9 +46,9 @@ type lister struct {
 	turn    *semaphore.Weighted // guards the rest; its holder can wait for as long as the tasks take
 	next    int                 // the first partition that nobody has taken
 	taken   chan *job           // in the order of src.Partitions
-	windows []*window           // of each partition from next on; nil if it has not been announced
+	windows []*window           // the window of each partition from next on; nil if it has not been announced
 	passed  int                 // the number of windows that jobs have entered, without the statement's cache
-	current *window             // that of the last job
+	current *window             // the window of the last job
 }
 
 // window is a cache to which some consecutive partitions have been announced. The first is that of the statement, and

@@ -29,7 +29,7 @@ type taskMaker struct {
 	least   int64     // see leastTaskBytes
 	index   uint32    // of the next task
 	needed  int       // the highest protocol that a split has needed
-	charged int64     // see chargeLookup
+	charged int64     // the bytes that count against Config.LookupBytes
 
 	open      load
 	held      []load // they wait for room in the backlog, or their sizes depend on how much more is listed

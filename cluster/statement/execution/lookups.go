@@ -21,7 +21,8 @@ const plannedLookupBytes = 256 << 20
 
 // MayTryLookup implements optimize.Files.
 func (l lazyFiles) MayTryLookup() bool {
-	return l.s.restarts == 0 && !l.s.delivered && !l.s.Stores && l.s.LookupBytes == 0
+	mayStartAgain := l.s.restarts == 0 && !l.s.delivered && !l.s.Stores
+	return mayStartAgain && l.s.LookupBytes == 0
 }
 
 // lookupLimit returns dispatch.Config.LookupBytes for p.

@@ -13,11 +13,11 @@ import (
 // outline holds the folders ahead of a long listing, at which its ranges begin. It lists them level by level, down to
 // the depth at which a folder fits in a range. They are only hints, so a level that cannot be listed is left out.
 type outline struct {
-	entries int    // that were listed recently
+	entries int    // the number of entries that were listed recently
 	changes []int  // how often their folder changed, at each depth from 1 on
-	folder  string // of the last entry
+	folder  string // the folder of the last entry
 
-	depth int      // of the folders in ahead; 0 if no folders divide the listing
+	depth int      // the depth of the folders in ahead; 0 if no folders divide the listing
 	size  int      // the usual number of entries below one of them; 0 if none has ended recently
 	ahead []border // sorted
 }

@@ -31,7 +31,7 @@ type rangePager struct {
 	sample     keyspace.Sample
 	outline    outline
 	ranges     []*keyRange // in order
-	isCounted  bool        // in Bucket.longListings
+	isCounted  bool        // the listing counts in Bucket.longListings
 	sequential int         // entries before the first range
 	failed     bool        // the server cannot list ranges
 

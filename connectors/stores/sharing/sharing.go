@@ -36,8 +36,8 @@ type Pool struct {
 	clock   Tick
 	queries map[*Query]bool
 	latest  map[any]*request // by key; those under way and those in kept
-	kept    list.List        // of *request, in the order of their responses
-	bytes   int64            // of kept
+	kept    list.List        // the finished requests that others may use, in the order of their responses
+	bytes   int64            // the size of the responses in kept
 }
 
 // NewPool returns a Pool that keeps at most maxBytes of responses.
@@ -111,7 +111,7 @@ func (q *Query) End() {
 // Response is the outcome of a request. Nobody may change what it refers to.
 type Response struct {
 	Value any
-	Bytes int64 // of memory
+	Bytes int64 // the memory that Value takes
 }
 
 // request is one request to a store.
@@ -126,7 +126,7 @@ type request struct {
 	cancelled bool      // the failure is only that of its sender
 
 	readers int           // the queries that may still use it
-	place   *list.Element // in Pool.kept; nil: it is not there
+	place   *list.Element // its element of Pool.kept; nil: it is not there
 }
 
 // Do returns the response to a request, from send or from another query. Requests with equal keys must be

@@ -35,7 +35,7 @@ func seriesName(f *Field) string {
 
 // planHistogram sets the time range and the histogram of plan.
 func (v *survey) planHistogram(ctx context.Context, plan *Plan) (err error) {
-	if !v.isLookup && !plan.Untimed && !v.isClosed() && v.hasTerms() {
+	if isOpen := !plan.Untimed && !v.isClosed(); isOpen && !v.isLookup && v.hasTerms() {
 		if err := v.closeRangeIfCheap(ctx); err != nil {
 			return err
 		}

@@ -47,7 +47,7 @@ type survey struct {
 	series      *Field // nil: the histogram has one
 	oldestFirst bool
 	cost        cost // of the query of the records; zero for a lookup
-	isLookup    bool // see lookUp
+	isLookup    bool // lookUp has counted the matches without an estimate
 	tally
 
 	listedFiles fileSet // see mayBeListed
@@ -93,7 +93,10 @@ func (v *survey) run(ctx context.Context, plan *Plan) (bool, error) {
 func (v *survey) seeksIndexedID() bool {
 	lacksIndex := func(s *source) bool { return !connectors.InObjectStore(s.table.Location) || !v.Conn.HasIndex(s.table) }
 	canBeNarrowed := v.src.time != "" && v.src.place != nil
-	return canBeNarrowed && v.pays() && v.seeks(bounds.LooksLikeID) && !slices.ContainsFunc(v.src.tables(), lacksIndex)
+	if !canBeNarrowed || !v.pays() {
+		return false
+	}
+	return v.seeks(bounds.LooksLikeID) && !slices.ContainsFunc(v.src.tables(), lacksIndex)
 }
 
 // lookUp counts the matches without an estimate, and sets isLookup, unless that would read more than the given bytes.
