@@ -34,7 +34,7 @@ func (c *chooser) endFiles(ctx context.Context, key expr.Expr, wants []want) (*l
 	if at < 0 {
 		return nil, nil
 	}
-	if c.seeksID() && c.mayLookUp() {
+	if c.mayLookUp() && c.isRare(ctx, wants[0]) {
 		return c.lookup(), nil
 	}
 	var files []logical.File
@@ -60,8 +60,8 @@ func (c *chooser) endFiles(ctx context.Context, key expr.Expr, wants []want) (*l
 	return s, nil
 }
 
-// mayLookUp reports whether a plain scan may be tried in place of probes. The guess that the index leaves few files can
-// be wrong, as for the ID of a busy customer, so the statement must be able to start again.
+// mayLookUp reports whether a plain scan may be tried in place of probes. The scan can have many files
+// after all, as when the index lacks them, so the statement must be able to start again.
 func (c *chooser) mayLookUp() bool {
 	return c.isOnlyScan && c.env.Files.HasIndex(c.scan.Table) && c.env.Files.MayTryLookup()
 }

@@ -21,6 +21,8 @@ const (
 	fewFiles = 32
 	// fewProbes is the number of batches after which the probes must come close to the wanted rows to go on.
 	fewProbes = 3
+	// mostMatches is the number of files from which a value is never rare.
+	mostMatches = 500
 )
 
 // chooseFiles narrows a scan to the files that decide a LIMIT, the newest or oldest rows, or min and max of the time.
@@ -31,7 +33,7 @@ const (
 // further sort keys need no care here.
 //
 // A rare value never gives enough rows, and a plain scan finds it with fewer requests. So there are no probes for an ID
-// that the index looks up, and they end after a few batches that fall short. For an order by time, a plain scan has to
+// that the index has in few files, and they end after a few batches that fall short. For an order by time, a plain scan has to
 // read all files with a match, so it replaces the probes only as a lookup; see mayLookUp.
 func chooseFiles(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	if env.Rows == nil || env.Files == nil {
@@ -170,17 +172,15 @@ type chooser struct {
 	gaveUp     bool         // the probes have fallen short, and a lookup is to replace them
 }
 
-// seeksID reports whether the index decides a condition of the scan that seems to seek an ID.
-func (c *chooser) seeksID() bool {
-	isOnPaths := func(cond expr.Expr) bool {
-		return slices.ContainsFunc(c.scan.Columns, func(col logical.ScanColumn) bool {
-			return col.Source == logical.FileName && covers([]logical.Field{col.Field}, cond)
-		})
+// isRare reports whether the index has a sought ID in so few files that probes would go far to find the rows of w.
+func (c *chooser) isRare(ctx context.Context, w want) bool {
+	seeksID := func(cond expr.Expr) bool { // other values are rarely worth the requests
+		return !c.takes(cond) && bounds.SeemsToSeek(cond, bounds.LooksLikeID)
 	}
-	return slices.ContainsFunc(c.scan.Filters, func(cond expr.Expr) bool {
-		isIndexed := !c.takes(cond) && !isOnPaths(cond) && statisticsFor(cond)&(bounds.Words|bounds.Values) != 0
-		return isIndexed && bounds.SeemsToSeek(cond, bounds.LooksLikeID)
-	}) && c.env.Files.HasIndex(c.scan.Table)
+	if !c.env.Files.HasIndex(c.scan.Table) || !slices.ContainsFunc(c.scan.Filters, seeksID) {
+		return false
+	}
+	return c.env.Files.HasFewMatches(ctx, c.over(nil), int(min(max(w.rows, fewFiles), mostMatches)))
 }
 
 // fallsShort reports whether a few probes have run, and two more at the rate of the last would not find the missing rows.
@@ -194,7 +194,7 @@ func (c *chooser) firstPartitions(ctx context.Context, w want) (*logical.Scan, e
 	if property.Layout.Get(t.Props) != "" && !strings.Contains(t.Location, "://") {
 		return nil, nil // two probes could count the same rows through a link
 	}
-	if c.seeksID() { // a plain scan too stops when it has enough rows
+	if c.isRare(ctx, w) { // a plain scan too stops when it has enough rows
 		return nil, nil
 	}
 	if err := c.relyOnConditions(ctx); err != nil {

@@ -88,6 +88,8 @@ type Files interface {
 	KeepsStatistics(t *catalog.Table) bool
 	// HasIndex reports whether the statement looks up the words and values of t in a shared index.
 	HasIndex(t *catalog.Table) bool
+	// HasFewMatches reports whether that index rules out all but most of its files for s, which has no partitions.
+	HasFewMatches(ctx context.Context, s *logical.Scan, most int) bool
 	// MayTryLookup reports whether the statement can still be planned again if a logical.Scan.Lookup fails.
 	MayTryLookup() bool
 }

@@ -41,7 +41,7 @@ type Folder struct {
 	partitions map[string]bool // their folders, without a slash at the end
 	parents    map[string]bool // the folders directly above those, with a slash; a partition can also be a file
 	size       int             // the number of objects in a new range
-	isCached   bool            // the statement has listed the partitions already
+	cached     int             // the number of objects in it that the statement has listed already
 }
 
 // Open returns the folder of a scan, or nil if it cannot be listed in ranges. size is the number of objects in a new
@@ -53,7 +53,6 @@ func Open(set *connectors.Set, source *filesource.Source, src *winnowpb.ScanSour
 	if f.path == "" || f.store == nil {
 		return nil
 	}
-	cached := 0
 	for _, dir := range src.Partitions {
 		folder, _ := connectors.Glob(dir.Location)
 		if folder = connectors.WithSlash(folder); !strings.HasPrefix(folder, f.path) {
@@ -61,17 +60,16 @@ func Open(set *connectors.Set, source *filesource.Source, src *winnowpb.ScanSour
 		}
 		name := folder[:len(folder)-1]
 		f.partitions[name], f.parents[name[:strings.LastIndexByte(name, '/')+1]] = true, true
-		if listing.Has(set, folder) {
-			cached++
-		}
 	}
-	isTest := size != 0 // the table of a test fits in the first page, which planning has cached
-	f.isCached = 2*cached >= len(src.Partitions) && !isTest
+	if isTest := size != 0; !isTest { // the table of a test fits in the first page, which planning has cached
+		f.cached = listing.CountBelow(set, f.path)
+	}
 	return f
 }
 
-// IsCached reports whether the statement has listed most of the scan already, so that ranges would list it twice.
-func (f *Folder) IsCached() bool { return f.isCached }
+// IsCached reports whether the statement has listed so much of a folder with the given number of files that ranges
+// would mostly list it twice.
+func (f *Folder) IsCached(files int) bool { return 2*f.cached >= files }
 
 // Listing lists the stored ranges that one scan needs.
 type Listing struct {
@@ -115,7 +113,7 @@ func (f *Folder) Plan(ctx context.Context, stored *sharedindex.KeyRanges) (*List
 			runs++
 		}
 		objects += len(r.Covered)
-		l.Covered += r.coveredFiles()
+		l.Covered += r.CoveredFiles()
 	}
 	// The ranges at both ends of a run have objects that the scan does not need.
 	if inner := needed - 2*runs; inner < max(runs, leastRanges-2) || 2*l.Covered < objects {
@@ -131,13 +129,6 @@ func (f *Folder) newListing(stored *sharedindex.KeyRanges) *Listing {
 		after = r.Last
 	}
 	return l
-}
-
-func (r *keyRange) coveredFiles() (n int) {
-	for _, isCovered := range r.Covered {
-		n += int(isCovered)
-	}
-	return n
 }
 
 // byFolders returns the key by which a server that goes folder by folder sorts a path: api/ precedes api-gateway/.

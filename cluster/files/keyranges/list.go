@@ -41,7 +41,7 @@ func (l *Listing) Search(ctx context.Context, candidates map[uint64]bool) (*file
 func (l *Listing) PassOver(ctx context.Context) (*filesource.Rest, error) {
 	return l.run(ctx, nil, func(r *keyRange) bool {
 		// A small range must join its neighbour when that grows, or each ANALYZE would leave another.
-		return len(r.Covered) >= l.size && r.coveredFiles() > 0
+		return len(r.Covered) >= l.size && r.CoveredFiles() > 0
 	})
 }
 

@@ -6,6 +6,35 @@ import (
 	"github.com/winnowdb/winnow/exec/prune/summary"
 )
 
+// This file asks the index which files have a term, without a listing of the table.
+
+// CountMatches returns the number of files, including deleted ones, that a lookup in a kind of terms may match. ok is
+// false if a segment cannot tell.
+func (x *Index) CountMatches(kind Kind, l *summary.Lookup) (count int, ok bool) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	isForeign := func(s *termSegment) bool { return !s.isAbove(x.rootPath) }
+	_, count, ok = x.matches(slices.DeleteFunc(slices.Clone(x.termsOf(kind)), isForeign), l)
+	return count, ok
+}
+
+// matches returns the numbers of the files that a lookup may match in each of the segments, and how many they are.
+func (x *Index) matches(segments []*termSegment, l *summary.Lookup) (_ map[*termSegment][]int, count int, ok bool) {
+	for _, s := range segments {
+		s.isAnnounced, s.listedBytes = true, max(s.listedBytes, s.object.Size) // all its files are wanted
+	}
+	files := map[*termSegment][]int{}
+	for _, s := range segments {
+		a := x.answerOf(s, l)
+		if a == nil || s.err != nil {
+			return nil, 0, false
+		}
+		files[s] = s.filesOf(a)
+		count += len(files[s])
+	}
+	return files, count, true
+}
+
 // Candidates returns the FileHash of each covered file of r that a lookup in a kind of terms may match, among others.
 // ok is false if there are more than most, or if a segment cannot tell, as when it has been merged since r was written.
 func (x *Index) Candidates(r *KeyRanges, kind Kind, l *summary.Lookup, most int) (hashes []uint64, ok bool) {
@@ -20,20 +49,11 @@ func (x *Index) Candidates(r *KeyRanges, kind Kind, l *summary.Lookup, most int)
 		if at < 0 {
 			return nil, false
 		}
-		s := x.terms[kind][at]
-		s.isAnnounced, s.listedBytes = true, max(s.listedBytes, s.object.Size) // all its files are wanted
-		segments = append(segments, s)
+		segments = append(segments, x.terms[kind][at])
 	}
-	files := map[*termSegment][]int{}
-	for _, s := range segments {
-		a := x.answerOf(s, l)
-		if a == nil || s.err != nil {
-			return nil, false
-		}
-		files[s] = s.filesOf(a)
-		if most -= len(files[s]); most < 0 {
-			return nil, false
-		}
+	files, count, ok := x.matches(segments, l)
+	if !ok || count > most {
+		return nil, false
 	}
 	x.inAll(segments, func(s *termSegment) {
 		var pages []int

@@ -48,6 +48,9 @@ type KeyRange struct {
 	Covered []byte
 }
 
+// CoveredFiles returns the number of covered objects in r.
+func (r KeyRange) CoveredFiles() int { return bytes.Count(r.Covered, []byte{1}) }
+
 // termsName identifies a segment of terms.
 type termsName struct {
 	kind   Kind

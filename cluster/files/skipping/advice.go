@@ -115,14 +115,16 @@ func (c *column) isStored() bool {
 
 // testsStoredValues reports whether cond reads such a column, and computes neither a time nor a quantity.
 func (s *Scan) testsStoredValues(cond expr.Expr) bool {
-	var isStored, measures bool
+	var isStored, measures, joinsColumns bool
 	expr.Walk(cond, func(e expr.Expr) bool {
 		col, ok := e.(*expr.Column)
 		isStored = isStored || (ok && s.columns[col.Index].isStored())
 		measures = measures || datatype.IsMoment(e.Type()) || isQuantity(e)
+		call, ok := e.(*expr.Call)
+		joinsColumns = joinsColumns || (ok && call.Name == "concat_ws") // as grep and the Logs view do for columnar files
 		return true
 	})
-	return isStored && !measures
+	return isStored && (joinsColumns || !measures)
 }
 
 // isQuantity reports whether e is a number from arithmetic or from a function of times, which all declare an Order.
@@ -234,7 +236,8 @@ func (z *zones) judge(cond *search, text *column) (why string, served bool) {
 func (z *zones) whyUnserved(predicate *search, text *column) string {
 	const lacksWords = "it has no words for this definition of the columns; run ANALYZE with $raw on this table or path"
 	if predicate.inColumns == nil && !serde.HasRecords(z.s.spec.Format) {
-		return "it cannot look up the value through this expression; use =, IN or search() on the column itself"
+		return "it looks up values only in single columns; use =, IN or search() on the column in SQL or in the " +
+			"--where of grep, or COLUMN:VALUE in the Logs view"
 	}
 	if predicate.inColumns == nil {
 		return "it cannot look up the value through this expression; compare the column itself with = or IN, or " +
@@ -283,7 +286,8 @@ func (s *Scan) whyColumnUnserved(c *column, sought *words.Sought, compares bool)
 		return ""
 	}
 	name := s.spec.DataColumns[c.source.Index].Name
-	return "it has no values of " + name + " for this definition of the columns; run ANALYZE with FOR COLUMNS " + name
+	return "it has no values of " + name + " for this definition of the columns; run ANALYZE with FOR COLUMNS " + name +
+		", or on a path with all columns of the query"
 }
 
 // readsLikeGrep reports whether the table is of the sort that winnow grep makes for a path to show all its lines.

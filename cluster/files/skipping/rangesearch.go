@@ -27,7 +27,7 @@ func (s *Scan) ListRanges(
 		return nil, nil
 	}
 	folder := keyranges.Open(set, cfg.Source(set, src, warning.Discard), src, cfg.RangeObjects)
-	if folder == nil || folder.IsCached() {
+	if folder == nil {
 		return nil, nil
 	}
 	for _, stored := range s.index.KeyRanges() {
@@ -35,7 +35,7 @@ func (s *Scan) ListRanges(
 		if err != nil {
 			return nil, err
 		}
-		if l == nil {
+		if l == nil || folder.IsCached(l.Covered) {
 			continue
 		}
 		if candidates := s.candidates(stored, min(l.Covered/2, listing.KeptFiles)); candidates != nil {
@@ -66,29 +66,54 @@ func (s *Scan) candidates(stored *sharedindex.KeyRanges, most int) map[uint64]bo
 	return all
 }
 
-// candidatesOf tests f on a file that has the kinds of terms in profile, and none of the terms that are looked up. If f
-// rules that file out, a real one can pass only if one of those lookups finds it.
+// candidatesOf is like candidates for one filter, and the files of one profile.
 func (s *Scan) candidatesOf(
 	f filter, stored *sharedindex.KeyRanges, profile []sharedindex.Kind, most int,
 ) (hashes []uint64, ok bool) {
-	if f.listed || slices.ContainsFunc(s.inputsOf(f.cond), (*column).isOffset) { // these differ between the files
-		return nil, false
-	}
-	z := s.zones([]*winnowpb.FileRange{{}})
-	defer z.close()
-	z.assumed = &fileWithoutMatch{kinds: profile}
-	verdicts, err := z.test(f.cond)
-	if err != nil || verdicts[0] != bounds.None || !z.vouchesFor(0) { // Apply meets the error again
-		return nil, false
-	}
-	for _, asked := range z.assumed.asked {
+	lookups, ok := s.decidingLookups(f, profile)
+	for _, asked := range lookups {
 		some, ok := s.index.Candidates(stored, asked.kind, asked.lookup, most-len(hashes))
 		if !ok {
 			return nil, false
 		}
 		hashes = append(hashes, some...)
 	}
-	return hashes, true
+	return hashes, ok
+}
+
+// HasFewMatches reports whether a filter rules out all but most of the files that the shared index knows. It lists none.
+func (s *Scan) HasFewMatches(most int) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	lacksTerms := func(kind sharedindex.Kind) bool { return !s.index.HasTerms(kind) }
+	kinds := slices.DeleteFunc(s.kindsOfTerms(), lacksTerms)
+	return len(kinds) > 0 && slices.ContainsFunc(s.filters, func(f filter) bool {
+		lookups, ok := s.decidingLookups(f, kinds)
+		files := 0
+		for _, asked := range lookups {
+			count, isKnown := s.index.CountMatches(asked.kind, asked.lookup)
+			if files += count; !isKnown || files > most {
+				return false
+			}
+		}
+		return ok
+	})
+}
+
+// decidingLookups tests f on a file that has the given kinds of terms, and none of the terms that are looked up. ok says
+// that f rules that file out. A real one can then pass only if one of the returned lookups finds it.
+func (s *Scan) decidingLookups(f filter, kinds []sharedindex.Kind) (_ []*emptyFilter, ok bool) {
+	if f.listed || slices.ContainsFunc(s.inputsOf(f.cond), (*column).isOffset) { // these differ between the files
+		return nil, false
+	}
+	z := s.zones([]*winnowpb.FileRange{{}})
+	defer z.close()
+	z.assumed = &fileWithoutMatch{kinds: kinds}
+	verdicts, err := z.test(f.cond)
+	if err != nil || verdicts[0] != bounds.None || !z.vouchesFor(0) { // Apply meets the error again
+		return nil, false
+	}
+	return z.assumed.asked, true
 }
 
 // fileWithoutMatch stands for the summaries of the files that no lookup finds.

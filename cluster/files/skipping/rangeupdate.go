@@ -24,6 +24,7 @@ import (
 type RangeUpdate struct {
 	folder   *keyranges.Folder
 	listing  *keyranges.Listing // nil: ANALYZE looks up all files
+	unused   int                // the covered files of stored ranges that would not pay for this ANALYZE
 	kind     sharedindex.Kind
 	settings uint64
 	profiles [][]sharedindex.Kind
@@ -69,6 +70,9 @@ func (u *RangeUpdate) PassOver(ctx context.Context, index *sharedindex.Index) (*
 	}
 	l, err := u.folder.Plan(ctx, all[at])
 	if l == nil {
+		for _, r := range all[at].Ranges {
+			u.unused += r.CoveredFiles()
+		}
 		return nil, err
 	}
 	rest, err := l.PassOver(ctx)
@@ -149,6 +153,9 @@ func (u *RangeUpdate) standsForHeader(h *winnowpb.Header) bool {
 func (u *RangeUpdate) Finish(ctx context.Context) (*sharedindex.KeyRanges, error) {
 	if u == nil {
 		return nil, nil
+	}
+	if hasGrown := len(u.coverage.Files) > u.unused+u.unused/gonePart; u.unused > 0 && !hasGrown {
+		return nil, nil // new ones would take another listing, and be no better
 	}
 	cut := u.folder.CutAll
 	if u.listing != nil {

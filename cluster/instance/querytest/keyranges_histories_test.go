@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -37,7 +38,7 @@ type archiveLayout struct{ folder, definition string }
 var archiveLayouts = []archiveLayout{
 	{"day=2024-03-%02d", "partitioned by (day string) stored as jsonfile location 's3://b/logs'"},
 	{"2024/03/%02d", `stored as jsonfile location 's3://b/logs'
-		tblproperties ('winnow.time.column'='ts', 'winnow.layout'='{yyyy}/{MM}/{dd}')`},
+		tblproperties ('winnow.time.column'='ts', 'winnow.time.slack'='1d', 'winnow.layout'='{yyyy}/{MM}/{dd}')`},
 	{"a/2024-03-%02d", `partitioned by (account string, day string) stored as jsonfile location 's3://b/logs'
 		tblproperties ('projection.enabled'='true', 'projection.account.type'='enum', 'projection.account.values'='a,a-b',
 		'projection.day.type'='date', 'projection.day.format'='yyyy-MM-dd', 'projection.day.range'='2024-03-01,2024-03-09',
@@ -125,7 +126,7 @@ func (a *rangedTable) addAtEnd() {
 	a.putIn(day, a.name(), a.record(day))
 }
 
-func (a *rangedTable) addLate() { a.putIn(5, a.name(), a.record(2)) }
+func (a *rangedTable) addLate() { a.putIn(5, a.name(), a.record(4)) }
 
 func (a *rangedTable) addFlawed() {
 	text := pick(a.rnd, `{"id":"`+a.id()+`","n":"many"}`, "no JSON", "")
@@ -153,7 +154,8 @@ func (a *rangedTable) remove() { a.delete(a.anyKey("logs/")) }
 
 func (a *rangedTable) replace() {
 	if key := a.anyKey("logs/"); strings.HasSuffix(key, ".json") {
-		a.bucket.Put(key, []byte(a.record(5)))
+		day := int(path.Dir(key)[len(path.Dir(key))-1] - '0')
+		a.bucket.Put(key, []byte(a.record(day)))
 	}
 }
 
@@ -225,7 +227,7 @@ func (a *rangedTable) query() string {
 	id := a.id()
 	conditions := []string{
 		"id = '" + id + "'", "id = '" + id + "'", "id in ('" + id + "', 'absent')", grep(true, "m"+id),
-		"id = '" + id + "' or n = 7", "id = '" + id + "' and ts >= '2024-03-03'", "id = '" + id + "' and n > 50",
+		"id = '" + id + "' or n = 7", "id = '" + id + "' and ts >= '2024-03-05'", "id = '" + id + "' and n > 50",
 		"id = '" + id + "' or msg = 'from m" + a.id() + "'", "id != '" + id + "'", "ts < '2024-03-03'",
 	}
 	if a.columns > 0 {

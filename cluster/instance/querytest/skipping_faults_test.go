@@ -1,10 +1,14 @@
 package querytest
 
 import (
+	"bytes"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"strings"
 	"testing"
+
+	parquetfile "github.com/apache/arrow/go/v15/parquet/file"
 
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/proto/scaletest"
@@ -116,11 +120,34 @@ func TestIndexServesParquet(t *testing.T) {
 	}
 }
 
+func TestStrictSearchFindsDamageInAnotherColumn(t *testing.T) {
+	r := newRig(t, withoutDiskCache, withIndex(t.TempDir()))
+	r.parquetFiles()
+	data, err := os.ReadFile(r.dir + "/t/7000001.parquet")
+	r.check(err)
+	file, err := parquetfile.NewParquetReader(bytes.NewReader(data))
+	r.check(err)
+	msg, err := file.MetaData().RowGroup(0).ColumnChunk(2)
+	r.check(err)
+	copy(data[msg.DataPageOffset():], "\xff\xff\xff\xff")
+	r.write("t/7000001.parquet", string(data))
+	r.run(r.cached, "analyze table t compute statistics for columns id")
+	r.beStrict()
+	byID := " from t where id = '" + traceOf(2) + "'"
+	if _, skipped := r.attempt("select id"+byID, true); skipped != 5 {
+		t.Errorf("a query without the damaged column has skipped %d files", skipped)
+	}
+	if got, _ := r.attempt("select id"+byID+" and msg like '%paid'", true); got != "failed" {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestNoteWhereTheIndexCannotServe(t *testing.T) {
 	for _, c := range []struct{ format, analyzed, change, column, note string }{
 		{"parquet", "id", "select 1", "id", ""},
 		{"parquet", "msg", "select 1", "id", "run ANALYZE with FOR COLUMNS id"},
 		{"parquet", "id", "select 1", "upper(id)", "use =, IN or search() on the column"},
+		{"parquet", "id", "select 1", "concat_ws(' ', cast(now() as string), id, msg)", "COLUMN:VALUE in the Logs view"},
 		{"jsonfile", "`$raw`", "set winnow.strict=true", "id", ""},
 		{"jsonfile", "`$raw`", "alter table t set tblproperties ('strict'='true')", "id", "a strict table is read completely"},
 	} {

@@ -189,6 +189,7 @@ type Statement struct {
 	admittedEarly bool  // Arrive has taken the slot, so the quota of bytes is still to be checked
 	analyzes      bool  // the statement is an ANALYZE
 	defersTimes   bool  // the run is a round of ANALYZE before its last; see analysisRun.late
+	looksUp       bool  // the last plan is a lookup that the optimizer has chosen
 	checkedSample bool  // ANALYZE has stored the corrections of its path, and started again without them
 	hidden        bool  // see HideStatistics
 	planned       bool  // planning has begun in some attempt, so errors may reveal data

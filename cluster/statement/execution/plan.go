@@ -95,6 +95,7 @@ func (s *Statement) planWith(
 		allowGrowth(n, p.Plan)
 	}
 	s.files.Planned(p)
+	s.looksUp = isLookup(p)
 	if !s.isPart {
 		s.sharesGuess = slices.ContainsFunc(optimize.Partitions(p.Logical), func(scan *logical.Scan) bool {
 			return scan.ForUnion && scan.Table.Guessed

@@ -76,14 +76,43 @@ func (s *Store) listRest(ctx context.Context, prefix string, had []connectors.Ob
 	}
 }
 
-// Has reports whether set has cached the listing of everything below folder, which ends with a slash.
-func Has(set *connectors.Set, folder string) bool {
+// CountBelow returns about how many objects in folder, which ends with a slash, set has cached.
+func CountBelow(set *connectors.Set, folder string) (objects int) {
 	s, ok := set.Stores[connectors.Scheme(folder)].(*Store)
 	if !ok {
-		return false
+		return 0
 	}
-	t, _ := s.known(folder)
-	return t != nil
+	for _, cache := range s.withPartial() {
+		objects += cache.countBelow(folder)
+	}
+	return objects
+}
+
+func (s *Store) countBelow(folder string) (objects int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, t := range s.trees {
+		select {
+		case <-t.ready:
+			objects += len(below(t.objects, folder))
+		default:
+		}
+	}
+	for prefix, l := range s.lists {
+		if connectors.Below(prefix, folder) {
+			l.mu.Lock()
+			objects += len(l.objects)
+			l.mu.Unlock()
+		}
+	}
+	return objects
+}
+
+// withPartial returns s and the results of its method Without.
+func (s *Store) withPartial() []*Store {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.AppendSeq([]*Store{s}, maps.Values(s.partial))
 }
 
 // Overflows reports whether set caches listings, but has no room for that of folder.
@@ -92,10 +121,7 @@ func Overflows(set *connectors.Set, folder string) bool {
 	if !ok || !s.isFull() {
 		return false
 	}
-	s.mu.Lock()
-	caches := slices.AppendSeq([]*Store{s}, maps.Values(s.partial))
-	s.mu.Unlock()
-	return !slices.ContainsFunc(caches, func(cache *Store) bool {
+	return !slices.ContainsFunc(s.withPartial(), func(cache *Store) bool {
 		t, _ := cache.known(connectors.WithSlash(folder))
 		return t != nil
 	})

@@ -6,6 +6,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/format/columnar"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -34,7 +35,7 @@ func (p *columnarScan) listFaults(r *columnarRange) error {
 	return nil
 }
 
-// checkColumn adds the faults of a column that the file has. It reads the values only if they are converted.
+// checkColumn adds the faults of a column that the file has. Only its values show whether it is damaged.
 func (p *columnarScan) checkColumn(r *columnarRange, c columnar.Column, name string) (err error) {
 	rows, err := r.file.NewReader(r.src, []columnar.Column{c}, columnar.Options{
 		Cast: funcs.CastStored, Rows: scanBatchRows, Bytes: largeBatch, Piece: farPiece, Mem: p.env.Mem, Memory: p.memory,
@@ -48,10 +49,20 @@ func (p *columnarScan) checkColumn(r *columnarRange, c columnar.Column, name str
 		return nil
 	}
 	defer func() { err = errors.Join(err, rows.Close()) }()
-	if rows.IsLossless() {
-		return nil
+	if err := p.readThrough(rows, r.groups); diag.KindOf(err) == diag.BadFile {
+		r.faults.add(warning.DamagedFile, name)
+	} else if err != nil {
+		return err
 	}
-	for _, g := range r.groups {
+	for _, w := range rows.Changed() {
+		r.faults.add(w.Code, name)
+	}
+	return nil
+}
+
+// readThrough decodes all values of the only column of rows.
+func (p *columnarScan) readThrough(rows columnar.Reader, groups []int) error {
+	for _, g := range groups {
 		if err := rows.Begin(g); err != nil {
 			return err
 		}
@@ -62,9 +73,6 @@ func (p *columnarScan) checkColumn(r *columnarRange, c columnar.Column, name str
 				return err
 			}
 		}
-	}
-	for _, w := range rows.Changed() {
-		r.faults.add(w.Code, name)
 	}
 	return nil
 }
