@@ -110,6 +110,7 @@ func TestIndexServesParquet(t *testing.T) {
 			"select msg" + byID:                                             5,
 			"select id from t where search(msg, '7000003')":                 5,
 			"select id from t where id in ('" + traceOf(1) + "', 'absent')": 5,
+			"select n" + byID:                                               4, // the file in which n does not fit is read
 			"select id from t where msg like '%paid%'":                      0,
 		} {
 			got, skipped := r.attempt(sql, true)
@@ -134,7 +135,7 @@ func TestStrictSearchFindsDamageInAnotherColumn(t *testing.T) {
 	r.run(r.cached, "analyze table t compute statistics for columns id")
 	r.beStrict()
 	byID := " from t where id = '" + traceOf(2) + "'"
-	if _, skipped := r.attempt("select id"+byID, true); skipped != 5 {
+	if _, skipped := r.attempt("select id"+byID, true); skipped != 4 {
 		t.Errorf("a query without the damaged column has skipped %d files", skipped)
 	}
 	if got, _ := r.attempt("select id"+byID+" and msg like '%paid'", true); got != "failed" {

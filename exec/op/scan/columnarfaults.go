@@ -17,61 +17,93 @@ func (p *columnarScan) listFaults(r *columnarRange) error {
 	if p.spec.Guessed && hasUnknown { // as in checkFooter
 		r.faults.add(warning.UnknownColumns, allColumns)
 	}
+	var readable []columnar.Column
 	for i, declared := range p.spec.DataColumns {
 		t, err := p.env.ParseType(declared.Type)
-		switch at := slices.Index(names, p.names[i]); {
-		case err != nil:
-		case at < 0 && hasUnknown:
-			r.faults.add(warning.MissingColumn, declared.Name)
-		case at >= 0 && p.spec.Guessed && hides(t, r.file.Stored(at), nil):
-			r.faults.add(warning.LossyCast, declared.Name)
-		case at >= 0:
-			err = p.checkColumn(r, columnar.Column{Name: p.names[i], Type: t}, declared.Name)
-		}
 		if err != nil {
 			return err
 		}
+		c := columnar.Column{Name: p.names[i], Type: t}
+		switch at := slices.Index(names, c.Name); {
+		case at < 0 && hasUnknown:
+			r.faults.add(warning.MissingColumn, declared.Name)
+		case at < 0:
+		case p.spec.Guessed && hides(t, r.file.Stored(at), nil):
+			r.faults.add(warning.LossyCast, declared.Name)
+		case !canRead(r, c): // the query that needs the column reports why
+			r.faults.add(warning.BadValues, declared.Name)
+		default:
+			readable = append(readable, c)
+		}
 	}
-	return nil
-}
-
-// checkColumn adds the faults of a column that the file has. Only its values show whether it is damaged.
-func (p *columnarScan) checkColumn(r *columnarRange, c columnar.Column, name string) (err error) {
-	rows, err := r.file.NewReader(r.src, []columnar.Column{c}, columnar.Options{
-		Cast: funcs.CastStored, Rows: scanBatchRows, Bytes: largeBatch, Piece: farPiece, Mem: p.env.Mem, Memory: p.memory,
-		Unfit: func(w warning.Warning) error {
-			r.faults.add(w.Code, name)
-			return nil
-		},
-	})
-	if err != nil { // the query that needs the column reports it
-		r.faults.add(warning.BadValues, name)
+	err := p.checkValues(r, readable)
+	if diag.KindOf(err) == diag.BadFile {
+		r.faults.add(warning.DamagedFile, "")
 		return nil
 	}
-	defer func() { err = errors.Join(err, rows.Close()) }()
-	if err := p.readThrough(rows, r.groups); diag.KindOf(err) == diag.BadFile {
-		r.faults.add(warning.DamagedFile, name)
-	} else if err != nil {
-		return err
-	}
-	for _, w := range rows.Changed() {
-		r.faults.add(w.Code, name)
-	}
-	return nil
+	return err
 }
 
-// readThrough decodes all values of the only column of rows.
-func (p *columnarScan) readThrough(rows columnar.Reader, groups []int) error {
-	for _, g := range groups {
-		if err := rows.Begin(g); err != nil {
+func canRead(r *columnarRange, c columnar.Column) bool {
+	rows, err := r.file.NewReader(r.src, []columnar.Column{c}, columnar.Options{Cast: funcs.CastStored})
+	return err == nil && rows.Close() == nil
+}
+
+// checkValues decodes all values of the columns, since nothing else shows whether they are damaged.
+func (p *columnarScan) checkValues(r *columnarRange, columns []columnar.Column) (err error) {
+	note := func(w warning.Warning) error {
+		name := "" // the fault concerns all columns, unless it names one
+		if at := slices.Index(p.names, w.Column); at >= 0 {
+			name = p.spec.DataColumns[at].Name
+		}
+		r.faults.add(w.Code, name)
+		return nil
+	}
+	opts := columnar.Options{
+		Cast: funcs.CastStored, Rows: scanBatchRows, Bytes: largeBatch, Piece: farPiece, Mem: p.env.Mem, Memory: p.memory,
+		Planned: r.src.IsRemote(), Unfit: note,
+	}
+	rows, err := r.file.NewReader(r.src, columns, opts)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, rows.Close()) }()
+	for _, g := range r.groups {
+		if err := p.decodeGroup(r, g, rows, columns, opts); err != nil {
 			return err
 		}
-		for n := rows.Next(); n > 0; n = rows.Next() {
-			if values, err := rows.Values(0, p.firstRows(n)); err == nil {
-				values.Release()
-			} else if !errors.Is(err, columnar.ErrTooLong) { // after which the rows come again in smaller batches
+	}
+	for _, w := range rows.Changed() {
+		err = errors.Join(err, note(w))
+	}
+	return err
+}
+
+// decodeGroup decodes the values of a row group, and drops them.
+func (p *columnarScan) decodeGroup(
+	r *columnarRange, group int, rows columnar.Reader, columns []columnar.Column, opts columnar.Options,
+) error {
+	if opts.Planned {
+		sections, err := r.file.Sections(r.src, []int{group}, columns, opts)
+		if err != nil {
+			return err
+		}
+		plan := r.src.Plan(sections, nil, false)
+		defer plan.Close()
+		plan.Request()
+	}
+	if err := rows.Begin(group); err != nil {
+		return err
+	}
+	for n := rows.Next(); n > 0; n = rows.Next() {
+		for i := range columns {
+			values, err := rows.Values(i, p.firstRows(n))
+			if errors.Is(err, columnar.ErrTooLong) { // the rows come again in smaller batches
+				break
+			} else if err != nil {
 				return err
 			}
+			values.Release()
 		}
 	}
 	return nil
