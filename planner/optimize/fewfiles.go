@@ -232,7 +232,8 @@ func (c *chooser) firstPartitions(ctx context.Context, w want) (*logical.Scan, e
 
 // nextSize returns the size of the batch that follows one in which a probe has found too little.
 func (c *chooser) nextSize(size int, found *probed) int {
-	if found.rows == 0 && c.seeksWords() && c.env.Files.HasIndex(c.scan.Table) {
+	isIndexed := c.seeksWords() && c.env.Files.HasIndex(c.scan.Table)
+	if found.rows == 0 && isIndexed && c.env.Files.MayTryLookup() { // after a failed lookup, the index may lack many files
 		return 16 * size // each probe pays for a lookup in the index, but nothing for the files without the words
 	}
 	return 4 * size

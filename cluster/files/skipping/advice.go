@@ -26,6 +26,8 @@ type search struct {
 	compares  bool             // the ranges or values of a column can decide it too
 }
 
+const readsAllOnSchedule = "a run with max.bad.rows or winnow.cache=false reads every file"
+
 // whyUnused returns a reason and a remedy if the table has an index that can serve none of its searches, or else "".
 func (s *Scan) whyUnused(cfg Config, src *winnowpb.ScanSource) string {
 	switch {
@@ -37,7 +39,7 @@ func (s *Scan) whyUnused(cfg Config, src *winnowpb.ScanSource) string {
 	case property.Strict.Get(s.spec.Properties):
 		return "a strict table is read completely; unset its property strict, and set winnow.strict instead"
 	case s.index == nil:
-		return "a run with max.bad.rows or winnow.cache=false reads every file; remove that from the scheduled query"
+		return readsAllOnSchedule
 	}
 	return ""
 }
@@ -169,6 +171,9 @@ func (z *zones) advice() warning.List {
 	}
 	s.watched = nil
 	note := warning.Statistics.Newf("the index of %s cannot skip files for this search, because %s", s.spec.Table, why)
+	if why == readsAllOnSchedule { // a run records advice, but no notes
+		return warning.List{note.OnTable(s.spec.Table)}
+	}
 	return warning.List{note.OnTable(s.spec.Table).AsNote()}
 }
 

@@ -258,7 +258,9 @@ func (a *rangedTable) connect(user string, usesIndex bool) *coord.Conn {
 func (a *rangedTable) compare(user, sql string) {
 	got, failed := answer(a.connect(user, true), sql)
 	want, plainFailed := answer(a.connect("ann", false), sql)
-	differs := plainFailed == nil && (got != want || failed != nil)
+	// A LIMIT reads files in batches, whose sizes decide whether it meets an unreadable file that it does not need.
+	readsFurther := strings.Contains(sql, " limit ") && diag.KindOf(failed) == diag.BadFile
+	differs := plainFailed == nil && !readsFurther && (got != want || failed != nil)
 	asksAllTimes := !strings.Contains(sql, "ts")
 	hasFault := plainFailed != nil && diag.KindOf(plainFailed) != diag.Denied // an archived file has none
 	if hidesFault := a.isStrict && asksAllTimes && hasFault && failed == nil; differs || hidesFault {

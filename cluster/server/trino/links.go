@@ -19,7 +19,7 @@ var hostAndPort = lazyregexp.New(`^([\w.-]+|\[[0-9a-fA-F:.]+\])(?::(\d+))?$`)
 // baseURL returns the URL under which the client of r reaches the server.
 func baseURL(r *http.Request) string {
 	scheme, usualPort := "http", "80"
-	if r.TLS != nil || forwardedValue(r, "Proto") == "https" {
+	if r.TLS != nil || strings.EqualFold(forwardedValue(r, "Proto"), "https") {
 		scheme, usualPort = "https", "443"
 	}
 	host, port := r.Host, validPort(forwardedValue(r, "Port"))
@@ -32,7 +32,7 @@ func baseURL(r *http.Request) string {
 	if port != "" {
 		host = strings.TrimSuffix(withoutPort(host)+":"+port, ":"+usualPort)
 	}
-	return scheme + "://" + host + strings.TrimSuffix(r.Header.Get("X-Forwarded-Prefix"), "/")
+	return scheme + "://" + host + strings.TrimSuffix("/"+strings.TrimPrefix(forwardedValue(r, "Prefix"), "/"), "/")
 }
 
 // forwardedValue returns the first value of an X-Forwarded header, which is that of the proxy next to the client.

@@ -14,6 +14,7 @@ func TestBaseURL(t *testing.T) {
 		{"", "sql.example", "443", "http://sql.example:443"},
 		{"https", "sql.example:30443", "443", "https://sql.example:30443"},
 		{"https, http", "sql.example, gateway", "8443, 80", "https://sql.example:8443"},
+		{"HTTPS", "", "", "https://inner:8080"},
 		{"", "[2001:db8::1]", "81", "http://[2001:db8::1]:81"},
 		{"", "", "81", "http://inner:81"},
 		{"", "inner", "", "http://inner:8080"},
@@ -30,6 +31,13 @@ func TestBaseURL(t *testing.T) {
 		r.Header.Set("X-Forwarded-Port", tt.port)
 		if got := baseURL(r); got != tt.want {
 			t.Errorf("%+v: %s", tt, got)
+		}
+	}
+	for prefix, want := range map[string]string{"/w/": "/w", "w": "/w", "/": "", "/a, /b": "/a"} {
+		r := httptest.NewRequest("POST", "http://inner/v1/statement", nil)
+		r.Header.Set("X-Forwarded-Prefix", prefix)
+		if got := baseURL(r); got != "http://inner"+want {
+			t.Errorf("%s: %s", prefix, got)
 		}
 	}
 }

@@ -124,7 +124,9 @@ func (s *Statement) analysisOf(st *ast.Analyze, t *catalog.Table) (a skipping.An
 	all := st.ForColumns && len(st.Columns) == 0
 	a.Text = all
 	for _, c := range t.Columns {
-		if all && hasStatistics(c.Type) {
+		// A struct of a columnar file can have any other shape, which would fail a statement that has not named it.
+		mayMismatch := !serde.HasRecords(t.Format.Reader()) && c.Type.ID() == arrow.STRUCT
+		if all && hasStatistics(c.Type) && !mayMismatch {
 			a.Columns = append(a.Columns, c.Name)
 		}
 	}
