@@ -37,12 +37,20 @@ func (r *Rest) startingWith(prefix string) []connectors.Object {
 	return from[:sort.Search(len(from), func(i int) bool { return !strings.HasPrefix(from[i].Path, prefix) })]
 }
 
+// passOver notes the files of the partition that the Rest lacks, and reports whether it has no other objects.
+func (w *walk) passOver() (isDone bool) {
+	if !w.Rest.HasPassedOver(w.top) {
+		return false
+	}
+	if w.visible != nil {
+		w.visible.PassOver(w.set, w.Table, w.top, w.Rest.HasWrites)
+	}
+	return w.top != w.selector.Folder && len(w.Rest.startingWith(w.top)) == 0
+}
+
 // listRest is like Store.List.
 func (w *walk) listRest(ctx context.Context, location string) iter.Seq2[connectors.Object, error] {
 	return func(yield func(connectors.Object, error) bool) {
-		if w.Rest.HasPassedOver(w.top) && w.visible != nil {
-			w.visible.PassOver(w.set, w.Table, w.top, w.Rest.HasWrites)
-		}
 		if location == w.selector.Folder { // an object with the name of the table's folder is in no range
 			o, err := firstOf(w.names.store.List(ctx, location))
 			if err != nil {

@@ -23,7 +23,7 @@ type batch = func([]connectors.Object) error
 // List implements origin.
 func (s folders) List(ctx context.Context, location string, each batch) error {
 	w, err := s.partition(location)
-	if err != nil {
+	if err != nil || w.passOver() {
 		return err
 	}
 	return w.all(ctx, each)

@@ -53,6 +53,7 @@ func (b *bucket) ListPage(ctx context.Context, r objectstore.PageRequest) (objec
 	if restores {
 		in.OptionalObjectAttributes = []types.OptionalObjectAttributes{types.OptionalObjectAttributesRestoreStatus}
 	}
+	reserveStack(-1)
 	var out *s3.ListObjectsV2Output
 	var c contents
 	err := b.do(ctx, "s3.list", 3*b.s.Stall, func(ctx context.Context, region func(*s3.Options)) (err error) {
@@ -73,6 +74,18 @@ func (b *bucket) ListPage(ctx context.Context, r objectstore.PageRequest) (objec
 		return b.ListPage(ctx, r)
 	}
 	return pageOf(out, objects, archive)
+}
+
+// reserveStack grows the stack to what the SDK needs, while few frames have to be moved. Most pages of a long listing
+// are requested by new goroutines. It does not touch its frame for a negative i.
+//
+//go:noinline
+func reserveStack(i int) byte {
+	if i < 0 {
+		return 0
+	}
+	var frame [40 << 10]byte
+	return frame[i]
 }
 
 func optional(text string) *string {
