@@ -254,7 +254,8 @@ func (a *rangedTable) connect(user string, usesIndex bool) *coord.Conn {
 	return conn
 }
 
-// compare checks a query against a scan without the index. That also fails for a file that the index rules out.
+// compare checks a query against a scan without the index. If that scan fails on a file that the index rules out, the
+// query may succeed, except in strict mode.
 func (a *rangedTable) compare(user, sql string) {
 	got, failed := answer(a.connect(user, true), sql)
 	want, plainFailed := answer(a.connect("ann", false), sql)
@@ -262,7 +263,7 @@ func (a *rangedTable) compare(user, sql string) {
 	readsFurther := strings.Contains(sql, " limit ") && diag.KindOf(failed) == diag.BadFile
 	differs := plainFailed == nil && !readsFurther && (got != want || failed != nil)
 	asksAllTimes := !strings.Contains(sql, "ts")
-	hasFault := plainFailed != nil && diag.KindOf(plainFailed) != diag.Denied // an archived file has none
+	hasFault := plainFailed != nil && diag.KindOf(plainFailed) != diag.Denied // being archived is no fault
 	if hidesFault := a.isStrict && asksAllTimes && hasFault && failed == nil; differs || hidesFault {
 		a.Errorf("%s\ngot %q, %v\nwant %q, %v", sql, got, failed, want, plainFailed)
 	}

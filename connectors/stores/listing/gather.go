@@ -25,7 +25,9 @@ const PageSize = 1000
 func (s *Store) Gather(folders []string) {
 	wanted := s.unknown(folders)
 	// List is just as fast for one folder, but a Window is gathered long before it is read.
-	if isWindow := s.lists == nil; len(wanted) == 0 || len(wanted) == 1 && !isWindow || s.isFull() {
+	isWindow := s.lists == nil
+	gainsNothing := len(wanted) == 0 || (len(wanted) == 1 && !isWindow)
+	if gainsNothing || s.isFull() {
 		return
 	}
 	s.mu.Lock()

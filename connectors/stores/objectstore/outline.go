@@ -117,7 +117,8 @@ func (p *rangePager) listLevels(ctx context.Context, first, n int) {
 	levels := make([][]border, len(rest))
 	var wg sync.WaitGroup
 	for i, b := range rest {
-		if b.parent == "" || n == 0 || connectors.IsUnwanted(ctx, b.parent) && i > 0 {
+		mayList := b.parent != "" && n > 0
+		if !mayList || (i > 0 && connectors.IsUnwanted(ctx, b.parent)) {
 			levels[i] = rest[i : i+1]
 			continue
 		}

@@ -219,7 +219,8 @@ func (p *rangePager) rangeFrom(ctx context.Context, from string, g *guesses, wid
 	}
 	g.made++
 	isBeyondFolder := p.outline.size > 0 && g.made >= p.rangesPerFolder()
-	if to := g.ruler.After(from, rangePages); to != "" && (r.to == "" || to < r.to) && !isBeyondFolder {
+	to := g.ruler.After(from, rangePages)
+	if endsSooner := to != "" && (r.to == "" || to < r.to); endsSooner && !isBeyondFolder {
 		r.to = to
 	}
 	return r

@@ -19,7 +19,8 @@ type mappedRange struct {
 func (s *scan) beginVerbatim(f *openFile, src io.Reader, rng textfile.Range) error {
 	store, ok := f.raw.store.(connectors.Mapper)
 	onlyCounts := s.records == nil && s.table.TakesMapped(s.columns.need)
-	if !ok || f.rng.FilterText || s.listsFaults() || !onlyCounts && !s.isSearch() {
+	decodesAll := s.listsFaults() || (!onlyCounts && !s.isSearch())
+	if !ok || f.rng.FilterText || decodesAll {
 		return s.begin(f, src, rng)
 	}
 	end := min(rng.End, f.rng.Size)
