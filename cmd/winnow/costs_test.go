@@ -96,6 +96,8 @@ type costStep struct{ given, text, prints, fails string }
 
 // countTwice runs step twice in a new warehouse, and compares the meter with the count of the bucket.
 func countTwice(t *testing.T, bucket *s3test.Server, step costStep) (costs runCosts) {
+	// The commands run in this process, where their idle connections would add up to the limit of open files.
+	defer bucket.Disconnect()
 	site := costSite{t, t.TempDir(), t.TempDir()}
 	site.must("sql $LOGS; " + declareIndexed)
 	if step.given != "" {

@@ -69,6 +69,9 @@ func (f *Server) Close() {
 	f.http.Close()
 }
 
+// Disconnect closes all client connections. Clients may connect again.
+func (f *Server) Disconnect() { f.http.CloseClientConnections() }
+
 // Requests counts the requests whose log line, such as "GET /b/key?query", begins with prefix.
 func (f *Server) Requests(prefix string) (n int) {
 	f.mu.Lock()
