@@ -3,7 +3,6 @@ package skipping
 import (
 	"crypto/sha256"
 	"testing"
-	"unicode"
 
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/exec/prune/bounds"
@@ -14,7 +13,7 @@ import (
 func TestFiltersAreStoredUnderTheirEdition(t *testing.T) {
 	s := &Scan{spec: &winnowpb.Scan{Format: "json"}}
 	s.addText(scan.IdentityOf(s.spec))
-	released := sha256.Sum256([]byte(" text " + unicode.Version)) // the kind that version 0.3.0 reads and writes
+	released := sha256.Sum256([]byte(" text 15.0.0")) // the kind that version 0.3.0 reads and writes
 	for edition := range words.Newest + 2 {
 		for _, verbatim := range []bool{true, false} {
 			c := s.textOf(&winnowpb.FileSummary{Edition: uint32(edition), Verbatim: verbatim})

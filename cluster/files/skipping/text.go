@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
-	"unicode"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -41,7 +40,7 @@ func (s *Scan) addText(id scan.Identity) {
 
 // textColumn returns the column for the word filters of the given reader, or of all readers for "".
 func textColumn(reader string, edition words.Edition) *column {
-	name := fmt.Append(nil, reader, " text ", unicode.Version)
+	name := fmt.Append(nil, reader, " text ", words.UnicodeVersion)
 	if edition != words.OnlyWords {
 		name = fmt.Append(name, " edition ", edition)
 	}

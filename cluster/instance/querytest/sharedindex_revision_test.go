@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-	"unicode"
 
 	"golang.org/x/tools/txtar"
 
@@ -19,9 +18,6 @@ import (
 
 // TestStatisticsArePinned analyzes sample files. testdata/pinned.txtar says what to do if it fails.
 func TestStatisticsArePinned(t *testing.T) {
-	if unicode.Version != "15.0.0" {
-		t.Errorf("words now follow Unicode %s: raise DecoderRevision", unicode.Version)
-	}
 	defer func(version string) { buildinfo.Version = version }(buildinfo.Version)
 	buildinfo.Version = "the next release"
 	files := map[string]string{}

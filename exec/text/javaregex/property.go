@@ -114,7 +114,7 @@ func binaryProperty(name string) (set, bool) {
 	case "ASSIGNED":
 		return assigned(), true
 	case "NONCHARACTER_CODE_POINT", "NONCHARACTERCODEPOINT":
-		return table(unicode.Noncharacter_Code_Point), true
+		return setOf(unicode.Noncharacter_Code_Point), true
 	case "JOIN_CONTROL", "JOINCONTROL":
 		return table(unicode.Join_Control), true
 	}

@@ -2,7 +2,10 @@ package javaregex
 
 import (
 	"slices"
+	"sync"
 	"unicode"
+
+	"github.com/winnowdb/winnow/exec/text/words"
 )
 
 // set is a set of characters, stored as sorted, disjoint, inclusive ranges: lo, hi, lo, hi, and so on.
@@ -116,8 +119,13 @@ func (s set) fold(unicodeCase bool) set {
 
 const maxFold = 0x1E943
 
-// table returns the set of all characters in the given Unicode range tables.
-func table(ts ...*unicode.RangeTable) set {
+// table returns the characters of words.UnicodeVersion in the given range tables. A class must not grow with the
+// version of Go, because stored statistics depend on what the patterns of tables match.
+func table(ts ...*unicode.RangeTable) set { return setOf(ts...).intersect(knownCharacters()) }
+
+var knownCharacters = sync.OnceValue(func() set { return setOf(words.Characters) })
+
+func setOf(ts ...*unicode.RangeTable) set {
 	var out set
 	for _, t := range ts {
 		for _, r := range t.R16 {

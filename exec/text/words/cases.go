@@ -40,7 +40,7 @@ func mayBeExpansion(r rune) bool {
 
 // inAnyCase returns a pattern whose terms a text has if it matches p after changes of case.
 func (p Pattern) inAnyCase() Pattern {
-	p = p.without(mayBeExpansion)
+	p = p.without(mayBeExpansion).without(hasLaterCase)
 	for i := range p {
 		p[i].Text = string(appendRespelled(nil, []byte(p[i].Text)))
 	}
