@@ -51,7 +51,7 @@ func TestUndefinedVariableRemovesNoRows(t *testing.T) {
 			"insert overwrite table r partition (d='kept') select a from v":                     refused,
 			"insert overwrite table r select 2, f(d) from r":                                    refused,
 			"create scheduled query q every 1 day as insert overwrite table r select 2, '${x}'": refused,
-			"select ${env:PATH}":                                                                "never for Trino or Athena clients",
+			"select ${env:PATH}": "never for Trino or Athena clients",
 		} {
 			if _, err := clients[client](t, n, sql); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: %s: got %v, want %q", client, sql, err, want)

@@ -42,7 +42,11 @@ var (
 			if unicode.SimpleFold(r) == r {
 				return string(r)
 			}
-			return string(unicode.ToLower(unicode.ToUpper(r))) // lower case leaves most text as it is
+			first := r // some spellings have no common upper case, such as the ligatures ﬅ and ﬆ
+			for other := unicode.SimpleFold(r); other != r; other = unicode.SimpleFold(other) {
+				first = min(first, other)
+			}
+			return string(unicode.ToLower(unicode.ToUpper(first))) // lower case leaves most text as it is
 		})
 	})}
 )

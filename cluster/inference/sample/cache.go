@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"unicode/utf8"
 
 	"github.com/winnowdb/winnow/cluster/files/filesource"
 	"github.com/winnowdb/winnow/connectors"
@@ -84,7 +85,7 @@ func (c Cache) versions(files ...connectors.Object) (sum uint64) {
 // exactJSON encodes v. ok is false if that loses anything, as it does for text that is not UTF-8.
 func exactJSON(v any) (b []byte, ok bool) {
 	b, err := json.Marshal(v)
-	return b, err == nil && !bytes.Contains(b, []byte(`\ufffd`))
+	return b, err == nil && !bytes.ContainsRune(b, utf8.RuneError)
 }
 
 // read decodes the entry into v, and reports whether there is one. As everywhere in the cache, damage is a miss.

@@ -48,3 +48,11 @@ func TestCacheFollowsFilesAndOptions(t *testing.T) {
 	settled = false
 	expect(infer.Options{}, "n double", false)
 }
+
+func TestInvalidUTF8IsNotCached(t *testing.T) {
+	for text, want := range map[string]bool{"café": true, "caf\xe9": false} {
+		if _, got := exactJSON(text); got != want {
+			t.Errorf("%q is exact in JSON: got %t, want %t", text, got, want)
+		}
+	}
+}

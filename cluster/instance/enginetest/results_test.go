@@ -142,12 +142,12 @@ func TestMistakesInResults(t *testing.T) {
 	for statements, want := range map[string]string{
 		"select 1;\n-- title: x\nselect '${run.date}', pgae from hits": "6:23: no column",
 		"select 1;\ninsert into hits select * from hits":               "each result of a report must be a SELECT",
-		"select (1;\nselect 2":                                         "SYNTAX",
-		"result 'a' (select 1) result 'b' (select 2)":                  "a comma and another RESULT",
-		"result 'a' ()":                              "a query",
-		"result a (select 1)":                        "a title in single quotes",
-		"-- formats: m: 0.0\nselect 1 n; select 2 k": `no column "m"`,
-		strings.Repeat("select 1;", 51):              "at most 50 results",
+		"select (1;\nselect 2":                        "SYNTAX",
+		"result 'a' (select 1) result 'b' (select 2)": "a comma and another RESULT",
+		"result 'a' ()":                               "a query",
+		"result a (select 1)":                         "a title in single quotes",
+		"-- formats: m: 0.0\nselect 1 n; select 2 k":  `no column "m"`,
+		strings.Repeat("select 1;", 51):               "at most 50 results",
 	} {
 		if got := o.apply(dailyFile + statements); !strings.Contains(got, want) {
 			t.Errorf("%s:\n%s\nwant %s", statements, got, want)

@@ -114,6 +114,9 @@ func TestSilent(t *testing.T) {
 			const addr, limit = "127.0.0.1:1", 50 * time.Millisecond
 			m := sys.Host("")
 			m.Dial = func(context.Context, string, string) (net.Conn, error) {
+				if err := t.Context().Err(); err != nil { // the library reconnects after the cleanup
+					return nil, err
+				}
 				conn, server := net.Pipe()
 				t.Cleanup(func() { conn.Close() })
 				go func() {

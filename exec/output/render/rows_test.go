@@ -63,7 +63,8 @@ func TestExportEqualsCells(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if got.String() != want {
+		// The model does not escape the replacement of an invalid byte.
+		if strings.ReplaceAll(got.String(), `\ufffd`, "\ufffd") != want {
 			t.Errorf("%s differs from the model", format)
 		}
 	}
