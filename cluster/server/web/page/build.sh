@@ -6,7 +6,7 @@ cd "$(dirname "$0")"
 most=250000 # bytes of the bundle, compressed
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-cp -r .npmrc package.json package-lock.json tsconfig.json biome.json src "$work"
+cp -R .npmrc package.json package-lock.json tsconfig.json biome.json src "$work"
 out=$PWD/../built
 [ "${1:-}" = check ] && out=$work/built
 plan=$PWD/../../../../cluster/statement/profile/built
@@ -36,7 +36,7 @@ size=$(cat "$out"/app.* | wc -c)
 echo "$size bytes compressed, at most $most"
 [ "$size" -le "$most" ]
 if [ "${1:-}" = check ]; then
-  cp -r "$here/../built" committed
+  cp -R "$here/../built" committed
   gzip -d "$out"/*.gz committed/*.gz # versions of gzip may differ in their bytes
   if ! diff -rq "$out" committed || ! diff -rq "$plan" "$here/../../../../cluster/statement/profile/built"; then
     echo "the built web UI does not match its sources: run page/build.sh"
