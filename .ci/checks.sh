@@ -109,10 +109,10 @@ stage heavy
 check race program:gcc race 'go test with the race detector'
 check offload_hive "$offload server:hive_server clients:base" 'offload hive hive_server 10' 'queries offloaded to Hive have the same results'
 check offload_trino "$offload server:presto" 'offload trino presto 4' 'queries offloaded to Trino have the same results, also with faults'
-check offload_spark "$offload clients:spark jars:hive-json" 'offload spark hive_clients 6' 'queries and tables in Spark have the same results'
-check metastore "$java jars:metastore jars:metastore3 clients:spark" 'integration metastore 1000 "$(amount 20 1000)"' 'Hive metastores 4, 3 and 2, with an outage'
+check offload_spark "$offload server:hive_clients jars:hive-json" 'offload spark hive_clients 6' 'queries and tables in Spark have the same results'
+check metastore "$java server:metastore jars:metastore3 clients:spark" 'integration metastore 1000 "$(amount 20 1000)"' 'Hive metastores 4, 3 and 2, with an outage'
 check metastore_engines "$java server:hive_server server:presto clients:spark jars:hive3-client" 'integration metastore_engines 4' 'tables shared with Presto, Spark and Hive'
-check kerberos "$java $hosts program:kadmin.local jars:hdfs jars:metastore" 'integration kerberos' 'HDFS and a metastore with Kerberos'
+check kerberos "$java $hosts program:kadmin.local jars:hdfs server:metastore" 'integration kerberos' 'HDFS and a metastore with Kerberos'
 check memory_budget "$bin" 'integration memory_limit 21 25 34 41 47 52 55 58 59 64 --at-once 10 --workers 2' 'ten heavy statements at once stay within the memory budget of each node'
 check real_servers "$java bench:generator server:s3 jars:hdfs jars:flight-jdbc clients:base program:soffice" \
   'python3 .ci/bench/small.py "$winnow" "$scratch"; .ci/integration/real_servers.sh "$winnow" "$scratch"' "the benchmark's queries, then real S3, HDFS and Flight SQL clients"

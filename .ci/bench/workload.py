@@ -5,6 +5,7 @@ import functools
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 from collections.abc import Iterable, Iterator, Sequence
@@ -24,6 +25,8 @@ ENVIRONMENTS = {
     "duckdb-s3": ["duckdb==1.4.4", "duckdb-ext-httpfs==1.4.4.20260205"],
     "duckdb-shell": ["duckdb-cli==2.0.1"],
 }
+# These environments get their Python from conda-forge, because their packages have no builds for a later one.
+OLDER_PYTHON = {"tpc": "3.13"}
 
 NO_CACHES = ["--set", "winnow.cache=false"]  # Every query reads its files.
 NO_RESULT_CACHE = ["--set", "hive.query.results.cache.nontransactional.tables.enabled=false"]  # Statistics and cached columns are still used.
@@ -61,7 +64,12 @@ def python(name: str) -> str:
     interpreter, installed = home / "bin/python", home / "installed.txt"
     if not installed.exists() or installed.read_text().split() != packages:
         print("installing", *packages, file=sys.stderr)
-        subprocess.run([sys.executable, "-m", "venv", home], check=True)
+        shutil.rmtree(home, ignore_errors=True)
+        if version := OLDER_PYTHON.get(name):
+            create = ["micromamba", "create", "-q", "-y", "--override-channels", "-c", "conda-forge"]
+            subprocess.run([*create, "-p", home, f"python={version}", "pip"], check=True, stdout=sys.stderr)
+        else:
+            subprocess.run([sys.executable, "-m", "venv", home], check=True)
         subprocess.run([interpreter, "-m", "pip", "install", "-q", "--disable-pip-version-check", *packages], check=True)
         installed.write_text("\n".join(packages))
     return str(interpreter)

@@ -4,7 +4,7 @@
 usage: cluster_security.py WINNOW
 
 Every client then authenticates with a password and with a token, and the cluster key is rotated while queries run.
-The hosts are network namespaces. It needs Java 17 and Maven.
+The hosts are network namespaces. It needs Java 25 and Maven.
 """
 
 import base64
@@ -127,7 +127,7 @@ class Clients:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster, self.python = cluster, client_python()
         self.ca = str(cluster.folder / "db1/db1.crt")
-        self.flight = ["java", "-Xmx256m", "--add-opens=java.base/java.nio=ALL-UNNAMED", "-cp", class_path("flight-jdbc"), str(SERVERS / "BrowseJdbc.java")]
+        self.flight = ["java", "-Xmx256m", "--add-opens=java.base/java.nio=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow", "-cp", class_path("flight-jdbc"), str(SERVERS / "BrowseJdbc.java")]
         self.trino = ["java", "-Xmx256m", "-cp", class_path("trino-clients"), str(SERVERS / "BrowseJdbc.java")]
 
     def said(self, command: list[str], password: str = "") -> str:

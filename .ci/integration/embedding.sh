@@ -13,7 +13,7 @@ git -C "$folder/winnow" -c user.name=test -c user.email=test@example.com commit 
 git -C "$folder/winnow" tag v0.0.1 # A fixed version keeps Go's build cache valid for unchanged packages.
 
 awk '/^```go$/ { inside = 1; next } inside && /^```/ { exit } inside' docs/go.md >"$folder/program/main.go"
-cp -r cluster/engine/testdata/logs "$folder/program"
+cp -R cluster/engine/testdata/logs "$folder/program"
 cd "$folder/program"
 lines=$(wc -l <main.go)
 [ "$lines" -lt 30 ] || { echo "the program has $lines lines, want under 30"; exit 1; }

@@ -3,7 +3,7 @@
 
 usage: flight_jdbc.py WINNOW
 
-It needs Java 17 and Maven.
+It needs Java 25 and Maven.
 """
 
 import re
@@ -22,7 +22,7 @@ def main() -> int:
         return 2
     here = Path(__file__).resolve().parent
     jars = class_path("flight-jdbc")
-    java = ["java", "-Xmx256m", "-Duser.timezone=UTC", "--add-opens=java.base/java.nio=ALL-UNNAMED", "-cp", jars]
+    java = ["java", "-Xmx256m", "-Duser.timezone=UTC", "--add-opens=java.base/java.nio=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow", "-cp", jars]
     example = re.search(r"^```java\n(.*?)^```$", (here / "../../docs/clients.md").read_text(), re.MULTILINE | re.DOTALL)
     with Server(sys.argv[1]) as server, tempfile.TemporaryDirectory() as folder:
         url = f"jdbc:arrow-flight-sql://{server.flight}/?useEncryption=false"

@@ -4,7 +4,7 @@
 usage: hive_clients.py WINNOW
 
 The clients are beeline, hive-jdbc 4.0.1 and 3.1.3, PyHive and impyla, over binary Thrift and HTTP, and the JDBC ones also over TLS.
-Fetching 100,000 rows with hive-jdbc 4.0.1 must take fewer than 200 calls. It needs Java 17 and Maven.
+Fetching 100,000 rows with hive-jdbc 4.0.1 must take fewer than 200 calls. It needs micromamba and Maven.
 """
 
 import json

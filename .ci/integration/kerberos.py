@@ -4,7 +4,7 @@
 usage: kerberos.py WINNOW [PROTECTION…]
 
 PROTECTION is authentication, integrity or privacy; the default is all three. It runs on the loopback of its own network namespace,
-and needs MIT Kerberos with its KDC, Java 17 and Maven.
+and needs MIT Kerberos with its KDC, Java 25, micromamba and Maven.
 """
 
 import os

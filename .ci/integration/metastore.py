@@ -4,7 +4,7 @@
 usage: metastore.py WINNOW [PARTITIONS [OLDER]]
 
 It lists, prunes and adds PARTITIONS partitions (default 1000), or OLDER in versions 3 and 2. It filters partitions with unusual values,
-and kills the metastore while clients run queries, none of which may fail. It needs Java 17 and Maven.
+and kills the metastore while clients run queries, none of which may fail. It needs micromamba and Maven.
 """
 
 import itertools

@@ -3,7 +3,7 @@
 
 usage: metastore_engines.py WINNOW [3|4]
 
-The metastore is 3.1.3 or 4.0.1; Hive takes part only with 4.0.1. The cases are in metastore_engines.txt. It needs Java 17 and Maven.
+The metastore is 3.1.3 or 4.0.1; Hive takes part only with 4.0.1. The cases are in metastore_engines.txt. It needs micromamba and Maven.
 """
 
 import json

@@ -3,7 +3,7 @@
 
 usage: offload_trino.py WINNOW
 
-$WINNOW_TRINO_VERSION is 350 (PrestoSQL, the default; needs Java 17) or 476 (needs micromamba). Both need Maven.
+$WINNOW_TRINO_VERSION is 350 (PrestoSQL, the default; needs micromamba) or 476 (needs Java 25). Both need Maven.
 $WINNOW_REAL_NAME names a server that is already running. The last case kills the server.
 """
 

@@ -15,7 +15,7 @@ from support import tutorial
 from support.serving import Server
 
 TREE = Path(__file__).resolve().parents[2]
-PINNED = "adbc-driver-flightsql==1.13.0\nadbc-driver-manager==1.13.0\npyarrow==26.0.1\npandas==3.1.2\npolars==2.2.0\n"
+PINNED = "adbc-driver-flightsql==1.13.0\nadbc-driver-manager==1.13.0\npyarrow==27.0.0\npandas==3.1.2\npolars==2.2.0\n"
 LOG = '10.0.0.1 - - [01/May/2024:10:00:00 +0000] "GET /a HTTP/1.1" {} 12 "-" "curl/8"\n'
 
 

@@ -3,7 +3,7 @@
 
 usage: spark_tables.py WINNOW
 
-It needs Java 17 and Maven. It starts Spark unless $WINNOW_HIVE2 has the address of one.
+It needs micromamba and Maven. It starts Spark unless $WINNOW_HIVE2 has the address of one.
 """
 
 import json

@@ -3,7 +3,7 @@
 
 usage: trino_clients.py WINNOW
 
-It needs Java 17 and Maven.
+It needs Java 25 and Maven.
 """
 
 import json

@@ -13,7 +13,7 @@ import tempfile
 import time
 from pathlib import Path
 
-TOOL = "golang.org/x/vuln/cmd/govulncheck@v1.10.0"
+TOOL = "golang.org/x/vuln/cmd/govulncheck@v1.11.0"
 DATA = "golang.org/x/vulndb@latest"
 WHEN = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())  # the files of the module have no modification time
 

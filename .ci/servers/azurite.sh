@@ -4,11 +4,10 @@
 # WINNOW_AZURITE_PEM: the absolute path of a certificate and its key. Azurite then serves HTTPS, and also accepts tokens.
 . "$(dirname "$0")/lib.sh"
 D=$(run_dir azurite); shared_verb "$D" "${1:-}"
-# The lock file pins the last release that runs on Node 20.
 prefix=$REAL_CACHE/azurite-$(sha256sum "$REAL_HERE/azurite/package-lock.json" | cut -c1-12)
 if [ ! -f "$prefix/.done" ]; then
   say "installing Azurite (once)"
-  cp -rT "$REAL_HERE/azurite" "$prefix"
+  cp -RT "$REAL_HERE/azurite" "$prefix"
   (cd "$prefix" && npm ci --no-audit --no-fund --loglevel=error --ignore-scripts --omit=optional >&2)
   touch "$prefix/.done"
 fi

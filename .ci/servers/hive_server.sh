@@ -7,6 +7,7 @@ run=$(run_dir hive)
 shared_verb "$run" "${1:-}"
 jars=$(mvn_lib hive-server "$REAL_HERE/hive-server-pom.xml")/lib
 metastore=$(mvn_lib metastore "$REAL_HERE/metastore-pom.xml")/lib
+jdk=$(java_17)
 [ "$1" = install ] && exit 0
 
 rm -rf "${run:?}/data"
@@ -52,7 +53,7 @@ for package in lang lang.reflect net util util.concurrent util.concurrent.atomic
 path=$run/data/conf:$HOME/.m2/repository/ch/qos/reload4j/reload4j/1.2.22/reload4j-1.2.22.jar
 path+=:$(find "$jars" -name '*.jar' ! -name 'hadoop-client-api*' ! -name 'log4j-1.2-api*' | sort | paste -sd:)
 path+=:$(find "$metastore" -name '*metastore-server*' -o -name 'datanucleus*' -o -name '*jdo*' -o -name '*transaction*' | sort | paste -sd:)
-launch "$run" java -Xmx2g -XX:TieredStopAtLevel=1 -Duser.timezone=UTC -Dderby.system.durability=test -Djava.net.preferIPv4Stack=true -Djava.io.tmpdir="$run/data" "${opens[@]}" \
+launch "$run" "$jdk/bin/java" -Xmx2g -XX:TieredStopAtLevel=1 -Duser.timezone=UTC -Dderby.system.durability=test -Djava.net.preferIPv4Stack=true -Djava.io.tmpdir="$run/data" "${opens[@]}" \
   -cp "$path" org.apache.hive.service.server.HiveServer2
 wait_for "$run" 300 tcp_open "$port"
 echo "export WINNOW_HIVE2='hive2://127.0.0.1:$port/default'" | tee "$run/env"

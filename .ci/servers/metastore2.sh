@@ -4,6 +4,7 @@
 run=$(run_dir metastore2)
 shared_verb "$run" "${1:-}"
 eval "$("$REAL_HERE/py.sh" install spark)"
+jdk=$(java_17)
 [ "$1" = install ] && exit 0
 
 jars=$("$WINNOW_REAL_PY" -c 'import pyspark; print(pyspark.__path__[0])')/jars
@@ -21,7 +22,7 @@ cat >"$run/data/hive-site.xml" <<SITE
 </configuration>
 SITE
 port=$(free_port)
-launch "$run" java -Xmx512m -Xss4m -Djava.net.preferIPv4Stack=true -Dderby.system.durability=test --add-opens=java.base/java.net=ALL-UNNAMED \
+launch "$run" "$jdk/bin/java" -Xmx512m -Xss4m -Djava.net.preferIPv4Stack=true -Dderby.system.durability=test --add-opens=java.base/java.net=ALL-UNNAMED \
   -cp "$run/data:$jars/*" org.apache.hadoop.hive.metastore.HiveMetaStore -p "$port"
 wait_for "$run" 180 tcp_open "$port"
 echo "export WINNOW_METASTORE_URI=thrift://127.0.0.1:$port" | tee "$run/env"

@@ -11,7 +11,7 @@ if [ ! -x "$prefix/bin/weed" ]; then
   micromamba create -q -y -p "$prefix" --override-channels -c conda-forge "seaweedfs=$version" >&2
 fi
 [ "$1" = install ] && exit 0
-rm -rf "$D/root"; mkdir -p "$D/root"
+rm -rf "${D:?}/root"; mkdir -p "$D/root"
 cat > "$D/users.json" <<X
 {"identities": [
   {"name": "winnow", "credentials": [{"accessKey": "winnow", "secretKey": "winnowsecret"}], "actions": ["Admin"]},

@@ -3,25 +3,19 @@
 #   eval "$(trino_server.sh start)"  catalog hive = file metastore in the run folder (emptied at start), tables anywhere on file:// or S3
 #   WINNOW_METASTORE_URI=thrift://127.0.0.1:P trino_server.sh start    catalog hive = that Thrift metastore
 #   trino_server.sh sql 'select …'   runs statements through the command-line client, CSV out
-# AWS_ENDPOINT_URL_S3 set at start makes s3:// paths go there. It needs Maven, and micromamba for a Java of its own.
+# AWS_ENDPOINT_URL_S3 set at start makes s3:// paths go there. It needs Java 25 and Maven.
 . "$(dirname "$0")/lib.sh"
 version=476
 run=$(run_dir trino)
 home="$REAL_CACHE/trino-server-$version"
-jdk="$REAL_CACHE/openjdk-25"
 jars=$HOME/.m2/repository/io/trino
 
 if [ "${1:-}" = sql ]; then
-  exec "$jdk/bin/java" -Xmx256m --enable-native-access=ALL-UNNAMED -jar "$jars/trino-cli/$version/trino-cli-$version-executable.jar" --server "$(cat "$run/url")" \
+  exec java -Xmx256m --enable-native-access=ALL-UNNAMED -jar "$jars/trino-cli/$version/trino-cli-$version-executable.jar" --server "$(cat "$run/url")" \
     --catalog hive --schema default --output-format "${WINNOW_PRESTO_FORMAT:-CSV_UNQUOTED}" --execute "$2" 2> >(grep -vE 'WARNING|jline|SLF4J' >&2)
 fi
 shared_verb "$run" "${1:-}"
 
-if [ ! -f "$jdk/.done" ]; then
-  say "getting OpenJDK 25 (once, 0.2 GB)"
-  micromamba create -y -q -p "$jdk" -c conda-forge openjdk=25 >&2
-  touch "$jdk/.done"
-fi
 if [ ! -f "$home/.done" ]; then
   say "getting Trino $version (once, 0.8 GB)"
   for artifact in "trino-server:$version:tar.gz" "trino-cli:$version:jar:executable"; do
@@ -69,7 +63,7 @@ CONFIG
   fi
 } >"$run/etc/catalog/hive.properties"
 echo io.trino=WARN >"$run/etc/log.properties"
-launch "$run" "$jdk/bin/java" -Xmx1400m -XX:-UseSerialGC -XX:+UseG1GC -XX:ReservedCodeCacheSize=256m -Djdk.attach.allowAttachSelf=true -Djava.net.preferIPv4Stack=true \
+launch "$run" java -Xmx1400m -XX:-UseSerialGC -XX:+UseG1GC -XX:ReservedCodeCacheSize=256m -Djdk.attach.allowAttachSelf=true -Djava.net.preferIPv4Stack=true \
   --add-modules=jdk.incubator.vector --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow --add-opens=java.base/java.nio=ALL-UNNAMED \
   -Dnode.environment=test -Dnode.id=n1 -Dnode.internal-address=127.0.0.1 -Dnode.bind-ip=127.0.0.1 -Dnode.data-dir="$run/data" \
   -Dlog.levels-file="$run/etc/log.properties" -Dconfig="$run/etc/config.properties" -Dcatalog.config-dir="$run/etc/catalog" -Dplugin.dir="$home/plugin" \

@@ -34,18 +34,18 @@ jobs:
           fetch-depth: 0 # rolling_upgrade builds an earlier commit
       - uses: actions/setup-go@v6
         with:
-          go-version: '1.26'
+          go-version: '1.27'
           check-latest: true
       - uses: actions/setup-python@v6
         with:
-          python-version: '3.11'
+          python-version-file: .python-version
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: 26
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
       - uses: mamba-org/setup-micromamba@v3
       - name: Let the tests create user namespaces and run slapd in a temporary folder
         run: |
@@ -69,7 +69,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: '1.26'
+          go-version: '1.27'
           check-latest: true
       - run: go build -tags grpcnotrace -o "$RUNNER_TEMP/winnow" ./cmd/winnow
       - run: .ci/integration/smoke.sh "$RUNNER_TEMP/winnow"

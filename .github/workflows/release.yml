@@ -20,12 +20,12 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: '1.26'
+          go-version: '1.27'
           check-latest: true
           cache: false
       - uses: actions/setup-python@v6
         with:
-          python-version: '3.11'
+          python-version-file: .python-version
       - run: .ci/run reproducible platforms
       - run: .ci/package "$RUNNER_TEMP/dist" "${GITHUB_REF_NAME#v}" amd64 arm64 darwin/amd64 darwin/arm64 manual
       - uses: actions/upload-artifact@v7

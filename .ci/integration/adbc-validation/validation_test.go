@@ -51,7 +51,7 @@ func (w winnow) GetMetadata(code adbc.InfoCode) any {
 	return map[adbc.InfoCode]any{
 		adbc.InfoDriverName:         "ADBC Flight SQL Driver - Go",
 		adbc.InfoDriverVersion:      "(unknown or development build)",
-		adbc.InfoDriverArrowVersion: "(unknown or development build)",
+		adbc.InfoDriverArrowVersion: "v" + arrow.PkgVersion,
 		adbc.InfoDriverADBCVersion:  adbc.AdbcVersion1_1_0,
 		adbc.InfoVendorName:         "winnow",
 		adbc.InfoVendorVersion:      os.Getenv("WINNOW_VERSION"),

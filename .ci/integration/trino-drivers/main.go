@@ -8,7 +8,7 @@ import (
 	"log"
 	"os"
 
-	_ "github.com/trinodb/trino-go-client/trino"
+	"github.com/trinodb/trino-go-client/trino"
 )
 
 type statement struct {
@@ -56,7 +56,23 @@ func query(db *sql.DB, s statement) ([][]any, error) {
 		if err := rows.Scan(row...); err != nil {
 			return nil, err
 		}
+		for i := range row {
+			row[i] = plain(*row[i].(*any))
+		}
 		all = append(all, row)
 	}
 	return all, rows.Err()
+}
+
+// plain turns a ROW into a list, because JSON does not show its unexported fields.
+func plain(value any) any {
+	row, isRow := value.(trino.Row)
+	if !isRow {
+		return value
+	}
+	fields := make([]any, row.Len())
+	for i := range fields {
+		fields[i] = plain(row.Value(i))
+	}
+	return fields
 }
