@@ -55,7 +55,9 @@ func asciiInWord(c byte) bool {
 	return (uint64(low)>>c|uint64(high)>>(c-64))&1 != 0
 }
 
-func inWord(r rune) bool { return r == '_' || ((unicode.IsLetter(r) || unicode.IsDigit(r)) && isKnown(r)) }
+func inWord(r rune) bool {
+	return r == '_' || ((unicode.IsLetter(r) || unicode.IsDigit(r)) && isKnown(r))
+}
 
 // fold returns the case-folded form of r, which is the same for the upper-case and lower-case variants of a letter.
 func fold(r rune) rune {
