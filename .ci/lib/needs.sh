@@ -11,7 +11,8 @@ declare -A python_packages=(
   [athena]='awscli==1.46.3 awswrangler==3.19.0 boto3==1.45.15 botocore==1.45.15 dbt-athena==1.10.2 dbt-core==1.11.17 dbt-adapters==1.25.1
     dbt-common==1.39.0 pandas==3.1.2 pyarrow==26.0.1 pyathena==3.40.0 sqlalchemy==2.1.11 moto[s3,glue]==5.2.7 flask==3.1.3 flask-cors==6.1.0'
   [aws]='moto[server]==5.2.7 boto3==1.45.15'
-  [dbt]='dbt-core==1.12.8 dbt-trino==1.11.0 trino==0.341.0'
+  # dbt-core 1.12 downloads a program from outside PyPI when it is installed.
+  [dbt]='dbt-core==1.11.17 dbt-trino==1.11.0 trino==0.341.0'
   [deploy]='check-jsonschema==0.40.0 kubernetes-validate==1.37.0 PyYAML==6.0.5'
   [lake]='pyarrow==27.0.0 duckdb==2.0.1 polars==2.2.0 pyiceberg[sql-sqlite]==0.12.0 pyiceberg-core==0.11.0 deltalake==1.8.0
     fastavro==1.16.0 moto[s3,glue]==5.2.7 flask==3.1.3 flask-cors==6.1.0 pytz==2026.6
@@ -22,8 +23,8 @@ declare -A python_packages=(
   [site]='mkdocs==1.6.1 mkdocs-material==9.8.4 markdown==3.11.5 pymdown-extensions==14.1.1 pygments==3.0.0 markdown-it-py==4.4.0'
   [superset]='apache-superset==6.1.0 flask-caching==2.3.1 trino==0.341.0 cachetools==8.0.5 rich==15.0.0'
 )
-# These environments get their Python from conda-forge, because their packages have no builds for a later one.
-declare -A older_python=([superset]=3.12)
+# These environments get their Python from conda-forge, because their packages do not run on a later one.
+declare -A older_python=([athena]=3.13 [dbt]=3.13 [superset]=3.12)
 declare -A conda_packages=(
   [kubernetes]='kubernetes-server=1.34.3 kubernetes-client=1.34.3 etcd=3.4.16'
 )
@@ -40,7 +41,7 @@ digest() { sha256sum <<<"$*" | cut -c1-12; }
 tool() { echo "$tools/$1-$(digest "${go_tools[$1]}" "$(go env GOVERSION)")/$1"; }
 
 # venv NAME prints the bin folder of a Python environment.
-venv() { echo "$tools/$1-$(digest "${python_packages[$1]}" "$(python3 --version)")/bin"; }
+venv() { echo "$tools/$1-$(digest "${python_packages[$1]}" "${older_python[$1]:-$(python3 --version)}")/bin"; }
 
 # conda_env NAME prints the bin folder of programs from conda-forge.
 conda_env() { echo "$tools/$1-$(digest "${conda_packages[$1]}")/bin"; }

@@ -1,12 +1,12 @@
 """Tests of the installed wheel. `.ci/run python_wheel` runs them, with a server at TEST_SERVER."""
 
 import os
-import select
 import signal
 import subprocess
 import sys
 import tempfile
 import threading
+import time
 import unittest
 import warnings
 from collections.abc import Callable, Sized
@@ -44,6 +44,13 @@ if os.fork():
 sys.stdin.read()
 os._exit(0)
 """
+
+
+def is_running(pid: int) -> bool:
+    try:
+        return "State:\tZ" not in Path(f"/proc/{pid}/status").read_text()
+    except (FileNotFoundError, ProcessLookupError):
+        return False
 
 
 class WinnowdbTest(unittest.TestCase):
@@ -142,10 +149,13 @@ class WinnowdbTest(unittest.TestCase):
     def test_engine_ends_with_a_killed_parent(self) -> None:
         with subprocess.Popen([sys.executable, "-c", FORKING_PARENT], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as parent:
             assert parent.stdout
-            engine = os.pidfd_open(int(parent.stdout.readline()))
+            engine = int(parent.stdout.readline())
+            self.assertTrue(is_running(engine))
             parent.send_signal(signal.SIGKILL)
-            ended, _, _ = select.select([engine], [], [], 120)
-        self.assertEqual(ended, [engine])
+            deadline = time.monotonic() + 120
+            while is_running(engine) and time.monotonic() < deadline:
+                time.sleep(0.05)
+            self.assertFalse(is_running(engine))
 
 
 if __name__ == "__main__":
