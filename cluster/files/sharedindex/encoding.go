@@ -59,6 +59,7 @@ func (d *directory) encode() []byte {
 		b = appendNumbers(b, e.member.Name, e.member.Version, uint64(e.From), uint64(e.To-e.From), uint64(e.blocks))
 		b = appendBytes(b, e.data)
 	}
+	//lint:ignore SA1019 stored indexes are in S2
 	return s2.Encode(nil, b)
 }
 

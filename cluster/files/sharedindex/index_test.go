@@ -286,6 +286,7 @@ func FuzzDirectory(f *testing.F) {
 	plain, _ := s2.Decode(nil, d.encode())
 	f.Add(plain, uint16(d.ends[0]))
 	f.Fuzz(func(t *testing.T, plain []byte, length uint16) {
+		//lint:ignore SA1019 stored indexes are in S2
 		d, err := decodeDirectory(s2.Encode(nil, plain), int64(length))
 		if err == nil && d.offsets(0)[len(d.entries)] > int(length) {
 			t.Error("the filters are longer than the segment")

@@ -195,6 +195,7 @@ func (r *KeyRanges) encode() []byte {
 	for _, one := range r.Ranges {
 		b = appendBytes(appendNumbers(appendBytes(b, []byte(one.Last)), one.Digest), one.Covered)
 	}
+	//lint:ignore SA1019 stored indexes are in S2
 	return s2.EncodeBetter(nil, b)
 }
 

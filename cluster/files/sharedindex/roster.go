@@ -174,6 +174,7 @@ func (r *roster) encode() []byte {
 			b = appendBytes(b, []byte(one.notes))
 		}
 	}
+	//lint:ignore SA1019 stored indexes are in S2
 	return s2.EncodeBetter(nil, b)
 }
 

@@ -250,6 +250,7 @@ func FuzzRoster(f *testing.F) {
 	plain, _ := s2.Decode(nil, newRoster([]fileBlock{{}, {fileID{1, 2}, block{Part{3, 0, 1}, "a", true}}}).encode())
 	f.Add(plain)
 	f.Fuzz(func(t *testing.T, plain []byte) {
+		//lint:ignore SA1019 stored indexes are in S2
 		r, err := decodeRoster(s2.Encode(nil, plain))
 		for file := 0; err == nil && file < r.files; file++ {
 			if blocks, first := r.blocksOf(file); first+len(blocks) > r.blocks {

@@ -22,6 +22,7 @@ func write(w *diskcache.Writer, name uint64, records []Record) {
 		return
 	}
 	w.Begin(diskcache.Member{Name: name})
+	//lint:ignore SA1019 stored indexes are in S2
 	w.Block(s2.Encode(nil, encoded.Bytes()))
 	w.End()
 }

@@ -59,6 +59,7 @@ func (s *shelf) write(splits []*winnowpb.Split) (*shelved, error) {
 	if err != nil {
 		return nil, err
 	}
+	//lint:ignore SA1019 its successor would be a second library beside the S2 of stored indexes
 	packed := s2.Encode(nil, encoded)
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -76,11 +76,13 @@ func (e *Encoder) appendEntries(dst, data []byte, offsets []int32, n int, b *bac
 // of data does not shrink enough.
 func (e *Encoder) compress(data []byte) bool {
 	sample := data[:min(len(data), sampleBytes)]
+	//lint:ignore SA1019 its successor would be a second library beside the S2 of stored indexes
 	e.compressed = s2.Encode(resize(e.compressed, s2.MaxEncodedLen(len(sample))), sample)
 	if len(e.compressed)*leastRatio > len(sample) {
 		return false
 	}
 	if len(sample) < len(data) {
+		//lint:ignore SA1019 its successor would be a second library beside the S2 of stored indexes
 		e.compressed = s2.Encode(resize(e.compressed, s2.MaxEncodedLen(len(data))), data)
 	}
 	return len(e.compressed) < len(data)
