@@ -15,7 +15,7 @@ import (
 // Kept holds the downloads of a statement that may have to read its files again. It keeps the first ones that fit,
 // because a restart begins with the same files. A nil *Kept keeps nothing.
 type Kept struct {
-	ctx    context.Context // the context of the statement, whose end cancels the requests
+	ctx    context.Context // the context of the statement, whose end cancels the requests that nobody reads
 	limit  int64
 	memory *budget.Budget
 
@@ -134,14 +134,15 @@ func (q *Queue) openKept(ctx context.Context, o connectors.Object, off, n int64)
 		}
 		return q.open(ctx, o, off, n) // the first request has failed
 	}
-	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	stop := context.AfterFunc(k.ctx, cancel)
+	request, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	// Another statement may have opened the part, so the request also lasts until the part is released.
+	stop := context.AfterFunc(k.ctx, func() { context.AfterFunc(ctx, cancel) })
 	end := func() {
 		stop()
 		cancel()
 		close(d.done)
 	}
-	src, err := q.open(ctx, o, off, n)
+	src, err := q.open(request, o, off, n)
 	if err != nil {
 		end()
 		return nil, err

@@ -6,6 +6,7 @@ import (
 	"io"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/winnowdb/winnow/connectors"
@@ -56,4 +57,31 @@ func TestKept(t *testing.T) {
 			drained(t, q)
 		})
 	}
+}
+
+// A statement opens a part that another has announced. The request then ends only when both have ended.
+func TestKeptRequestOutlastsItsStatement(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := connectors.Object{Path: "s3://b/t/a", Size: 1000, ETag: "1"}
+		var request context.Context
+		q, limit := New(func(ctx context.Context, _ connectors.Object, _, _ int64) (io.ReadCloser, error) {
+			request = ctx
+			<-ctx.Done()
+			return nil, ctx.Err()
+		}), NewLimit(time.Now)
+		first, endFirst := context.WithCancel(t.Context())
+		first, kept := Keep(first, 1<<20)
+		kept.Add("s3://b/t")
+		q.Expect(first, limit, []connectors.Range{{Object: o, Len: o.Size}}, false)
+		r, _ := q.Open(t.Context(), limit, o, 0, o.Size)
+
+		endFirst()
+		if synctest.Wait(); request.Err() != nil {
+			t.Error("the end of the first statement has cancelled the read of the second")
+		}
+		r.Close()
+		if synctest.Wait(); request.Err() == nil {
+			t.Error("the request goes on without a reader")
+		}
+	})
 }
