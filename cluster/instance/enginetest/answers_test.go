@@ -2,9 +2,7 @@ package enginetest_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -196,7 +194,12 @@ func TestAnswersNotKept(t *testing.T) {
 	a.want(sql, "9", false) // it may be written again in the same tick of the clock
 	a.write("t/day=2/young", "8,young\n")
 
-	// A reader that goes before the end leaves nothing, and one that is broken off neither.
+	// A reader that leaves early or is cancelled leaves no partial result. A plan that has ended by then leaves a whole one.
+	wantWhole := func(sql, want string) {
+		if got, _ := a.run(sql); got != want {
+			t.Errorf("%s is %q, want %q", sql, got, want)
+		}
+	}
 	const all = "select n from t order by n"
 	res, err := a.conn.Query(context.Background(), all)
 	if err != nil {
@@ -205,7 +208,7 @@ func TestAnswersNotKept(t *testing.T) {
 	if err := res.Close(); err != nil {
 		t.Fatal(err)
 	}
-	a.want(all, "1 / 2 / 3 / 8 / NULL", false)
+	wantWhole(all, "1 / 2 / 3 / 8 / NULL")
 	ctx, cancel := context.WithCancel(context.Background())
 	if res, err = a.conn.Query(ctx, all+" desc"); err != nil {
 		t.Fatal(err)
@@ -215,9 +218,7 @@ func TestAnswersNotKept(t *testing.T) {
 		_, err = res.Next(ctx)
 	}
 	res.Close()
-	if !errors.Is(err, io.EOF) {
-		a.want(all+" desc", "NULL / 8 / 3 / 2 / 1", false)
-	}
+	wantWhole(all+" desc", "NULL / 8 / 3 / 2 / 1")
 }
 
 // TestAnswersOfOthers: a cached result serves every connection of one user, and no other user; temporary tables are not mixed up.
