@@ -56,7 +56,10 @@ func asciiInWord(c byte) bool {
 }
 
 func inWord(r rune) bool {
-	return r == '_' || ((unicode.IsLetter(r) || unicode.IsDigit(r)) && isKnown(r))
+	if unicode.IsLetter(r) || unicode.IsDigit(r) {
+		return isKnown(r)
+	}
+	return r == '_'
 }
 
 // fold returns the case-folded form of r, which is the same for the upper-case and lower-case variants of a letter.
