@@ -303,12 +303,13 @@ func bindParseZoned(args []Arg) (Bound, error) {
 	patterns, err := newFormatArg(name, args, javatime.NewJoda)
 	return Bound{Casts: casts, Type: datatype.TimestampTZ, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		texts, pattern := bytesOf(args[0]), patterns.of(args[1])
+		var times javatime.Reader
 		return tryTextRows(c, datatype.TimestampTZ, args, n, func(dst []byte, i int) ([]byte, bool, error) {
 			f, err := pattern(i)
 			if err != nil {
 				return dst, false, err
 			}
-			sec, nano, zone, ok := f.ParseZone(texts.at(i), c.Session.Zone)
+			sec, nano, zone, ok := times.ParseZone(f, texts.at(i), c.Session.Zone)
 			if !ok {
 				return dst, false, nil
 			}

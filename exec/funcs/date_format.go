@@ -215,6 +215,7 @@ func bindParseUnix(name string, args []Arg) (Bound, error) {
 	return Bound{Casts: casts, Type: datatype.BigInt, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		texts, pattern := bytesOf(args[0]), p.of(c, args[1])
 		var century centuryCheck
+		var times javatime.Reader
 		o := newFixed[int64](c, datatype.BigInt, n, args...)
 		for i := range o.vals {
 			if o.null(i) {
@@ -223,7 +224,7 @@ func bindParseUnix(name string, args []Arg) (Bound, error) {
 			f, err := pattern(i)
 			f, ok := orWarn(c, f, err)
 			if ok {
-				o.vals[i], _, ok = f.Parse(texts.at(i), c.Session.Zone)
+				o.vals[i], _, ok = times.Parse(f, texts.at(i), c.Session.Zone)
 			}
 			if ok {
 				century.note(c, f, o.vals[i], c.Session.Zone)
@@ -387,6 +388,7 @@ func parseRows(c *Ctx, args []Vec, n int, formats func(i int) ([]*javatime.Forma
 	o := newFixed[decimal128.Num](c, datatype.Timestamp, n, args...)
 	texts := bytesOf(args[0])
 	var century centuryCheck
+	var times javatime.Reader
 	for i := range o.vals {
 		if o.null(i) {
 			continue
@@ -398,7 +400,7 @@ func parseRows(c *Ctx, args []Vec, n int, formats func(i int) ([]*javatime.Forma
 		}
 		found := false
 		for _, f := range list {
-			if sec, nano, ok := f.ParseLocal(texts.at(i), c.Session.Zone); ok {
+			if sec, nano, ok := times.ParseLocal(f, texts.at(i), c.Session.Zone); ok {
 				o.vals[i] = datatype.TimestampOf(sec, nano)
 				century.note(c, f, sec, time.UTC)
 				found = true

@@ -64,40 +64,7 @@ func (f *Format) AppendLocal(dst []byte, sec int64, nano int32, zone *time.Locat
 // Parse reads all of text and returns the time in seconds since 1970-01-01 00:00:00 UTC and nanoseconds. The time is interpreted in zone unless text
 // names another zone or offset. A missing time of day means midnight. Parsing fails without a full date.
 func (f *Format) Parse(text []byte, zone *time.Location) (sec int64, nano int32, ok bool) {
-	if f.simple {
-		return f.parseSimple(text, zone)
-	}
-	var p parsed
-	local, nano, ok := f.read(text, &p)
-	if !ok {
-		return 0, 0, false
-	}
-	return p.instant(local, zone), nano, true
-}
-
-// ParseLocal is like Parse, but returns the local time in zone. If the pattern has no zone, that is the time as it is
-// written, even if the clock skips it.
-func (f *Format) ParseLocal(text []byte, zone *time.Location) (sec int64, nano int32, ok bool) {
-	if !f.zoned {
-		return f.Parse(text, time.UTC)
-	}
-	sec, nano, ok = f.Parse(text, zone)
-	return sec + offsetAt(sec, zone), nano, ok
-}
-
-// ParseZone is like Parse, but also returns the time zone that text specifies. If text specifies none, it returns the zone argument.
-func (f *Format) ParseZone(text []byte, zone *time.Location) (sec int64, nano int32, in *time.Location, ok bool) {
-	var p parsed
-	local, nano, ok := f.read(text, &p)
-	switch {
-	case !ok:
-		return 0, 0, nil, false
-	case p.hasOffset:
-		zone = fixedZone(p.offset)
-	case p.zone != nil:
-		zone = p.zone
-	}
-	return p.instant(local, zone), nano, zone, true
+	return new(Reader).Parse(f, text, zone)
 }
 
 // read parses all of text into p and returns the local time.

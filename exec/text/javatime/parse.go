@@ -13,14 +13,20 @@ import (
 
 // parsed holds the fields that were read from a string.
 type parsed struct {
-	vals         [fieldCount]int64
-	has          uint32 // bit f: vals[f] was read
-	offset       int    // seconds east of UTC, if hasOffset
+	parsedZone
+	vals     [fieldCount]int64
+	has      uint32 // bit f: vals[f] was read
+	easy     bool   // the pattern is one with %, of Joda-Time or of SQL
+	lastWins bool   // a field may be read twice with different values
+	digits   clockDigits
+}
+
+// parsedZone is the offset or the time zone that a string names.
+type parsedZone struct {
+	offset       int // seconds east of UTC, if hasOffset
 	hasOffset    bool
 	zone         *time.Location // or nil
-	easy         bool           // the pattern is one with %, of Joda-Time or of SQL
-	lastWins     bool           // a field may be read twice with different values
-	abbreviation string         // by which the text names zone, or ""
+	abbreviation string         // the name of zone in the text, or ""
 }
 
 func (p *parsed) is(f field) bool { return p.has&(1<<f) != 0 }
@@ -46,6 +52,12 @@ func (f *Format) parseItems(items []item, text []byte, p *parsed) (rest []byte, 
 			v, n := leadingNumber(text, min(it.most, 9))
 			usual := n == it.least || n > it.least && it.signs == noSign
 			if usual && n < 9 && p.set(it.field, v) {
+				switch it.field {
+				case minute:
+					p.digits.minute = digitRun{len(text), n}
+				case second:
+					p.digits.second = digitRun{len(text), n}
+				}
 				text = text[n:]
 				continue
 			}
@@ -239,6 +251,7 @@ func (it *item) parseFraction(text []byte, p *parsed) (rest []byte, ok bool) {
 	if n < least {
 		return nil, false
 	}
+	p.digits.fraction = digitRun{len(text), n}
 	return text[n:], p.set(nanoOfSecond, v*pow10(9-n))
 }
 
@@ -301,7 +314,7 @@ func parseGMT(text []byte) (seconds, n int, ok bool) {
 
 // instant converts a local time to seconds since 1970-01-01 UTC. It uses the parsed offset or time zone if there is one, and the zone argument
 // otherwise.
-func (p *parsed) instant(local int64, zone *time.Location) int64 {
+func (p *parsedZone) instant(local int64, zone *time.Location) int64 {
 	switch {
 	case p.hasOffset:
 		return local - int64(p.offset)

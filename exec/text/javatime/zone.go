@@ -61,6 +61,9 @@ func toUTCLate(local int64, zone *time.Location) int64 {
 
 // offsetAt returns the seconds by which zone is east of UTC at an instant.
 func offsetAt(sec int64, zone *time.Location) int64 {
+	if zone == time.UTC {
+		return 0
+	}
 	_, offset := time.Unix(sec, 0).In(zone).Zone()
 	return int64(offset)
 }

@@ -75,7 +75,7 @@ func (t *Parser) appendExact(c *colbuf.Column, b []byte, formats []TimePattern) 
 		}
 		return ok
 	case colbuf.KindDate:
-		sec, nano, ok := exactPattern(b, formats)
+		sec, nano, ok := t.exactPattern(b, formats)
 		days, rest := datatype.SplitSecond(sec)
 		if ok = ok && nano == 0 && rest == 0; !ok {
 			days, ok = exactDate(b)
@@ -85,7 +85,7 @@ func (t *Parser) appendExact(c *colbuf.Column, b []byte, formats []TimePattern) 
 		}
 		return ok
 	case colbuf.KindTimestamp, colbuf.KindZoned:
-		return appendExactTime(c, b, formats) || t.appendLogTime(c, b)
+		return t.appendExactTime(c, b, formats) || t.appendLogTime(c, b)
 	}
 	if t.Point != 0 && (b[0] != '+' || len(bytes.Trim(b[1:], "0123456789")) > 0) { // a telephone number must keep its plus to be refused
 		plain := t.PlainNumber(b, t.Point)
@@ -325,9 +325,9 @@ func ExactDecimal(b []byte, precision, scale int) (decimal128.Num, bool) {
 	return datatype.ParseDecimal(b, precision, scale)
 }
 
-func exactPattern(b []byte, formats []TimePattern) (sec int64, nano int32, ok bool) {
+func (t *Parser) exactPattern(b []byte, formats []TimePattern) (sec int64, nano int32, ok bool) {
 	for _, p := range formats {
-		if sec, nano, ok = p.ParseExact(b); ok {
+		if sec, nano, ok = p.parse(&t.times, b, true); ok {
 			break
 		}
 	}
@@ -347,8 +347,8 @@ func exactDate(b []byte) (int32, bool) {
 	return datatype.ParseDate(b)
 }
 
-func appendExactTime(c *colbuf.Column, b []byte, formats []TimePattern) bool {
-	if sec, nano, ok := exactPattern(b, formats); ok {
+func (t *Parser) appendExactTime(c *colbuf.Column, b []byte, formats []TimePattern) bool {
+	if sec, nano, ok := t.exactPattern(b, formats); ok {
 		c.AppendDecimal(datatype.TimestampOf(sec, nano))
 		return true
 	}

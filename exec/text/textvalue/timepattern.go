@@ -79,12 +79,16 @@ func NewTimePattern(text string) (TimePattern, error) {
 }
 
 // Parse parses b and returns the seconds since 1970 and the nanoseconds after them.
-func (p TimePattern) Parse(b []byte) (sec int64, nano int32, ok bool) { return p.parse(b, false) }
+func (p TimePattern) Parse(b []byte) (sec int64, nano int32, ok bool) {
+	return p.parse(new(javatime.Reader), b, false)
+}
 
 // ParseExact is Parse, but a year, a minute and a second must have as many digits as the pattern says, and no digit of a fraction is dropped.
-func (p TimePattern) ParseExact(b []byte) (sec int64, nano int32, ok bool) { return p.parse(b, true) }
+func (p TimePattern) ParseExact(b []byte) (sec int64, nano int32, ok bool) {
+	return p.parse(new(javatime.Reader), b, true)
+}
 
-func (p TimePattern) parse(b []byte, exact bool) (sec int64, nano int32, ok bool) {
+func (p TimePattern) parse(r *javatime.Reader, b []byte, exact bool) (sec int64, nano int32, ok bool) {
 	switch p.count {
 	case millisCount:
 		return parseCount(b, 1000)
@@ -94,11 +98,11 @@ func (p TimePattern) parse(b []byte, exact bool) (sec int64, nano int32, ok bool
 		return parseExcel(b)
 	}
 	if exact {
-		return p.exact.Parse(b, time.UTC)
+		return r.Parse(p.exact, b, time.UTC)
 	}
 	// The library that Hive uses for patterns knows only milliseconds, so further digits are dropped.
 	const millisecond = 1_000_000
-	sec, nano, ok = p.lenient.Parse(b, time.UTC)
+	sec, nano, ok = r.Parse(p.lenient, b, time.UTC)
 	return sec, nano / millisecond * millisecond, ok
 }
 

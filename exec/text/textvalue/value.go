@@ -13,6 +13,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
+	"github.com/winnowdb/winnow/exec/text/javatime"
 	"github.com/winnowdb/winnow/exec/text/logtime"
 	"github.com/winnowdb/winnow/exec/text/textscan"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
@@ -37,6 +38,7 @@ type Parser struct {
 	Counts  *colbuf.Counts
 
 	scratch []byte
+	times   javatime.Reader
 }
 
 // IsNull reports whether b is the text of NULL.
@@ -175,7 +177,7 @@ func yesOrNo(b []byte) (v, ok bool) {
 func (t *Parser) date(c *colbuf.Column, b []byte) (int32, bool) {
 	formats, _ := t.notation(c)
 	for _, p := range formats {
-		if sec, _, ok := p.parse(b, t.Exact); ok {
+		if sec, _, ok := p.parse(&t.times, b, t.Exact); ok {
 			days, _ := datatype.SplitSecond(sec)
 			return days, true
 		}
@@ -228,12 +230,12 @@ func inUTC(b []byte) bool {
 func (t *Parser) appendTimestamp(c *colbuf.Column, b []byte) bool {
 	formats, _ := t.notation(c)
 	for _, p := range formats {
-		if sec, nano, ok := p.parse(b, t.Exact); ok {
+		if sec, nano, ok := p.parse(&t.times, b, t.Exact); ok {
 			c.AppendDecimal(datatype.TimestampOf(sec, nano))
 			return true
 		}
 	}
-	return appendISOTime(c, b) || t.Exact && appendExactTime(c, b, nil) || t.appendLogTime(c, b)
+	return appendISOTime(c, b) || t.Exact && t.appendExactTime(c, b, nil) || t.appendLogTime(c, b)
 }
 
 func (t *Parser) appendLogTime(c *colbuf.Column, b []byte) bool {
