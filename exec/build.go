@@ -59,8 +59,9 @@ func build(env *op.Env, n *winnowpb.Node, m *selfTimer, depth int, selections bo
 		}
 		in[i] = o
 	}
-	own := *env
+	own, values := *env, *env.Funcs
 	own.Budget = env.Budget.Part(env.Budget.Limit())
+	own.Funcs, values.Budget = &values, own.Budget.Part(own.Budget.Limit())
 	o, err := newOperator(&own, n, in)
 	if err != nil {
 		closeAll()

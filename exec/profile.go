@@ -85,5 +85,6 @@ func (c *profiled) Close() error {
 			Memory: c.env.Budget.Peak(),
 		}}})
 	}
+	c.env.Funcs.Budget.Close()
 	return c.Operator.Close()
 }

@@ -1,6 +1,8 @@
 package expr
 
 import (
+	"errors"
+
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/funcs"
@@ -16,10 +18,7 @@ type Common struct {
 
 // Eval is like the package-level Eval, but reuses the common subexpressions already computed for b.
 func (c *Common) Eval(ctx *funcs.Ctx, e Expr, b arrow.Record) (v funcs.Vec, err error) {
-	if b != c.batch {
-		c.Done()
-		c.batch, c.in = b, wholeBatch(b)
-	}
+	c.begin(b)
 	err = ctx.Quota.Within(1, func() error { // the values of all portions are in memory together
 		v, err = evalPortions(ctx, e, b, c.in)
 		return err
@@ -47,6 +46,43 @@ func (c *Common) EvalAll(ctx *funcs.Ctx, es []Expr, b arrow.Record) ([]arrow.Arr
 		out = append(out, a)
 	}
 	return out, nil
+}
+
+// EvalSelected is like EvalArray, but does not copy a string for each row if e has computed it for an entry of a
+// dictionary. It then returns the index in values for each row, and otherwise nil. The caller releases values.
+func (c *Common) EvalSelected(ctx *funcs.Ctx, e Expr, b arrow.Record) (values arrow.Array, rows []int32, err error) {
+	c.begin(b)
+	if n := notesOf(e); n != nil && n.paths == nil && e.Type().ID() == arrow.STRING && c.in.holder(e) == nil {
+		err = ctx.Quota.Within(c.in.n, func() (err error) {
+			if values, rows, err = c.in.valuesByEntry(ctx, n); values == nil {
+				return err
+			}
+			ctx.Quota.Check(vec.Longest(values) * int64(len(rows))) // a later copy would have no limit
+			return warnOfLosses(ctx, e, c.in)
+		})
+	}
+	if values != nil && err == nil {
+		return values, rows, nil
+	}
+	if values != nil {
+		values.Release()
+	}
+	if err != nil && !errors.Is(err, vec.ErrOutgrown) {
+		c.Done()
+		return nil, nil, err
+	}
+	all, err := c.EvalAll(ctx, []Expr{e}, b)
+	if err != nil {
+		return nil, nil, err
+	}
+	return all[0], nil, nil
+}
+
+func (c *Common) begin(b arrow.Record) {
+	if b != c.batch {
+		c.Done()
+		c.batch, c.in = b, wholeBatch(b)
+	}
 }
 
 // Done releases the values cached for the current batch.

@@ -42,6 +42,26 @@ func computeDistinct(c *funcs.Ctx, e Expr, n *notes, in *input) (funcs.Vec, erro
 	if values, rows := in.overSource(c, e); values != nil {
 		return funcs.Vec{Array: vec.Take(c.Mem, values, rows)}, nil
 	}
+	values, places, err := in.valuesByEntry(c, n)
+	if err != nil {
+		return funcs.Vec{}, err
+	}
+	if values == nil {
+		return computeByValue(c, e, n, in)
+	}
+	defer values.Release()
+	return funcs.Vec{Array: vec.Take(c.Mem, values, places)}, nil
+}
+
+// valuesByEntry is byEntry for the values of the expression that n describes.
+func (in *input) valuesByEntry(c *funcs.Ctx, n *notes) (values arrow.Array, places []int32, err error) {
+	return in.byEntry(c, n, &n.values, func(c *funcs.Ctx, in *input) (funcs.Vec, error) {
+		return computeByValue(c, n.of, n, in)
+	})
+}
+
+// computeByValue is computeDistinct for a source whose repeats can only be found by comparing its values.
+func computeByValue(c *funcs.Ctx, e Expr, n *notes, in *input) (funcs.Vec, error) {
 	d, err := in.dictionary(c, n)
 	if err != nil {
 		return funcs.Vec{}, err
@@ -60,11 +80,8 @@ func computeDistinct(c *funcs.Ctx, e Expr, n *notes, in *input) (funcs.Vec, erro
 // dictionary returns the dictionary encoding of n.source over the rows of the input. It returns nil if evaluating the expression for each row is
 // cheaper.
 func (in *input) dictionary(c *funcs.Ctx, n *notes) (*dictionary, error) {
-	if in.distinct || in.n < minDistinctRows {
+	if in.distinct || in.n < minDistinctRows || n.repeats == nil {
 		return nil, nil
-	}
-	if d := in.selectedDictionary(n); d != nil || n.repeats == nil {
-		return d, nil
 	}
 	d, searched := in.dictionaries[n.source]
 	if searched {

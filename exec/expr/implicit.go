@@ -153,10 +153,7 @@ func (c *Call) misses(text []byte) bool {
 
 // noteLosses records in the input of the whole batch whether the checked call e has lost a string.
 func (in *input) noteLosses(c *funcs.Ctx, e *Call, args []funcs.Vec, result arrow.Array) (err error) {
-	for in.parent != nil {
-		in = in.parent
-	}
-	if in.hasLosses {
+	if in = in.whole(); in.hasLosses {
 		return nil
 	}
 	at, _ := e.conversion()

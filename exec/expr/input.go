@@ -18,11 +18,12 @@ type input struct {
 	sel    []int32 // the rows of parent
 	rows   []int32 // the rows of batch; nil: all
 
-	taken        map[int]arrow.Array  // columns already cut to rows
-	values       map[Expr]funcs.Vec   // of shared expressions
-	dictionaries map[Expr]*dictionary // by source; nil: its values do not repeat
-	distinct     bool                 // the rows are (part of) those of a dictionary
-	hasLosses    bool                 // of a whole batch: an implicit cast has failed; see losses.go
+	taken         map[int]arrow.Array  // columns already cut to rows
+	values        map[Expr]funcs.Vec   // of shared expressions
+	dictionaries  map[Expr]*dictionary // by source; nil: its values do not repeat
+	distinct      bool                 // the rows are (part of) those of a dictionary
+	hasNewEntries bool                 // the rows are (part of) those that an entryMemo lacks
+	hasLosses     bool                 // of a whole batch: an implicit cast has failed; see losses.go
 }
 
 // columns are the columns of a batch.
@@ -46,7 +47,18 @@ func (in *input) sub(sel []int32) *input {
 	if in.rows != nil {
 		rows = vec.Pick(in.rows, sel)
 	}
-	return &input{batch: in.batch, n: len(sel), parent: in, sel: sel, rows: rows, distinct: in.distinct}
+	return &input{
+		batch: in.batch, n: len(sel), parent: in, sel: sel, rows: rows,
+		distinct: in.distinct, hasNewEntries: in.hasNewEntries,
+	}
+}
+
+// whole returns the input that covers the whole batch.
+func (in *input) whole() *input {
+	for in.parent != nil {
+		in = in.parent
+	}
+	return in
 }
 
 func (in *input) releaseColumns() {

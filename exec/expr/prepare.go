@@ -25,6 +25,8 @@ type notes struct {
 	repeats *repeats                     // set if the value is worth computing once for each distinct value of source
 	paths   *jsonPaths                   // set if the value is read from JSON together with others
 	last    atomic.Pointer[sourceValues] // see overSource
+	// These hold the values for the entries of a dictionary, and for a connective whether they are true.
+	values, truths atomic.Pointer[entryMemo]
 }
 
 func notesOf(e Expr) *notes {

@@ -1,6 +1,8 @@
 package expr
 
 import (
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/vec"
 )
@@ -32,12 +34,7 @@ func (s *cursor) test(c *funcs.Ctx, e Expr) (truth, error) {
 	count := s.open.count()
 	if count*sparse >= s.in.n {
 		if values, rows := s.in.overSource(c, e); values != nil {
-			t, err := truthOf(funcs.Vec{Array: values}, values.Len(), e.Span())
-			if err == nil {
-				t = t.take(rows)
-				t.and(s.open)
-			}
-			return t, err
+			return takeTruth(values, rows, s.open, e)
 		}
 	}
 	if count < s.in.n && (count*sparse < s.in.n || !s.in.harmless(e)) {
@@ -90,6 +87,32 @@ func where(c *funcs.Ctx, e Expr, in *input, open truth) (truth, error) {
 
 // whereConnected handles AND and OR expressions for the where function.
 func whereConnected(c *funcs.Ctx, e *Call, n *notes, in *input, open truth) (truth, error) {
+	values, places, err := in.byEntry(c, n, &n.truths, func(c *funcs.Ctx, in *input) (funcs.Vec, error) {
+		t, err := whereByValue(c, e, n, in, allTrue(in.n))
+		return funcs.Vec{Array: t.array()}, err
+	})
+	if err != nil {
+		return truth{}, err
+	}
+	if values == nil {
+		return whereByValue(c, e, n, in, open)
+	}
+	defer values.Release()
+	return takeTruth(values, places, open, e)
+}
+
+// takeTruth returns the open rows for which the condition e is true. places has the index in values for each row.
+func takeTruth(values arrow.Array, places []int32, open truth, e Expr) (truth, error) {
+	t, err := truthOf(funcs.Vec{Array: values}, values.Len(), e.Span())
+	if err == nil {
+		t = t.take(places)
+		t.and(open)
+	}
+	return t, err
+}
+
+// whereByValue is whereConnected for a source whose repeats can only be found by comparing its values.
+func whereByValue(c *funcs.Ctx, e *Call, n *notes, in *input, open truth) (truth, error) {
 	d, err := in.dictionary(c, n)
 	switch {
 	case err != nil:

@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/values/vec"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -68,6 +69,8 @@ type Ctx struct {
 	Mem     memory.Allocator
 	Quota   *vec.Quota // bounds what is computed of a batch; Mem allocates from it. nil: no bounds
 	Session *Session
+	// Budget is charged for the values that expressions keep from batch to batch. If it is nil, they keep none.
+	Budget *budget.Budget
 	// Warn records a warning of the running statement, once per distinct message. It is never nil.
 	Warn warning.Func
 	// Doubt receives the results of warning.Doubt. It is nil where nobody settles them.

@@ -42,12 +42,11 @@ func evalKeys(env *op.Env, common *expr.Common, keys []expr.Expr, rec arrow.Reco
 		if k.cols[c] != nil {
 			continue
 		}
-		computed, err := common.EvalAll(env.Funcs, keys[c:c+1], rec)
-		if err != nil {
+		var err error
+		if k.cols[c], k.rows[c], err = common.EvalSelected(env.Funcs, keys[c], rec); err != nil {
 			k.release()
 			return keyRows{}, err
 		}
-		k.cols[c] = computed[0]
 	}
 	return k, nil
 }

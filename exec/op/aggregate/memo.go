@@ -26,16 +26,7 @@ const maxSourceRows = 1 << 18
 // mayRepeat reports whether a memo pays off for some selected rows of source. It does not for the rows that a filter
 // has left of one batch.
 func mayRepeat(source arrow.Array, rows []int32, batchRows int) bool {
-	return len(rows) > 0 && source.Len() <= maxSourceRows && (source.Len() > batchRows || !ascends(rows))
-}
-
-func ascends(rows []int32) bool {
-	for i := 1; i < len(rows); i++ {
-		if rows[i] <= rows[i-1] {
-			return false
-		}
-	}
-	return true
+	return len(rows) > 0 && source.Len() <= maxSourceRows && (source.Len() > batchRows || !vec.Ascends(rows))
 }
 
 // number sets ids to the numbers of keys, whose columns select the same rows. It calls insert for those it lacks.

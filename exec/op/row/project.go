@@ -97,16 +97,21 @@ func (p *project) computeSelected(rec *vec.Selection) (arrow.Record, error) {
 	defer common.Done()
 	out := vec.NewSelection(p.Env.Mem, p.OutSchema, int(rec.NumRows()))
 	defer out.Release()
-	for i, e := range p.exprs {
+	for _, e := range p.exprs {
 		if from, column := expr.Locate(rec, e); from != nil {
 			out.Add(from, []int{column}, nil)
 			continue
 		}
-		computed, err := common.EvalAll(p.Env.Funcs, p.exprs[i:i+1], rec)
+		values, rows, err := common.EvalSelected(p.Env.Funcs, e, rec)
 		if err != nil {
 			return nil, err
 		}
-		out.AddArray(computed[0])
+		if rows == nil {
+			out.AddArray(values)
+			continue
+		}
+		out.AddRows(values, rows)
+		values.Release()
 	}
 	out.Retain()
 	return out, nil

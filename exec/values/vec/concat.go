@@ -17,6 +17,11 @@ func Concat(mem memory.Allocator, arrays []arrow.Array) arrow.Array {
 		arrays[0].Retain()
 		return arrays[0]
 	}
+	return ConcatCopy(mem, arrays)
+}
+
+// ConcatCopy is like Concat, but also copies a single array.
+func ConcatCopy(mem memory.Allocator, arrays []arrow.Array) arrow.Array {
 	parts := make([]arrow.ArrayData, len(arrays))
 	for i, a := range arrays {
 		parts[i] = a.Data()

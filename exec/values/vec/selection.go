@@ -66,6 +66,16 @@ func Selected(rec arrow.Record, i int) (source arrow.Array, rows []int32) {
 	return nil, nil
 }
 
+// Ascends reports whether each row is after the one before it, as in the result of a filter.
+func Ascends(rows []int32) bool {
+	for i := 1; i < len(rows); i++ {
+		if rows[i] <= rows[i-1] {
+			return false
+		}
+	}
+	return true
+}
+
 // Add appends the given columns of rec to s, restricted to the given row indexes, which must not be negative. If rows is nil, all rows are selected.
 func (s *Selection) Add(rec arrow.Record, columns []int, rows []int32) {
 	if len(rows) == int(rec.NumRows()) && InSequence(rows) {
