@@ -18,15 +18,16 @@ import (
 // called pending. Once there are enough pending rows for a cache block, the scan writes their columns to the cache, adds them to the file summaries, and
 // then applies the predicates.
 type learning struct {
-	on      bool
-	pending int                 // rows at the end of the batch
-	unfit   []int               // the decoded columns of which pending rows do not fit; the predicates reject those rows
-	before  int                 // bytes of the batch without them
-	writers []*diskcache.Writer // of the open file, by entry of the column cache; empty if it is not stored
-	decoder serde.Decoder       // without predicates; nil until it is needed
-	encoder columnEncoder
-	buf     []byte
-	saved   colbuf.SavedCounts
+	on          bool
+	pending     int                 // rows at the end of the batch
+	pendingText int64               // bytes of their records
+	unfit       []int               // the decoded columns of which pending rows do not fit; the predicates reject those rows
+	before      int                 // bytes of the batch without the pending rows
+	writers     []*diskcache.Writer // of the open file, by entry of the column cache; empty if it is not stored
+	decoder     serde.Decoder       // without predicates; nil until it is needed
+	encoder     columnEncoder
+	buf         []byte
+	saved       colbuf.SavedCounts
 }
 
 const (
@@ -50,7 +51,11 @@ func (s *scan) openCaches() error {
 	if err != nil {
 		return err
 	}
-	s.missed = missed.(*atomic.Bool)
+	cost, err := s.env.Shared.Do(s.env.Slot, fillCostKey{s.spec.ScanId}, func() (any, error) { return new(fillCost), nil })
+	if err != nil {
+		return err
+	}
+	s.missed, s.fillCost = missed.(*atomic.Bool), cost.(*fillCost)
 	s.cache = newColumnCache(s.env.Cache, s.spec, s.columns.need, s.memory, s.sharedIdentity)
 	s.unfiltered.reset(s)
 	s.text.lists = s.caching.ListsHashes
@@ -92,7 +97,8 @@ func copiesLocal(spec *winnowpb.Scan, f *winnowpb.FileRange) bool {
 
 // beginLearning decides what to cache for the file that was just opened.
 //
-// For a compressed or remote file, decoding is a small part of the total time, so its columns and statistics are cached on the first read.
+// A compressed or remote file costs much to read again, so its columns and statistics are cached on the first read. If
+// that is dear (see fillCost), a local file is treated as if it were uncompressed.
 //
 // For an uncompressed local file, decoding is most of the work, and predicates save much of it. Statistics for such a file are built only once the query
 // has read a file that statistics would have excluded, or when the same columns are read a second time. Its columns are cached only on a second read.
@@ -103,7 +109,7 @@ func (s *scan) beginLearning() error {
 		return nil
 	}
 	costly := !IsPlainLocal(f.rng) || f.input != nil && f.input.Compression != ""
-	costly = costly && (s.caching.Again || !copiesLocal(s.spec, f.rng))
+	costly = costly && (s.caching.Again || !copiesLocal(s.spec, f.rng)) && !s.postponesFill()
 	missed := s.missed.Load()
 	// A scan with a limit usually ends before the file does, and must not keep reading just to fill a cache.
 	if s.isLimited() && !missed && f.skip == 0 && !s.wasReadThrough() {
@@ -183,12 +189,20 @@ func (s *scan) takeBack(rows int, counts colbuf.Counts) bool {
 }
 
 // addPending records that n more rows have been decoded without predicates. It calls settle once there are enough such rows for a cache block.
-func (s *scan) addPending(n int) {
+func (s *scan) addPending(n, textBytes int) {
 	l := &s.learning
-	if l.pending += n; l.pending >= min(blockRows, s.batchRows()) || s.cols.Bytes()+s.records.bytes()-l.before >= blockBytes {
-		s.settle()
+	l.pending, l.pendingText = l.pending+n, l.pendingText+int64(textBytes)
+	if l.pending < min(blockRows, s.batchRows()) && s.pendingBytes() < blockBytes {
+		return
+	}
+	s.settle()
+	if len(l.writers) > 0 && s.postponesFill() {
+		s.endLearning()
 	}
 }
+
+// pendingBytes returns the size of the pending rows in the batch.
+func (s *scan) pendingBytes() int { return s.cols.Bytes() + s.records.bytes() - s.learning.before }
 
 // settle adds the pending rows, which were decoded without predicates, to the column cache and the summaries. It then removes the rows that the
 // predicates reject.
@@ -197,7 +211,7 @@ func (s *scan) settle() {
 	if !l.on || n == 0 {
 		return
 	}
-	start := s.cols.Rows() - n
+	start, valueBytes := s.cols.Rows()-n, s.pendingBytes()
 	for i := range s.cols.Cols {
 		p := &s.unfiltered.parts[i]
 		p.at, p.oddities = 0, s.cols.TakeOddities(p.oddities[:0], i, start)
@@ -220,7 +234,10 @@ func (s *scan) settle() {
 	if kept < n {
 		s.records.compact(start, rows)
 	}
-	f.skip, l.pending = f.skip-int64(skip), 0
+	if skip == 0 {
+		s.fillCost.add(n, kept, l.pendingText, int64(valueBytes))
+	}
+	f.skip, l.pending, l.pendingText = f.skip-int64(skip), 0, 0
 	s.addRun(kept)
 	s.flushCounts()
 	isRare := s.isLookup() && f.matches*rareMatch < f.found.Rows
@@ -285,7 +302,7 @@ func (s *scan) endLearning() {
 		s.file.summarize = false
 	}
 	if l := &s.learning; l.on {
-		l.on, l.pending, l.unfit = false, 0, l.unfit[:0]
+		l.on, l.pending, l.pendingText, l.unfit = false, 0, 0, l.unfit[:0]
 		s.file.ahead.stopDecoding()
 		s.useDecoder()
 	}

@@ -78,6 +78,7 @@ type scan struct {
 	unfiltered unfiltered
 	early      cachedFilters
 	missed     *atomic.Bool // see missedKey
+	fillCost   *fillCost
 }
 
 // fileRun is a run of consecutive rows from one file.
@@ -447,7 +448,7 @@ func (s *scan) addChunk(chunk textfile.Chunk) error {
 		}
 	}
 	if s.learning.on {
-		s.addPending(rows)
+		s.addPending(rows, len(chunk.Data))
 	} else {
 		s.addRun(rows)
 	}

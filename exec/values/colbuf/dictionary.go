@@ -8,6 +8,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/winnowdb/winnow/exec/values/simd"
+	"github.com/winnowdb/winnow/exec/values/vec"
 )
 
 // dictionaryBuilder collects the distinct strings of a column or field, for consecutive blocks.
@@ -54,6 +55,9 @@ func (d *dictionaryBuilder) add(codes []int32, data []byte, offsets []int32) boo
 		sample = min(n, sampleValues)
 	}
 	repeats := !d.closed && d.encode(codes[:sample], data, offsets, sample-sample/leastRepeats-1)
+	if repeats && sample > 0 {
+		d.reserve((n + sample - 1) / sample)
+	}
 	if repeats && d.encode(codes[sample:], data, offsets[sample:], mostEntries) {
 		d.values += n
 		d.closed = len(d.keys) >= fullEntries || len(d.data) >= fullBytes
@@ -64,6 +68,13 @@ func (d *dictionaryBuilder) add(codes []int32, data []byte, offsets []int32) boo
 		d.coding.note(false, n)
 	}
 	return false
+}
+
+// reserve makes room for this many times the present entries. Growing step by step would touch twice as much new memory.
+func (d *dictionaryBuilder) reserve(factor int) {
+	more := (factor - 1) * len(d.keys)
+	d.keys, d.offsets = withRoom(d.keys, more), withRoom(d.offsets, more)
+	d.data = withRoom(d.data, min((factor-1)*len(d.data), 2*fullBytes))
 }
 
 // nullCode returns the entry that stands for NULL.
@@ -105,7 +116,10 @@ func (d *dictionaryBuilder) encode(codes []int32, data []byte, offsets []int32, 
 				break
 			}
 		}
-		if codes[i] = d.find(data[offsets[i]:offsets[i+1]], most); codes[i] < 0 {
+		text := data[offsets[i]:offsets[i+1]]
+		if i > 0 && string(text) == string(data[offsets[i-1]:offsets[i]]) { // a client's requests follow each other
+			codes[i] = codes[i-1]
+		} else if codes[i] = d.find(text, most); codes[i] < 0 {
 			return false
 		}
 	}
@@ -164,11 +178,11 @@ func (d *dictionaryBuilder) addEntry(key textKey, text []byte) {
 }
 
 // withRoom doubles the capacity of s if n more values do not fit. append would leave four times as much garbage.
-func withRoom[T any](s []T, n int) []T {
+func withRoom[T byte | int32 | textKey](s []T, n int) []T {
 	if len(s)+n <= cap(s) {
 		return s
 	}
-	return append(make([]T, 0, 2*len(s)+n), s...)
+	return append(fresh[T](vec.UninitializedAllocator{}, 2*len(s)+n), s...)
 }
 
 func (d *dictionaryBuilder) rehash(slots int) {
