@@ -6,7 +6,6 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
-	"github.com/apache/arrow/go/v15/arrow/decimal128"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/values/datatype"
@@ -63,7 +62,14 @@ func bestAggregate(name string, aliases []string, doc string, greatest bool) Agg
 		if hasMap(args[1].Type) {
 			return AggBound{}, badArg(name, 1, "values that can be ordered", args[1].Type)
 		}
-		return bestBound(args[0].Type, greatest), nil
+		x, y := args[0].Type, args[1].Type
+		b := bestBound(x, greatest)
+		if isOrderedAsInteger(y) {
+			b.New = func(*Ctx) State {
+				return &bestByNumberState{best: valuePerGroup{t: x}, invert: uint64(b2i(greatest)) - 1, y: y, partial: b.Partial}
+			}
+		}
+		return b, nil
 	}}
 }
 
@@ -93,11 +99,6 @@ func (s *bestState) Grow(n int) {
 
 func (s *bestState) Update(groups []uint32, args []Vec) error {
 	x, y := args[0], args[len(args)-1]
-	rows := s.winners(groups, y)
-	if rows != nil {
-		groups, y.Array = vec.Pick(groups, rows), vec.Take(heap, y.Array, rows)
-		defer y.Release()
-	}
 	nulls := nullsOf(y)
 	cols := []arrow.Array{y.Array}
 	if y.DataType().ID() == arrow.STRUCT {
@@ -110,49 +111,12 @@ func (s *bestState) Update(groups []uint32, args []Vec) error {
 	orders := slices.Repeat([]vec.Order{{NullsFirst: s.greatest}}, len(cols))
 	vec.AppendSortKeys(cols, orders, y.Len(), &s.buf)
 	for i, g := range groups {
-		row := i
-		if rows != nil {
-			row = int(rows[i])
-		}
 		if !nulls.at(i) {
-			s.offer(g, row, s.buf.Key(y.At(i)))
+			s.offer(g, i, s.buf.Key(y.At(i)))
 		}
 	}
 	s.best.flush(x)
 	return nil
-}
-
-// winners returns the first best row of each group in a batch, so that only these need sort keys. It returns nil if
-// that would save little, or if y has no simple order.
-func (s *bestState) winners(groups []uint32, y Vec) []int32 {
-	const leastRows = 64
-	if len(groups) < max(leastRows, 2*len(s.keys)) || y.Const || y.NullN() > 0 || datatype.CarriesZone(y.DataType()) {
-		return nil
-	}
-	switch y.DataType().ID() {
-	case arrow.INT32, arrow.DATE32:
-		return bestRows(s, groups, operand[int32](y), 1)
-	case arrow.INT64:
-		return bestRows(s, groups, operand[int64](y), 1)
-	case arrow.DECIMAL128:
-		values := operand[decimal128.Num](y)
-		if !slices.ContainsFunc(values, func(v decimal128.Num) bool { return !fits64(v) }) {
-			return bestRows(s, groups, arrow.GetData[int64](arrow.GetBytes(values)), 2)
-		}
-	}
-	return nil
-}
-
-// bestRows implements winners. The y of row i is values[i*stride].
-func bestRows[T int32 | int64](s *bestState, groups []uint32, values []T, stride int) []int32 {
-	rows := slices.Repeat([]int32{-1}, len(s.keys))
-	flip := T(b2i(s.greatest)) - 1 // inverting all bits reverses the order
-	for i, g := range groups {
-		if best := int(rows[g]); best < 0 || values[i*stride]^flip > values[best*stride]^flip {
-			rows[g] = int32(i)
-		}
-	}
-	return slices.DeleteFunc(rows, func(row int32) bool { return row < 0 })
 }
 
 // offer records row i as the best row of group g if its sort key beats the group's best key so far.

@@ -173,8 +173,10 @@ type valuePerGroup struct {
 }
 
 func (k *valuePerGroup) grow(n int) {
-	for len(k.refs) < n {
-		k.refs = append(k.refs, vec.Ref{Batch: -1})
+	had := len(k.refs)
+	k.refs = grow(k.refs, n)
+	for g := had; g < n; g++ {
+		k.refs[g].Batch = -1
 	}
 }
 
@@ -183,6 +185,10 @@ func (k *valuePerGroup) has(g uint32) bool { return k.refs[g].Batch >= 0 }
 
 // pick selects row i of the current batch as the value of group g. The caller must then call flush with the same batch.
 func (k *valuePerGroup) pick(g uint32, i int) {
+	if earlier := k.refs[g]; int(earlier.Batch) == len(k.chunks) { // a row of this batch, which is then not copied
+		k.idx[earlier.Row] = int32(i)
+		return
+	}
 	k.refs[g] = vec.Ref{Batch: int32(len(k.chunks)), Row: int32(len(k.idx))}
 	k.idx = append(k.idx, int32(i))
 }
@@ -195,7 +201,7 @@ func (k *valuePerGroup) flush(v Vec) {
 	if v.Const {
 		clear(k.idx)
 	}
-	k.keep(vec.Take(heap, v.Array, k.idx))
+	k.keep(vec.Take(vec.UninitializedAllocator{}, v.Array, k.idx))
 	k.idx = k.idx[:0]
 	// Replaced values are dropped once they make up the majority.
 	if k.rows > 4096+2*len(k.refs) || k.bytes > mostReplaced+2*k.live {

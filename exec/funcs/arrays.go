@@ -324,6 +324,7 @@ func bindArrayJoin(args []Arg) (Bound, error) {
 	return Bound{Casts: casts, Type: datatype.String, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		values, offset := listOf(args[0].Array)
 		sep := bytesOf(args[1])
+		texts, isText := values.(*array.String)
 		var nulls byteView
 		if len(args) > 2 {
 			nulls = bytesOf(args[2])
@@ -342,6 +343,8 @@ func bindArrayJoin(args []Arg) (Bound, error) {
 				first = false
 				if null {
 					dst = append(dst, nulls.at(i)...)
+				} else if isText {
+					dst = append(dst, datatype.Padded(texts, j)...)
 				} else {
 					dst = datatype.AppendTextIn(dst, values, j, c.Session.Zone)
 				}

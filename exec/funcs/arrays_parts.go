@@ -79,9 +79,15 @@ func bindRange(name string, args []Arg, numbers int, part func(size int64, arg f
 	return Bound{Casts: casts, Type: t, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		values, offset := listOf(args[0].Array)
 		var failed error
+		row, numbers := 0, make([][]int64, len(args))
+		for k := 1; k < len(args); k++ {
+			numbers[k] = operand[int64](args[k])
+		}
+		number := func(k int) int64 { return numbers[k][args[k].At(row)] }
 		out := takeLists(c, t, args, n, values, func(take []int32, i int) []int32 {
+			row = i
 			first, end := offset(args[0].At(i))
-			from, to, err := part(int64(end-first), func(k int) int64 { return fixedAt[int64](args[k], i) })
+			from, to, err := part(int64(end-first), number)
 			if err != nil {
 				failed = err
 				return take

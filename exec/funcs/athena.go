@@ -362,8 +362,5 @@ func bytesOfHex(k Kernel) Kernel {
 }
 
 func hexValue(b byte) byte {
-	if b <= '9' {
-		return b - '0'
-	}
-	return b | 0x20 - 'a' + 10
+	return b&15 + 9*(b>>6) // letters have bit 6; a branch would be mispredicted
 }

@@ -234,6 +234,36 @@ func (g *likeSegment) ends(s []byte) bool {
 	return ok && pos+n == len(s)
 }
 
+// isAffix reports whether the pattern is a literal with one % before or after it.
+func (p *likePattern) isAffix() bool {
+	if len(p.segments) != 2 || len(p.holes) > 0 {
+		return false
+	}
+	return (len(p.segments[0].text) == 0) != (len(p.segments[1].text) == 0)
+}
+
+// markAffixed sets the rows of o that match such a pattern. Most others differ at the inner end of the literal, since
+// values share their outer ends, such as "http" and ".com".
+func (p *likePattern) markAffixed(o *boolOut, in *byteView, n int) {
+	literal, isSuffix := p.text, len(p.segments[0].text) == 0
+	inner := len(literal) - 1
+	if isSuffix {
+		inner = 0
+	}
+	for i, end := range in.offsets[1:][:n] {
+		start := int(in.offsets[i])
+		if int(end)-start < len(literal) {
+			continue
+		}
+		if isSuffix {
+			start = int(end) - len(literal)
+		}
+		if in.data[start+inner] == literal[inner] && bytes.HasPrefix(in.data[start:], literal) && !o.null(i) {
+			o.set(i)
+		}
+	}
+}
+
 // bindLike binds LIKE, or ILIKE if anyCase is set.
 func bindLike(name string, anyCase bool) func([]Arg) (Bound, error) {
 	return func(args []Arg) (Bound, error) {
@@ -302,6 +332,10 @@ func likeRows(c *Ctx, args []Vec, n int, escape rune) (arrow.Array, error) {
 	sufficient := false
 	if fixed && n > 0 && !args[1].Null(0) && !args[len(args)-1].Null(0) {
 		compile(0)
+		if p.isAffix() && !args[0].Const {
+			p.markAffixed(o, &in, n)
+			return o.finish(), nil
+		}
 		if n >= manyRows {
 			literals, sufficient = p.required()
 		}

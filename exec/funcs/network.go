@@ -1,6 +1,7 @@
 package funcs
 
 import (
+	"encoding/binary"
 	"math"
 	"net/netip"
 
@@ -119,25 +120,42 @@ func castAddress(from, to arrow.DataType) Kernel {
 func bindContainsAddress([]Arg) (Bound, error) {
 	return Bound{Type: datatype.Bool, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		cidr, addresses := stringsOf(args[0]), bytesOf(args[1])
-		var network netip.Prefix
+		var network addressRange
 		last := ""
 		o := newBools(c, n, args...)
 		for i := range n {
 			if o.null(i) {
 				continue
 			}
-			if text := cidr.at(i); text != last || !network.IsValid() {
+			if isKnown := last != "" && (args[0].Const || cidr.at(i) == last); !isKnown {
+				text := cidr.at(i)
 				p, err := netip.ParsePrefix(text)
 				if err != nil {
 					o.finish().Release()
 					return nil, diag.Errorf(diag.BadValue, "%q is not a network such as 10.0.0.0/8", text)
 				}
-				network, last = p, text
+				network, last = rangeOfNetwork(p), text
 			}
-			if a, ok := netip.AddrFromSlice(addresses.at(i)); ok && (network.Contains(a.Unmap()) || network.Contains(a)) {
+			if network.contains(addresses.at(i)) {
 				o.set(i)
 			}
 		}
 		return o.finish(), nil
 	}}, nil
+}
+
+// addressRange is a network in the form in which addresses are stored: 16 bytes, with IPv4 mapped into IPv6.
+type addressRange struct{ first, mask [2]uint64 }
+
+func rangeOfNetwork(p netip.Prefix) addressRange {
+	first, fixedBits := p.Masked().Addr().As16(), p.Bits()+128-p.Addr().BitLen()
+	return addressRange{
+		first: [2]uint64{binary.BigEndian.Uint64(first[:]), binary.BigEndian.Uint64(first[8:])},
+		mask:  [2]uint64{^(math.MaxUint64 >> fixedBits), ^(math.MaxUint64 >> max(0, fixedBits-64))},
+	}
+}
+
+func (r *addressRange) contains(address []byte) bool {
+	return len(address) == 16 && binary.BigEndian.Uint64(address)&r.mask[0] == r.first[0] &&
+		binary.BigEndian.Uint64(address[8:])&r.mask[1] == r.first[1]
 }

@@ -4,9 +4,7 @@ import (
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
-	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/values/vec"
 )
 
@@ -86,35 +84,4 @@ func (m *sourceMemo) size() int64 { return 4 * int64(len(m.known)) }
 func (m *sourceMemo) release() {
 	vec.ReleaseAll(m.sources)
 	m.sources, m.known = nil, m.known[:0]
-}
-
-// withoutRepeats returns the rows of rec in which a group first has a string, if c needs no others and selects its
-// argument from so few strings that most rows must be repeats. Otherwise it returns nil. ids are the groups of the rows.
-func (g *groupTable) withoutRepeats(c *boundCall, rec arrow.Record, ids []uint32) []int32 {
-	if !c.ignoresRepeats || len(c.args) != 1 {
-		return nil
-	}
-	source, rows := expr.Selected(rec, c.args[0])
-	if _, isText := source.(*array.String); !isText || 2*int64(g.n)*int64(source.Len()) > int64(len(rows)) {
-		return nil
-	}
-	width := source.Len()
-	g.picked = vec.Sized(g.picked, g.n*width)
-	return firstPairs(g.picked, make([]uint8, g.n*width), width, ids, rows)
-}
-
-// firstPairs returns, in out, the positions at which a pair of group and row is new. seen has width flags for each group.
-//
-//go:noinline
-func firstPairs(out []int32, seen []uint8, width int, groups []uint32, rows []int32) []int32 {
-	n := 0
-	for i, group := range groups[:len(rows)] {
-		if flag := &seen[int(group)*width+int(rows[i])]; *flag == 0 {
-			*flag, out[n] = 1, int32(i)
-			if n++; n == len(seen) {
-				break
-			}
-		}
-	}
-	return out[:n]
 }

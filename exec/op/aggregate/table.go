@@ -24,6 +24,7 @@ type groupTable struct {
 	unmeasured int64           // bytes of keys and arguments since the last check of the memory
 	states     []funcs.State   // per call; calls can share one
 	distinct   []*distinctArgs // per call; nil without DISTINCT
+	lastGroups []lastGroups    // per call
 
 	dictionaries []*dictionary
 	knownHashes  []uint32 // of the keys of the next batch, from a sieve; nil: none
@@ -33,6 +34,7 @@ type groupTable struct {
 
 func newGroupTable(env *op.Env, spec *aggSpec) *groupTable {
 	g := &groupTable{groupMemory: acquireMemory(env, groupMemoryKey{}), env: env, spec: spec, distinct: make([]*distinctArgs, len(spec.calls))}
+	g.lastGroups = make([]lastGroups, len(spec.calls))
 	for _, e := range spec.keys {
 		g.types = append(g.types, e.Type())
 	}
@@ -150,7 +152,9 @@ func (g *groupTable) update(i int, c *boundCall, rec arrow.Record) error {
 			defer rec.Release()
 		}
 	}
-	if sel := g.withoutRepeats(c, rec, ids); sel != nil {
+	if sel, ok := g.withoutRepeats(i, rec, ids); ok && len(sel) == 0 {
+		ids = nil
+	} else if ok {
 		rec, ids, eval = vec.Select(g.env.Mem, rec, sel), vec.Pick(ids, sel), expr.Eval
 		defer rec.Release()
 	}
@@ -225,6 +229,9 @@ func (g *groupTable) size() int64 {
 	}
 	for _, d := range g.dictionaries {
 		n += d.size()
+	}
+	for _, last := range g.lastGroups {
+		n += 4 * int64(cap(last.groups))
 	}
 	for _, s := range g.distinct {
 		if s != nil {

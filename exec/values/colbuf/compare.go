@@ -173,6 +173,10 @@ func (t *Test) keepValues(c *Column, start int, sel []uint32) []uint32 {
 		if t.Op != In {
 			return t.keepDecimals(c.Decimals[start:], sel)
 		}
+	case KindFloat64:
+		if t.Op != In {
+			return t.keepDoubles(c.Float64s[start:], sel)
+		}
 	}
 	out := sel[:0]
 	for _, i := range sel {
@@ -190,6 +194,20 @@ func (t *Test) keepDecimals(v []decimal128.Num, sel []uint32) []uint32 {
 		sel[n] = i
 		in := 0
 		if uint64(keyOfNum(v[i]))-lo <= width != not {
+			in = 1
+		}
+		n += in
+	}
+	return sel[:n]
+}
+
+// keepDoubles is keepInts for a comparison of doubles.
+func (t *Test) keepDoubles(v []float64, sel []uint32) []uint32 {
+	n, lo, width, not := 0, uint64(t.lo), t.width, t.not
+	for _, i := range sel {
+		sel[n] = i
+		in := 0
+		if uint64(datatype.FloatKey(v[i]))-lo <= width != not {
 			in = 1
 		}
 		n += in

@@ -101,6 +101,31 @@ func appendSorted(dst []byte, a arrow.Array, i int) []byte {
 	return dst
 }
 
+// AppendIntegerSortKey appends the ascending sort key of a value that is stored as an integer of 4, 8 or 16 bytes.
+func AppendIntegerSortKey(dst []byte, v decimal128.Num, width int) []byte {
+	dst = append(dst, sortValue)
+	switch width {
+	case 4:
+		return binary.BigEndian.AppendUint32(dst, uint32(v.LowBits())^1<<31)
+	case 8:
+		return binary.BigEndian.AppendUint64(dst, v.LowBits()^1<<63)
+	}
+	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(dst, uint64(v.HighBits())^1<<63), v.LowBits())
+}
+
+// IntegerOfSortKey is the inverse of AppendIntegerSortKey. ok is false if key has another length.
+func IntegerOfSortKey(key []byte, width int) (v decimal128.Num, ok bool) {
+	switch {
+	case len(key) != 1+width:
+		return v, false
+	case width == 4:
+		return decimal128.FromI64(int64(int32(binary.BigEndian.Uint32(key[1:]) ^ 1<<31))), true
+	case width == 8:
+		return decimal128.FromI64(int64(binary.BigEndian.Uint64(key[1:]) ^ 1<<63)), true
+	}
+	return decimal128.New(int64(binary.BigEndian.Uint64(key[1:])^1<<63), binary.BigEndian.Uint64(key[9:])), true
+}
+
 // floatSort64 maps v to an unsigned integer, preserving the sort order of doubles.
 func floatSort64(v float64) uint64 {
 	b := FloatKey64(v)
