@@ -117,6 +117,11 @@ func EvalConst(c *funcs.Ctx, e Expr) (arrow.Array, error) {
 // EvalBool returns the rows of b for which e, a boolean, is true: neither false nor NULL. The parts of an AND are evaluated one after the other, each
 // only for the rows that the earlier parts accepted.
 func EvalBool(c *funcs.Ctx, e Expr, b arrow.Record) ([]int32, error) {
+	return EvalBoolInto(c, e, b, nil)
+}
+
+// EvalBoolInto is EvalBool with its result in the memory of buffer, if that is large enough.
+func EvalBoolInto(c *funcs.Ctx, e Expr, b arrow.Record, buffer []int32) ([]int32, error) {
 	var rows []int32
 	conds := Conjuncts(e)
 	if n := notesOf(e); n != nil && n.connective {
@@ -132,12 +137,11 @@ func EvalBool(c *funcs.Ctx, e Expr, b arrow.Record) ([]int32, error) {
 		if err != nil {
 			return err
 		}
-		sel := t.rows()
 		if some == b {
-			rows = sel
+			rows = t.rowsInto(buffer)
 			return nil
 		}
-		for _, i := range sel {
+		for _, i := range t.rows() {
 			rows = append(rows, i+int32(at))
 		}
 		return nil

@@ -132,6 +132,9 @@ func (in *input) overSource(c *funcs.Ctx, e Expr) (values arrow.Array, rows []in
 	if n == nil || n.source == nil || n.source == e || n.cost >= funcs.ParseCost || in.n < minDistinctRows {
 		return nil, nil
 	}
+	if in.hasNewEntries { // each string is there once already
+		return nil, nil
+	}
 	source, rows := Selected(in.record(), n.source)
 	_, isFixed := e.Type().(arrow.FixedWidthDataType)
 	if source == nil || !isFixed || !datatype.IsText(n.source.Type()) || !datatype.Equal(source.DataType(), n.source.Type()) {

@@ -119,8 +119,15 @@ func (t truth) count() int {
 }
 
 // rows returns the rows for which the condition is true.
-func (t truth) rows() []int32 {
-	out := make([]int32, t.count())
+func (t truth) rows() []int32 { return t.rowsInto(nil) }
+
+// rowsInto is rows with its result in the memory of out, if that is large enough. The result is never nil.
+func (t truth) rowsInto(out []int32) []int32 {
+	if n := t.count(); out == nil || cap(out) < n {
+		out = make([]int32, n)
+	} else {
+		out = out[:n]
+	}
 	k := 0
 	for i, w := range t.words {
 		if w == ^uint64(0) {

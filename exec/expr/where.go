@@ -1,6 +1,8 @@
 package expr
 
 import (
+	"slices"
+
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/funcs"
@@ -37,7 +39,7 @@ func (s *cursor) test(c *funcs.Ctx, e Expr) (truth, error) {
 			return takeTruth(values, rows, s.open, e)
 		}
 	}
-	if count < s.in.n && (count*sparse < s.in.n || !s.in.harmless(e)) {
+	if s.narrows(e, count) {
 		sel := s.open.rows()
 		if s.in != s.top {
 			s.in.releaseColumns()
@@ -45,6 +47,29 @@ func (s *cursor) test(c *funcs.Ctx, e Expr) (truth, error) {
 		s.in, s.rows, s.open = s.in.sub(sel), s.inTop(sel), allTrue(count)
 	}
 	return where(c, e, s.in, s.open)
+}
+
+// narrows reports whether e is to be tested only for the open rows of s.in, of which there are count.
+func (s *cursor) narrows(e Expr, count int) bool {
+	switch decided := s.in.n - count; {
+	case decided == 0:
+		return false
+	case count*sparse < s.in.n:
+		return true
+	case decided < count && isPlainTest(e): // testing the decided strings costs less than copying the open ones
+		return false
+	}
+	return !s.in.harmless(e)
+}
+
+// isPlainTest reports whether e takes one pass over a column, such as a LIKE, and can neither fail nor warn.
+func isPlainTest(e Expr) bool {
+	call, ok := e.(*Call)
+	if !ok || notesOf(e) == nil || call.notes.cost > funcs.TextCost || call.notes.volatile {
+		return false
+	}
+	hasOnlyLeaves := !slices.ContainsFunc(call.Args, func(a Expr) bool { return !isLeaf(a) })
+	return hasOnlyLeaves && !call.IsWatched() && !MayComplain(e)
 }
 
 // inTop converts row numbers of s.in to row numbers of s.top.

@@ -14,6 +14,7 @@ import (
 type filter struct {
 	op.Unary
 	cond expr.Expr
+	rows []int32 // memory for the rows that pass
 }
 
 // NewFilter returns the operator of a Filter node.
@@ -22,7 +23,7 @@ func NewFilter(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, erro
 	if err != nil {
 		return nil, err
 	}
-	return &filter{op.Unary{Env: env, Input: in, OutSchema: in.Schema()}, cond}, nil
+	return &filter{Unary: op.Unary{Env: env, Input: in, OutSchema: in.Schema()}, cond: cond}, nil
 }
 
 // PushFilter implements op.FilterTarget.
@@ -41,7 +42,8 @@ func (f *filter) Next(ctx context.Context) (arrow.Record, error) {
 		if err != nil {
 			return nil, err
 		}
-		sel, err := expr.EvalBool(f.Env.Funcs, f.cond, rec)
+		sel, err := expr.EvalBoolInto(f.Env.Funcs, f.cond, rec, f.rows)
+		f.rows = sel
 		switch {
 		case err != nil:
 			rec.Release()

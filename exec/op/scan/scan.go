@@ -32,18 +32,19 @@ import (
 
 // scan reads the files of a task's splits. A batch can hold rows of several small files.
 type scan struct {
-	env     *op.Env
-	spec    *winnowpb.Scan
-	schema  *arrow.Schema
-	columns columnMap
-	files   fileQueue
-	limits  limits
-	bad     badData
-	refused error       // why a strict table does not accept a file that was read
-	filters []expr.Expr // conditions that the decoder does not check
-	exact   bool        // the table has winnow.exact
-	done    bool
-	memory  *budget.Buffers // from the first call of Next to the last
+	env        *op.Env
+	spec       *winnowpb.Scan
+	schema     *arrow.Schema
+	columns    columnMap
+	files      fileQueue
+	limits     limits
+	bad        badData
+	refused    error       // why a strict table does not accept a file that was read
+	filters    []expr.Expr // conditions that the decoder does not check
+	passedRows []int32     // memory for the rows that meet the filters
+	exact      bool        // the table has winnow.exact
+	done       bool
+	memory     *budget.Buffers // from the first call of Next to the last
 
 	textChecks []*textCheck    // the check of each needed column
 	unwritten  map[string]bool // the keys that warnOfUnwritten has named
@@ -559,10 +560,11 @@ func (s *scan) filterAndLimit(rec arrow.Record) (arrow.Record, error) {
 	var rows []int32
 	if filters := s.remainingFilters(int(rec.NumRows())); len(filters) > 0 {
 		var err error
-		if rows, err = expr.EvalBool(s.env.Funcs, expr.All(filters), rec); err != nil {
+		if rows, err = expr.EvalBoolInto(s.env.Funcs, expr.All(filters), rec, s.passedRows); err != nil {
 			rec.Release()
 			return nil, err
 		}
+		s.passedRows = rows
 		if len(rows) == 0 {
 			s.noteMiss()
 			rec.Release()
