@@ -16,11 +16,14 @@ import (
 // entryMemo holds the values of an expression for the entries of a dictionary, across the batches that select from it.
 // A dictionary is any array whose rows are selected repeatedly: that of a cached or a Parquet column, or a side of a join.
 //
-// An entry is computed when a row first has it, so an entry that no row reaches can neither fail nor warn.
+// An entry is computed when a row first has it, so an entry that no row reaches can neither fail nor warn. Only an
+// expression that can do neither may be computed for all entries at once, which saves copying and appending them.
 type entryMemo struct {
 	dictionary arrow.Array // identifies the entries, and is not retained; nil: the other fields are not valid
 	places     []int32     // for each entry: its index in values plus 1, or 0 if it has not been computed
 	values     arrow.Array // its memory belongs to the garbage collector
+	isWhole    bool        // values has all entries in their order, and places is not used
+	staysLazy  bool        // computing a whole dictionary has been in vain
 	budget     *budget.Budget
 	charged    int64
 }
@@ -69,14 +72,25 @@ func (in *input) byEntry(
 	m := cmp.Or(slot.Swap(nil), new(entryMemo)) // no other goroutine can use it meanwhile
 	defer slot.Store(m)
 	if m.dictionary != dictionary {
-		m.places, m.values = vec.Zeroed(m.places, dictionary.Len()), nil
+		m.places, m.values, m.isWhole = vec.Zeroed(m.places, dictionary.Len()), nil, false
 	}
-	places, firsts := m.locate(entries)
+	var firsts []int32
+	if places = entries; !m.isWhole {
+		places, firsts = m.locate(entries)
+	}
 	if len(firsts) == 0 {
 		m.values.Retain()
 		return m.values, places, nil
 	}
 	m.dictionary = nil // the new places have no values yet, and computing them may fail
+	if m.values == nil && !m.staysLazy && suitsWhole(n, dictionary, len(firsts), in.n) {
+		m.staysLazy = true // also if the values do not fit in memory, which is a panic
+		if all := computeQuietly(c, n, dictionary, compute); all != nil {
+			defer all.Release()
+			m.staysLazy, m.isWhole = false, true
+			return m.keep(c, dictionary, all), entries, nil
+		}
+	}
 	fresh, isQuiet, err := in.computeEntries(c, firsts, compute)
 	if err != nil {
 		return nil, nil, err
@@ -86,12 +100,28 @@ func (in *input) byEntry(
 	if m.values != nil {
 		parts = []arrow.Array{m.values, fresh}
 	}
-	if !isQuiet || !m.reserve(c.Budget, parts) {
+	if !isQuiet {
 		return vec.Concat(c.Mem, parts), places, nil
+	}
+	return m.keep(c, dictionary, parts...), places, nil
+}
+
+// suitsWhole reports whether to compute all entries of a dictionary, of which the rows of its first batch reach some.
+// A filter may keep later rows from the others, so those must be few, or few compared with the rows.
+func suitsWhole(n *notes, dictionary arrow.Array, reached, rows int) bool {
+	entries := dictionary.Len()
+	isMostlyReached, isSmall := 2*reached >= entries, 8*reached >= entries && 4*entries <= rows
+	return (isMostlyReached || isSmall) && datatype.Equal(dictionary.DataType(), n.source.Type()) && !MayComplain(n.of)
+}
+
+// keep returns the concatenation of parts, and makes it the values of m if there is room. The caller releases it.
+func (m *entryMemo) keep(c *funcs.Ctx, dictionary arrow.Array, parts ...arrow.Array) arrow.Array {
+	if !m.reserve(c.Budget, parts) {
+		return vec.Concat(c.Mem, parts)
 	}
 	m.dictionary, m.values = dictionary, vec.ConcatCopy(vec.UninitializedAllocator{}, parts)
 	m.values.Retain()
-	return m.values, places, nil
+	return m.values
 }
 
 // locate returns the index in m.values of each entry. Entries that m lacks get the next indexes, and firsts has the

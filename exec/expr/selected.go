@@ -4,8 +4,6 @@ import (
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
-	"github.com/apache/arrow/go/v15/arrow/array"
-	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/datatype"
@@ -145,7 +143,12 @@ func (in *input) overSource(c *funcs.Ctx, e Expr) (values arrow.Array, rows []in
 		if source.Len() > 2*in.n {
 			return nil, nil
 		}
-		last = &sourceValues{source, computeQuietly(c, e, n, source)}
+		last = &sourceValues{source: source}
+		byRow := func(c *funcs.Ctx, in *input) (funcs.Vec, error) { return compute(c, e, in) }
+		if all := computeQuietly(c, n, source, byRow); all != nil {
+			last.values = vec.ConcatCopy(vec.UninitializedAllocator{}, []arrow.Array{all})
+			all.Release()
+		}
 		n.last.Store(last)
 	}
 	if last.values == nil {
@@ -155,11 +158,12 @@ func (in *input) overSource(c *funcs.Ctx, e Expr) (values arrow.Array, rows []in
 }
 
 // sourceValues is a result of overSource for the next batches. source only serves as its key, and is not retained.
+// The memory of values belongs to the garbage collector.
 type sourceValues struct{ source, values arrow.Array }
 
-// computeQuietly returns the values of e if n.source has those of source, or nil after an error or a warning. Their
-// memory belongs to the garbage collector.
-func computeQuietly(c *funcs.Ctx, e Expr, n *notes, source arrow.Array) arrow.Array {
+// computeQuietly returns the results of compute if n.source has the values of source, or nil after an error or a
+// warning. The caller releases them.
+func computeQuietly(c *funcs.Ctx, n *notes, source arrow.Array, compute entryFunc) arrow.Array {
 	all := &input{batch: columnList{}, n: source.Len(), distinct: true}
 	defer all.release()
 	if col, ok := n.source.(*Column); ok {
@@ -171,19 +175,13 @@ func computeQuietly(c *funcs.Ctx, e Expr, n *notes, source arrow.Array) arrow.Ar
 	trial, warned := *c, false
 	trial.Warn = func(warning.Warning) { warned = true }
 	trial.Doubt = trial.Warn
-	v, err := compute(&trial, e, all)
+	v, err := compute(&trial, all)
 	if err != nil {
 		return nil
 	}
-	defer v.Release()
 	if warned || all.hasLosses || v.Const {
+		v.Release()
 		return nil
 	}
-	kept := make([]*memory.Buffer, len(v.Data().Buffers()))
-	for i, b := range v.Data().Buffers() {
-		if b != nil {
-			kept[i] = memory.NewBufferBytes(slices.Clone(b.Bytes()))
-		}
-	}
-	return array.MakeFromData(array.NewData(v.DataType(), v.Len(), kept, nil, v.NullN(), v.Data().Offset()))
+	return v.Array
 }

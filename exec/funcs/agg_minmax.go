@@ -250,14 +250,13 @@ func (s *extremeDecimal) Size() int64 { return sizeOf(s.val) + sizeOf(s.seen) }
 type extremeBytes struct {
 	t        arrow.DataType
 	greatest bool
-	val      [][]byte
+	val      bytesPerGroup
 	ranks    []uint64 // the rank of each value; 0 for a group without rows
-	seen     []bool
-	held     int64 // bytes allocated for val's elements
 }
 
 func (s *extremeBytes) Grow(n int) {
-	s.val, s.seen, s.ranks = grow(s.val, n), grow(s.seen, n), grow(s.ranks, min(n, mostRankedGroups))
+	s.val.grow(n)
+	s.ranks = grow(s.ranks, min(n, mostRankedGroups))
 }
 
 // mostRankedGroups limits the groups that have ranks. With more groups, a larger share of the rows wins anyway.
@@ -299,14 +298,12 @@ func (s *extremeBytes) Update(groups []uint32, args []Vec) error {
 			continue
 		}
 		g, v := groups[i], in.at(i)
-		if s.seen[g] {
-			if c := bytes.Compare(v, s.val[g]); c == 0 || c > 0 != s.greatest {
+		if s.val.has(g) {
+			if c := bytes.Compare(v, s.val.at(g)); c == 0 || c > 0 != s.greatest {
 				continue
 			}
 		}
-		old := cap(s.val[g])
-		s.val[g], s.seen[g] = append(s.val[g][:0], v...), true
-		s.held += int64(cap(s.val[g]) - old)
+		s.val.set(g, v)
 		if int(g) < len(s.ranks) {
 			var head [8]byte
 			s.ranks[g] = rankOf(head[:], copy(head[:], v), flip)
@@ -322,10 +319,10 @@ func (s *extremeBytes) Merge(groups []uint32, partial arrow.Array) error {
 func (s *extremeBytes) Partial(mem memory.Allocator) (arrow.Array, error) { return s.Final(mem) }
 
 func (s *extremeBytes) Final(mem memory.Allocator) (arrow.Array, error) {
-	return bytesArray(mem, s.t, s.val, s.seen)
+	return s.val.array(mem, s.t)
 }
 
-func (s *extremeBytes) Size() int64 { return sizeOf(s.val) + sizeOf(s.seen) + sizeOf(s.ranks) + s.held }
+func (s *extremeBytes) Size() int64 { return s.val.size() + sizeOf(s.ranks) }
 
 // byteView is a view of a string or binary argument.
 type byteView struct {

@@ -85,8 +85,7 @@ func bestBound(t arrow.DataType, greatest bool) AggBound {
 // of y. If there is only one argument, it serves as both x and y.
 type bestState struct {
 	best     valuePerGroup
-	keys     [][]byte // sort key of each group's best y
-	held     int64    // bytes of keys
+	keys     bytesPerGroup // sort key of each group's best y
 	greatest bool
 	partial  arrow.DataType
 	buf      vec.KeyBuffer
@@ -94,7 +93,7 @@ type bestState struct {
 
 func (s *bestState) Grow(n int) {
 	s.best.grow(n)
-	s.keys = grow(s.keys, n)
+	s.keys.grow(n)
 }
 
 func (s *bestState) Update(groups []uint32, args []Vec) error {
@@ -122,13 +121,11 @@ func (s *bestState) Update(groups []uint32, args []Vec) error {
 // offer records row i as the best row of group g if its sort key beats the group's best key so far.
 func (s *bestState) offer(g uint32, i int, key []byte) {
 	if s.best.has(g) {
-		if c := bytes.Compare(key, s.keys[g]); c == 0 || c > 0 != s.greatest {
+		if c := bytes.Compare(key, s.keys.at(g)); c == 0 || c > 0 != s.greatest {
 			return
 		}
 	}
-	old := cap(s.keys[g])
-	s.keys[g] = append(s.keys[g][:0], key...)
-	s.held += int64(cap(s.keys[g]) - old)
+	s.keys.set(g, key)
 	s.best.pick(g, i)
 }
 
@@ -145,17 +142,13 @@ func (s *bestState) Merge(groups []uint32, partial arrow.Array) error {
 }
 
 func (s *bestState) Partial(mem memory.Allocator) (arrow.Array, error) {
-	valid := make([]bool, len(s.keys))
-	for g := range valid {
-		valid[g] = s.best.has(uint32(g))
-	}
-	keys, err := bytesArray(mem, datatype.Binary, s.keys, valid)
+	keys, err := s.keys.array(mem, datatype.Binary)
 	if err != nil {
 		return nil, err
 	}
-	return structArray(s.partial, len(s.keys), keys, s.best.array(mem)), nil
+	return structArray(s.partial, keys.Len(), keys, s.best.array(mem)), nil
 }
 
 func (s *bestState) Final(mem memory.Allocator) (arrow.Array, error) { return s.best.array(mem), nil }
 
-func (s *bestState) Size() int64 { return s.best.size() + sizeOf(s.keys) + s.held }
+func (s *bestState) Size() int64 { return s.best.size() + s.keys.size() }
