@@ -1,6 +1,9 @@
 package serde
 
-import "github.com/winnowdb/winnow/exec/values/colbuf"
+import (
+	"github.com/winnowdb/winnow/exec/text/javaregex"
+	"github.com/winnowdb/winnow/exec/values/colbuf"
+)
 
 // matchRun collects the groups of consecutive records that match a pattern, for a columnDecoder. It is a shortcut for
 // textRow.add, which defines the result.
@@ -55,6 +58,29 @@ func (r *matchRun) add(text []byte, from int, m []int, out *colbuf.Columns) {
 	if r.records == mostMatches {
 		r.end(out)
 	}
+}
+
+// addRun is like add for all records of run, in which column i is group i+1. They make up text[from:].
+func (r *matchRun) addRun(text []byte, from int, run javaregex.Run, out *colbuf.Columns) {
+	if r.records+run.Len >= mostMatches {
+		r.end(out)
+	}
+	if r.records == 0 {
+		r.start = from
+	}
+	start := int32(r.start)
+	for _, col := range r.needed {
+		begins, ends := run.Group(col + 1)
+		from, to := r.groups[col].from[r.records:][:run.Len], r.groups[col].to[r.records:][:run.Len]
+		for i := range from {
+			if i < len(begins) && begins[i] >= 0 {
+				from[i], to[i] = uint32(begins[i]-start), uint32(ends[i]-start)
+			} else {
+				from[i], to[i] = missing, 0
+			}
+		}
+	}
+	r.text, r.records, r.streak = text, r.records+run.Len, fewestMatches
 }
 
 // end adds the rows of the collected records to out.

@@ -208,18 +208,40 @@ func (d *regex) DecodeChunk(b []byte, out *colbuf.Columns) error {
 		d.run = newMatchRun(d.textRow)
 	}
 	d.texts.Counts = &out.Counts
-	d.extractor.Each(b, spans, func(i int, m []int) {
-		d.colours.moveTo(i)
-		if m != nil && !d.readsFurther(m) && !d.colours.areStripped() {
-			d.run.add(b[:spans[i].To], spans[i].From, m, out)
-			return
+	d.extractor.Begin(b, spans)
+	for i := 0; i < len(spans); {
+		run := d.extractor.RunAt(i)
+		if run.Len >= fewestMatches && d.isPlainRun(run) {
+			d.run.addRun(b[:spans[i+run.Len-1].To], spans[i].From, run, out)
+			i += run.Len
+			continue
 		}
-		d.run.end(out)
-		d.addMatch(b[spans[i].From:spans[i].To], m, out)
-	})
+		for end := i + max(run.Len, 1); i < end; i++ {
+			d.colours.moveTo(i)
+			if m := d.extractor.At(i); m != nil && !d.readsFurther(m) && !d.colours.areStripped() {
+				d.run.add(b[:spans[i].To], spans[i].From, m, out)
+			} else {
+				d.run.end(out)
+				d.addMatch(b[spans[i].From:spans[i].To], m, out)
+			}
+		}
+	}
 	d.run.end(out)
 	out.CountBadUTF8(row)
 	return cmp.Or(d.extractor.Err(), d.strays.Err())
+}
+
+// isPlainRun reports whether each column of the records of run is one group, as it is in the chunk.
+func (d *regex) isPlainRun(run javaregex.Run) bool {
+	hasCodes := d.colours != nil && d.colours.chunk != nil
+	if d.columns != nil || hasCodes {
+		return false
+	}
+	if d.further == nil {
+		return true
+	}
+	starts, _ := run.Group(d.re.NumGroups())
+	return len(d.further.Names) == 0 && slices.Max(starts) < 0
 }
 
 // readsFurther reports whether the row of the match m depends on the fields within its last group.

@@ -38,6 +38,9 @@ func (n *node) holds(before, after rune) bool {
 
 // holdsAt reports whether assertion n is true at position p of text.
 func (n *node) holdsAt(text []byte, p int) bool {
+	if n.assert == wordEdge && 0 < p && p < len(text) && text[p-1]|text[p] < utf8.RuneSelf {
+		return isBoundWord(rune(text[p-1])) != isBoundWord(rune(text[p]))
+	}
 	after, size := noRune, 0
 	if p < len(text) {
 		after, size = utf8.DecodeRune(text[p:])

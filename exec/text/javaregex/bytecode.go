@@ -328,6 +328,10 @@ func (c *compiler) repeat(n *node) {
 		c.inner(&node{op: opAtomic, subs: []*node{rounds}})
 		return
 	}
+	if unrolled := unrollLoop(n); unrolled != nil {
+		c.node(unrolled)
+		return
+	}
 	if body.op == opCapture && n.min == 0 && n.max != 1 && onlyAsserts(body.subs[0]) { // Java leaves the group unset
 		return
 	}
@@ -366,6 +370,25 @@ func (c *compiler) repeat(n *node) {
 			in.first, in.second = in.second, in.first
 		}
 	}
+}
+
+// unrollLoop rewrites the usual pattern for quoted text, (?:[^"\\]|\\.)*, as [^"\\]*(?:\\.[^"\\]*)*. That tries the same
+// matches in the same order, but in runs and not a character at a time. It returns nil for other repetitions.
+func unrollLoop(n *node) *node {
+	body := n.subs[0]
+	if n.min != 0 || n.max >= 0 || n.greed != greedy || body.op != opAlternate || len(body.subs) != 2 {
+		return nil
+	}
+	plain, escape := body.subs[0], body.subs[1]
+	if plain.op != opSet {
+		plain, escape = escape, plain
+	}
+	if plain.op != opSet || escape.op != opConcat || escape.subs[0].op != opSet || escape.subs[0].set.overlaps(plain.set) {
+		return nil
+	}
+	run := &node{op: opRepeat, max: -1, subs: []*node{plain}}
+	escapes := &node{op: opRepeat, max: -1, subs: []*node{{op: opConcat, subs: []*node{escape, run}}}}
+	return &node{op: opConcat, subs: []*node{run, escapes}}
 }
 
 // mayLoopEmpty reports whether n repeats something that can be empty. Java ends a repetition after an empty round.

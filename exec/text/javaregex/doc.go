@@ -15,7 +15,9 @@
 // A pattern is parsed into sets and operators. A search then uses the cheapest of these steps that gives a result:
 //
 //   - A search for literals that every match needs, or begins with, skips most text (literals.go). A long
-//     alternation of literals is searched and matched as a whole (list.go).
+//     alternation of literals is searched and matched as a whole (list.go). Without such literals, bit masks of the
+//     pattern's classes rule out most start positions (startfilter.go). For a pattern that only repeats one class, they
+//     give all matches (classruns.go).
 //   - A DFA that is built on demand decides whether there is a match (nfa.go, dfa.go). If it only approximates an
 //     operator (see isApproximated), it can only rule a match out. It discards its states at maxDFABytes.
 //   - A backtracking matcher finds the match and its groups, within a budget that is linear in the length of the text
@@ -26,9 +28,10 @@
 //   - If it reaches maxSteps or maxRetries, an automaton is simulated (simulate.go). For a pattern that has none (see
 //     newTagNFA), the search fails with an error.
 //
-// An Extractor, for the records of a table, first tries a DFA that also finds groups (tagdfa.go, tracer.go). When that
-// DFA is full, texts go to a Searcher. The simulation decides every text that the DFA can, which keeps the third
-// invariant.
+// An Extractor, for the records of a table, first tries layouts: the paths through the pattern that earlier records have
+// taken, as fields between delimiters (layout.go, layoutset.go). A record that fits none goes to a DFA that also finds
+// groups (tagdfa.go, tracer.go), and when that DFA is full, to a Searcher. The matcher decides every text that fits a
+// layout, and the simulation every text that the DFA can, which keeps the third invariant.
 //
 // So a pattern with back-references can fail on a text that Java would finish in the end. Compile refuses patterns
 // beyond maxPattern, maxDepth or maxSize, and a few rare constructs such as \N{name}.

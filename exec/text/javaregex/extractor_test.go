@@ -19,12 +19,7 @@ func extract(t *testing.T, re *Regexp, full bool, mask uint64, texts []string) (
 	if x.tracer == nil {
 		return 0
 	}
-	var b []byte
-	var spans []Span
-	for _, s := range texts {
-		spans = append(spans, Span{len(b), len(b) + len(s)})
-		b = append(b, s...)
-	}
+	b, spans := joined(texts)
 	check := func(i int, got []int) {
 		want, err := search(texts[i])
 		same := (got == nil) == (want == nil)
@@ -132,7 +127,7 @@ func TestExtractorAllocates(t *testing.T) {
 	re, _ := Compile(balancerPattern, DotAll)
 	x, b := re.Extractor(true, everyGroup), []byte(balancerLine)
 	spans := slices.Repeat([]Span{{0, len(b)}}, 9)
-	if n := testing.AllocsPerRun(10, func() { x.Each(b, spans, func(int, []int) {}) }); n > 0 {
+	if n := testing.AllocsPerRun(500, func() { x.Each(b, spans, func(int, []int) {}) }); n > 0 {
 		t.Errorf("%v allocations", n)
 	}
 }

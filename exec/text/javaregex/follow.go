@@ -43,6 +43,12 @@ func (s *byteSet) add(t *byteSet) {
 	}
 }
 
+func (s *byteSet) remove(t *byteSet) {
+	for i, word := range t.words() {
+		s.words()[i] &^= word
+	}
+}
+
 // words returns the entries of s, eight at a time.
 func (s *byteSet) words() *[32]uint64 { return (*[32]uint64)(unsafe.Pointer(s)) }
 

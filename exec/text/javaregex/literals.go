@@ -191,6 +191,7 @@ func isSlowList(l textsearch.Literal) bool {
 // literalSets holds the literals that searches use to skip text that cannot match.
 type literalSets struct {
 	prefixes     *textsearch.Set // every match begins with one of them; nil: not known
+	behind       int             // the prefixes begin this many bytes before the match
 	required     *textsearch.Set // every text with a match has one of them; nil: not known
 	onlyLiterals bool            // the pattern matches the prefixes and nothing else
 }
@@ -201,7 +202,11 @@ func (re *Regexp) findLiterals() *literalSets {
 		return sets
 	}
 	f := literalFinder{}
-	first, required := f.beginnings(re.root), f.required(re.root)
+	root := re.root
+	if joined, behind := joinLookBehind(root); rarity(f.beginnings(joined).literals) > rarity(f.beginnings(root).literals) {
+		root, sets.behind = joined, behind
+	}
+	first, required := f.beginnings(root), f.required(root)
 	if slices.ContainsFunc(required, isSlowList) && !re.root.any(isApproximated) {
 		return sets
 	}
@@ -219,6 +224,20 @@ func (re *Regexp) findLiterals() *literalSets {
 		sets.required = textsearch.NewSet(required)
 	}
 	return sets
+}
+
+// joinLookBehind turns a pattern that begins with a look-behind of a fixed number of bytes, such as (?<=id=)\d+, into one
+// that begins with its body. It returns other patterns as they are.
+func joinLookBehind(root *node) (joined *node, behind int) {
+	if root.op != opConcat || !root.subs[0].behind() || root.subs[0].negative {
+		return root, 0
+	}
+	body := root.subs[0].subs[0]
+	least, most := width(body)
+	if least != most {
+		return root, 0
+	}
+	return &node{op: opConcat, subs: slices.Concat([]*node{body}, root.subs[1:])}, least
 }
 
 // Required returns a set of literals such that every matching string contains one of them, or nil. If sufficient is true, every string that contains one

@@ -92,6 +92,11 @@ func (re *Regexp) reference(text string, i int) (group, end int, err error) {
 
 // AppendReplaceAll appends text to dst with every match replaced by r. r must come from the same pattern. grow returns dst with room for n more bytes.
 func (s *Searcher) AppendReplaceAll(dst []byte, text string, r *Replacement, grow func(dst []byte, n int) []byte) ([]byte, error) {
+	if with, ok := r.short(); ok {
+		if runs, ok := s.findRuns(text); ok {
+			return replaceRuns(grow(dst, len(text)+len(runs)/2*len(with)+shortCopy), text, runs, with), nil
+		}
+	}
 	from := 0
 	err := s.Each(text, func(m []int) bool {
 		dst = append(grow(dst, m[0]-from), text[from:m[0]]...)
@@ -107,4 +112,33 @@ func (s *Searcher) AppendReplaceAll(dst []byte, text string, r *Replacement, gro
 		return true
 	})
 	return append(dst, text[from:]...), err
+}
+
+// shortCopy is the number of bytes that replaceRuns copies with one instruction, whether it needs them all or not.
+const shortCopy = 16
+
+// short returns the text of r, if that refers to no group and has at most shortCopy bytes.
+func (r *Replacement) short() (string, bool) {
+	if len(r.parts) != 1 {
+		return "", len(r.parts) == 0
+	}
+	return r.parts[0].text, r.parts[0].group < 0 && len(r.parts[0].text) <= shortCopy
+}
+
+// replaceRuns appends text to dst, with each of the ranges in runs replaced. dst has room for shortCopy more bytes.
+func replaceRuns(dst []byte, text string, runs []int32, with string) []byte {
+	var padded [shortCopy]byte
+	copy(padded[:], with)
+	b, out, n, from := bytesIn(text), dst[:cap(dst)], len(dst), 0
+	for ; len(runs) >= 2; runs = runs[2:] {
+		gap := int(runs[0]) - from
+		if gap <= shortCopy && from+shortCopy <= len(b) {
+			*(*[shortCopy]byte)(out[n:]) = [shortCopy]byte(b[from:])
+		} else {
+			copy(out[n:], b[from:from+gap])
+		}
+		*(*[shortCopy]byte)(out[n+gap:]) = padded
+		n, from = n+gap+len(with), int(runs[1])
+	}
+	return append(out[:n], b[from:]...)
 }

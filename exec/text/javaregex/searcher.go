@@ -2,6 +2,7 @@ package javaregex
 
 import (
 	"strings"
+	"sync"
 	"unsafe"
 )
 
@@ -16,12 +17,20 @@ type Searcher struct {
 	dfa         *dfa
 	sets        *literalSets
 	dfaFirst    bool   // the last text had no match, and the matcher was slow to find that out
-	place       [2]int // of a literal
+	place       [4]int // of a literal or of a run of a class, which may also be group 1
+
+	runs   func() *classRuns   // returns nil if the pattern is more than a class
+	filter func() *startFilter // may return nil
+	starts *startFilter        // the filter, once it has marked the text at hand
+	masked int                 // the length of the longest text that runs or filter has buffers for
 }
 
 // Searcher returns a new searcher for the pattern.
 func (re *Regexp) Searcher() *Searcher {
-	return &Searcher{Regexp: re}
+	s := &Searcher{Regexp: re}
+	s.runs = sync.OnceValue(func() *classRuns { return newClassRuns(re) })
+	s.filter = sync.OnceValue(func() *startFilter { return newStartFilter(re) })
+	return s
 }
 
 func (s *Searcher) matcher(p *program) *Matcher {
@@ -41,8 +50,8 @@ func bytesIn(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)
 
 // Size estimates the memory of the searcher and its pattern, in bytes.
 func (s *Searcher) Size() int {
-	const fixed, perPart, perListed = 8 << 10, 512, 16
-	n := fixed + perPart*s.size + perListed*s.listed
+	const fixed, perPart, perListed, perMasked = 8 << 10, 512, 16, 16
+	n := fixed + perPart*s.size + perListed*s.listed + perMasked*s.masked
 	if s.dfa != nil {
 		n += s.dfa.bytes
 	}
@@ -119,8 +128,8 @@ func (s *Searcher) Find(text string) ([]int, error) {
 		if at < 0 {
 			return nil, nil
 		}
-		s.place = [2]int{at, at + len(s.literal)}
-		return s.place[:], nil
+		s.place = [4]int{at, at + len(s.literal)}
+		return s.place[:2], nil
 	}
 	if s.literals().required != s.literals().prefixes && s.lacksLiterals(text) {
 		return nil, nil
@@ -172,6 +181,15 @@ func (s *Searcher) Each(text string, f func(m []int) bool) error { return s.Each
 
 // EachFrom is like Each, but begins the search at a byte offset.
 func (s *Searcher) EachFrom(text string, at int, f func(m []int) bool) error {
+	if runs, ok := s.findRuns(text[min(at, len(text)):]); ok {
+		for ; len(runs) > 0; runs = runs[2:] {
+			from, to := at+int(runs[0]), at+int(runs[1])
+			if s.place = [4]int{from, to, from, to}; !f(s.place[:2*s.groups+2]) {
+				break
+			}
+		}
+		return nil
+	}
 	if s.literals().required != s.literals().prefixes && s.lacksLiterals(text) {
 		return nil
 	}
@@ -187,6 +205,16 @@ func (s *Searcher) EachFrom(text string, at int, f func(m []int) bool) error {
 		}
 	}
 	return nil
+}
+
+// findRuns returns the starts and ends of all matches in text, if the pattern only repeats a class and text is not huge.
+func (s *Searcher) findRuns(text string) (runs []int32, ok bool) {
+	c := s.runs()
+	if c == nil || len(text) > maxMaskedText {
+		return nil, false
+	}
+	s.masked = max(s.masked, len(text))
+	return c.find(text), true
 }
 
 // Split calls add with the parts of text between matches, as Java's Pattern.split(text, -1) does. It keeps empty parts at the end, and an empty
@@ -233,6 +261,7 @@ func (s *Searcher) begin(text string) {
 		s.part = s.matcher(s.partProgram())
 	}
 	s.part.begin(text)
+	s.starts = nil
 }
 
 // next finds the first match at or after from, and its groups if locate is set. It runs the backtracking matcher at
@@ -260,6 +289,7 @@ func (s *Searcher) next(text string, from int, locate bool) Verdict {
 			return v
 		case v == NotMatched:
 			at = m.afterFailure(at)
+			s.markStarts(text)
 			if isQuick := !m.remembers && budget-m.budget <= allowance+perByte*(at-from); isQuick {
 				continue
 			}
@@ -283,6 +313,18 @@ func (s *Searcher) next(text string, from int, locate bool) Verdict {
 	return NotMatched
 }
 
+// markStarts lets the filter choose the further candidates in text. It is called when an attempt has failed, because a
+// match at the first candidate is found sooner without it.
+func (s *Searcher) markStarts(text string) {
+	if s.starts != nil || len(text) > maxMaskedText || s.literals().prefixes != nil {
+		return
+	}
+	if s.starts = s.filter(); s.starts != nil {
+		s.starts.mark(text)
+		s.masked = max(s.masked, len(text))
+	}
+}
+
 // candidate returns the first position in b where a match may begin, or -1 if there is none. The search starts at the given offset.
 func (s *Searcher) candidate(b []byte, at int) int {
 	switch first := s.part.first; {
@@ -291,7 +333,13 @@ func (s *Searcher) candidate(b []byte, at int) int {
 			return -1
 		}
 	case s.literals().prefixes != nil:
-		at, _ = s.literals().prefixes.Index(b, at)
+		behind := s.sets.behind
+		if at, _ = s.sets.prefixes.Index(b, max(at-behind, 0)); at < 0 || at+behind > len(b) {
+			return -1
+		}
+		at += behind
+	case s.starts != nil:
+		at = s.starts.next(b, at)
 	case first != nil:
 		for at < len(b) && (!first[b[at]] || insideRune(b, at)) {
 			at++

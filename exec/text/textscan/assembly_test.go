@@ -23,6 +23,21 @@ func BenchmarkAssembly(b *testing.B) {
 	kerneltest.Compare(b, "newlines", len(text),
 		func() { newlines(places[:0], text) }, func() { portable.fields(places, text, needles{'\n', '\n', '\r'}, every, 0) })
 
+	var class [256]bool
+	for c := range class {
+		class[c] = c != '\n'
+	}
+	field, at, ends := NewDelimitedField(&class, 0, 1<<20, "\n"), make([]int32, 256), make([]int32, 256)
+	skip := func(f func(at, ends []int32, b []byte)) func() {
+		return func() {
+			for i := range at {
+				at[i], ends[i] = int32(128*i), int32(128*i+128)
+			}
+			f(at, ends, text)
+		}
+	}
+	kerneltest.Compare(b, "delimitedField", 128*len(at), skip(field.skip), skip(field.skipPortable))
+
 	mixed := bytes.Repeat([]byte("2024-03-05 ошибка соединения, 接続エラー, Verbindung gestört\n"), 500)
 	kerneltest.Compare(b, "utf8", len(mixed), func() { ValidUTF8(mixed) }, func() { utf8.Valid(mixed) })
 	csv := bytes.Repeat([]byte(`17,"GET /cart","a ""quoted"" word, and more",200`+"\n"), 500)
