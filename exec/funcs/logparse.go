@@ -1,6 +1,7 @@
 package funcs
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -170,22 +171,28 @@ func bindNamedGroups(name, pattern string) func([]Arg) (Bound, error) {
 		if err != nil {
 			return Bound{}, err
 		}
-		re, err := javaregex.Compile(pattern, 0)
+		re, names, err := compileNamed(pattern)
 		if err != nil {
 			return Bound{}, err
 		}
-		return Bound{Casts: casts, Type: textMap, Kernel: namedGroups(re, re.GroupNames())}, nil
+		return Bound{Casts: casts, Type: textMap, Kernel: namedGroups(re, names)}, nil
 	}
 }
 
 // namedGroups returns a kernel that matches re against each string and returns the named groups that matched as a map. names[g-1] is the name of group
 // g, or "" if it has none.
 func namedGroups(re *javaregex.Regexp, names []string) Kernel {
+	var named []int
+	for g, name := range names {
+		if name != "" {
+			named = append(named, g+1)
+		}
+	}
 	return (&regexArg{fixed: re}).kernel(func(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error) {
-		s := stringsOf(args[0])
+		s, find := stringsOf(args[0]), re.findInLines(args[0], n, named)
 		var p pairList
 		return textMapRows(c, args[:1], n, func(keys, values *textItems, i int) (bool, error) {
-			m, err := re.at(c, "").Find(s.at(i))
+			m, err := find(re.at(c, ""), i)
 			if m == nil {
 				return false, err
 			}
@@ -213,13 +220,53 @@ func bindGrok(args []Arg) (Bound, error) {
 	if !ok {
 		return Bound{}, diag.Errorf(diag.Type, "grok takes a constant pattern as argument 2")
 	}
-	g, err := grok.Compile(pattern, "", 0)
+	re, names, err := compileGrok(pattern)
 	if err != nil {
 		return Bound{}, err
+	}
+	return Bound{Casts: casts, Type: textMap, Kernel: namedGroups(re, names)}, nil
+}
+
+// compileGrok returns the pattern of a grok expression, and the names of its groups as namedGroups takes them.
+func compileGrok(expression string) (*javaregex.Regexp, []string, error) {
+	g, err := grok.Compile(expression, "", 0)
+	if err != nil {
+		return nil, nil, err
 	}
 	names := make([]string, g.Regexp.NumGroups())
 	for _, group := range g.Groups {
 		names[group.Index-1] = group.Name
 	}
-	return Bound{Casts: casts, Type: textMap, Kernel: namedGroups(g.Regexp, names)}, nil
+	return g.Regexp, names, nil
+}
+
+// LogField returns the pattern of the function grok, parse_clf or parse_syslog, and the group that is the value of a
+// field in its result. expression is the second argument of grok. ok is false for other functions, unless exactly one
+// group has the name, and for a pattern that needs backtracking, whose errors must quote it as it was written.
+func LogField(function, expression, field string) (pattern string, group int, ok bool) {
+	var re *javaregex.Regexp
+	var names []string
+	var err error
+	switch function {
+	case "grok":
+		re, names, err = compileGrok(expression)
+	case "parse_clf":
+		re, names, err = compileNamed(clfPattern)
+	case "parse_syslog":
+		re, names, err = compileNamed(syslogPattern)
+	}
+	at := slices.Index(names, field)
+	if err != nil || field == "" || at < 0 || slices.Contains(names[at+1:], field) || re.Engine() == "backtracking" {
+		return "", 0, false
+	}
+	return re.String(), at + 1, true
+}
+
+// compileNamed is like compileGrok for a regular expression.
+func compileNamed(pattern string) (*javaregex.Regexp, []string, error) {
+	re, err := javaregex.Compile(pattern, 0)
+	if err != nil {
+		return nil, nil, err
+	}
+	return re, re.GroupNames(), nil
 }

@@ -2,6 +2,7 @@ package funcs
 
 import (
 	"slices"
+	"strconv"
 	"unicode/utf8"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -59,6 +60,9 @@ func regexFunc(names, doc string, t arrow.DataType, k regexKernel, params ...par
 			return b, err
 		}
 		re, err := newRegexArg(args, 1)
+		if len(args) > 2 && args[2].Const != nil && datatype.IsInteger(args[2].Type) {
+			re.group, _ = strconv.Atoi(datatype.Text(args[2].Const, 0))
+		}
 		b.Kernel = re.kernel(k)
 		return b, err
 	}
@@ -103,12 +107,13 @@ func regexpExtract(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error
 	if len(args) > 2 {
 		group = fixedReader[int64](args[2])
 	}
+	find := re.findExtracted(args, n, 1)
 	return tryTextRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool, error) {
 		r := re.at(c, pattern.at(i))
 		if r == nil {
 			return dst, false, nil
 		}
-		m, err := r.Find(s.at(i))
+		m, err := find(r, i)
 		if m == nil {
 			return dst, true, err
 		}

@@ -15,6 +15,7 @@ import (
 // they are encountered in the rows. Because a kernel may run in several goroutines, it borrows a set of searchers for each batch.
 type regexArg struct {
 	fixed *javaregex.Regexp
+	group int       // the third argument of the call if that is a constant integer, and otherwise 0
 	idle  sync.Pool // of *searchers
 }
 
@@ -65,10 +66,15 @@ type searchers struct {
 	last      *javaregex.Searcher
 	lastSize  int // when last was returned; it grows while it is used
 	bytes     int
+	extractor *javaregex.Extractor // for a constant pattern; built on first use
+	spans     []javaregex.Span     // buffer
 }
 
 func (s *searchers) release() {
 	s.c = nil
+	if s.extractor != nil {
+		s.extractor.Begin(nil, nil) // it must not keep the batch alive
+	}
 	if used := cmp.Or(s.fixed, s.last); used != nil {
 		used.Trim()
 	}

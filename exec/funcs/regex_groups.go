@@ -25,7 +25,7 @@ func bindRegexGroups(orEmpty bool) bindFunc {
 		if err != nil {
 			return Bound{}, err
 		}
-		var groups []int64
+		var groups []int
 		var fields []arrow.Field
 		for k, a := range args[2:] {
 			if re.fixed == nil || a.Const == nil || !datatype.IsInteger(a.Type) || a.Const.IsNull(0) {
@@ -35,11 +35,11 @@ func bindRegexGroups(orEmpty bool) bindFunc {
 			if err := groupInRange("regexp_groups", re.fixed, g); err != nil {
 				return Bound{}, err
 			}
-			groups, fields = append(groups, g), append(fields, arrow.Field{Name: "col" + itoa(k+1), Type: datatype.String, Nullable: true})
+			groups, fields = append(groups, int(g)), append(fields, arrow.Field{Name: "col" + itoa(k+1), Type: datatype.String, Nullable: true})
 		}
 		t := arrow.StructOf(fields...)
 		return Bound{Casts: casts, Type: t, Kernel: re.kernel(func(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error) {
-			s, nulls := stringsOf(args[0]), nullsOf(args[0])
+			s, nulls, find := stringsOf(args[0]), nullsOf(args[0]), re.findGroups(args[0], n, groups...)
 			columns := make([]textItems, len(groups))
 			for k := range columns {
 				columns[k] = sizedTextItems(c, n, 0)
@@ -49,7 +49,7 @@ func bindRegexGroups(orEmpty bool) bindFunc {
 				valid := !nulls.at(i)
 				if valid {
 					var err error
-					m, err = re.at(c, "").Find(s.at(i))
+					m, err = find(re.at(c, ""), i)
 					if err != nil {
 						releaseItems(columns)
 						return nil, err

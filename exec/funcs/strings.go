@@ -430,45 +430,6 @@ func replaceKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 
 // translateKernel computes translate(s, from, to). It caches the character mapping for the most recent from and to arguments, which are usually
 // constant.
-func translateKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-	s, from, to := bytesOf(args[0]), bytesOf(args[1]), bytesOf(args[2])
-	var lastFrom, lastTo []byte
-	var table map[rune]rune
-	return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) {
-		f, t := from.at(i), to.at(i)
-		if table == nil || !bytes.Equal(f, lastFrom) || !bytes.Equal(t, lastTo) {
-			c.Quota.Workspace(4 * int64(len(f)+len(t)))
-			table, lastFrom, lastTo = translation(f, t), f, t
-		}
-		for _, r := range string(s.at(i)) {
-			if x, ok := table[r]; ok {
-				if r = x; r < 0 {
-					continue
-				}
-			}
-			dst = utf8.AppendRune(dst, r)
-		}
-		return dst, true
-	})
-}
-
-// translation builds the character mapping of translate. Each character in the first argument maps to the character at the same position in the second,
-// or to -1 if the second is too short. If a character occurs twice in the first argument, its first occurrence is used.
-func translation(from, to []byte) map[rune]rune {
-	table := map[rune]rune{}
-	out := []rune(string(to))
-	for k, r := range []rune(string(from)) {
-		if _, ok := table[r]; ok {
-			continue
-		}
-		table[r] = -1
-		if k < len(out) {
-			table[r] = out[k]
-		}
-	}
-	return table
-}
-
 func splitPart(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	s, delim, count := bytesOf(args[0]), bytesOf(args[1]), fixedOf[int64](args[2])
 	return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) {

@@ -25,6 +25,7 @@ func mergePatterns(_ context.Context, _ *Env, n logical.Node) (logical.Node, err
 		extracts := map[uint64][]*expr.Call{} // by the hash of value and pattern
 		n = logical.MapExprs(n, func(e expr.Expr) expr.Expr {
 			return expr.Rewrite(e, func(e expr.Expr) expr.Expr {
+				e = extractLogField(e)
 				call, ok := e.(*expr.Call)
 				switch {
 				case !ok:

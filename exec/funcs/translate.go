@@ -1,0 +1,84 @@
+package funcs
+
+import (
+	"bytes"
+	"slices"
+	"unicode/utf8"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/values/datatype"
+)
+
+func translateKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+	s, from, to := bytesOf(args[0]), bytesOf(args[1]), bytesOf(args[2])
+	var lastFrom, lastTo []byte
+	var table *translation
+	return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) {
+		f, t := from.at(i), to.at(i)
+		if table == nil || !bytes.Equal(f, lastFrom) || !bytes.Equal(t, lastTo) {
+			c.Quota.Workspace(4 * int64(len(f)+len(t)))
+			table, lastFrom, lastTo = newTranslation(f, t), f, t
+		}
+		return table.append(dst, s.at(i)), true
+	})
+}
+
+// translation is the character mapping of translate.
+type translation struct {
+	byRune map[rune]rune // -1: the character is removed
+	// byByte has the same for the ASCII characters that are removed or stay ASCII.
+	byByte [256]struct {
+		known    bool
+		to, size byte // size is 0 if the character is removed, and 1 otherwise
+	}
+}
+
+// newTranslation maps each character of from to the one at the same position in to, and removes it if to is too short.
+// If a character occurs twice in from, its first occurrence is used.
+func newTranslation(from, to []byte) *translation {
+	t := &translation{byRune: map[rune]rune{}}
+	for c := range byte(utf8.RuneSelf) {
+		e := &t.byByte[c]
+		e.known, e.to, e.size = true, c, 1
+	}
+	out := []rune(string(to))
+	for k, r := range []rune(string(from)) {
+		if _, ok := t.byRune[r]; ok {
+			continue
+		}
+		mapped, size := rune(-1), byte(0)
+		if k < len(out) {
+			mapped, size = out[k], 1
+		}
+		if t.byRune[r] = mapped; r < utf8.RuneSelf {
+			e := &t.byByte[r]
+			e.known, e.to, e.size = mapped < utf8.RuneSelf, byte(mapped), size
+		}
+	}
+	return t
+}
+
+// append appends the translation of text to dst.
+func (t *translation) append(dst, text []byte) []byte {
+	for len(text) > 0 {
+		dst = slices.Grow(dst, len(text))
+		room, read, written := dst[len(dst):cap(dst)], 0, 0
+		for ; read < len(text) && t.byByte[text[read]].known; read++ {
+			e := &t.byByte[text[read]]
+			room[written] = e.to
+			written += int(e.size)
+		}
+		dst, text = dst[:len(dst)+written], text[read:]
+		for len(text) > 0 && !t.byByte[text[0]].known {
+			r, size := utf8.DecodeRune(text)
+			if mapped, ok := t.byRune[r]; ok {
+				r = mapped
+			}
+			if text = text[size:]; r >= 0 {
+				dst = utf8.AppendRune(dst, r)
+			}
+		}
+	}
+	return dst
+}
