@@ -28,10 +28,13 @@ func translateKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 type translation struct {
 	byRune map[rune]rune // -1: the character is removed
 	// byByte has the same for the ASCII characters that are removed or stay ASCII.
-	byByte [256]struct {
-		known    bool
-		to, size byte // size is 0 if the character is removed, and 1 otherwise
-	}
+	byByte [256]byteTranslation
+}
+
+type byteTranslation struct {
+	known    bool
+	to, size byte // size is 0 if the character is removed, and 1 otherwise
+	_        byte // the table is faster to index with entries of four bytes
 }
 
 // newTranslation maps each character of from to the one at the same position in to, and removes it if to is too short.
@@ -39,8 +42,7 @@ type translation struct {
 func newTranslation(from, to []byte) *translation {
 	t := &translation{byRune: map[rune]rune{}}
 	for c := range byte(utf8.RuneSelf) {
-		e := &t.byByte[c]
-		e.known, e.to, e.size = true, c, 1
+		t.byByte[c] = byteTranslation{known: true, to: c, size: 1}
 	}
 	out := []rune(string(to))
 	for k, r := range []rune(string(from)) {
@@ -52,8 +54,7 @@ func newTranslation(from, to []byte) *translation {
 			mapped, size = out[k], 1
 		}
 		if t.byRune[r] = mapped; r < utf8.RuneSelf {
-			e := &t.byByte[r]
-			e.known, e.to, e.size = mapped < utf8.RuneSelf, byte(mapped), size
+			t.byByte[r] = byteTranslation{known: mapped < utf8.RuneSelf, to: byte(mapped), size: size}
 		}
 	}
 	return t
@@ -63,12 +64,7 @@ func newTranslation(from, to []byte) *translation {
 func (t *translation) append(dst, text []byte) []byte {
 	for len(text) > 0 {
 		dst = slices.Grow(dst, len(text))
-		room, read, written := dst[len(dst):cap(dst)], 0, 0
-		for ; read < len(text) && t.byByte[text[read]].known; read++ {
-			e := &t.byByte[text[read]]
-			room[written] = e.to
-			written += int(e.size)
-		}
+		read, written := t.mapKnown(dst[len(dst):cap(dst)], text)
 		dst, text = dst[:len(dst)+written], text[read:]
 		for len(text) > 0 && !t.byByte[text[0]].known {
 			r, size := utf8.DecodeRune(text)
@@ -81,4 +77,19 @@ func (t *translation) append(dst, text []byte) []byte {
 		}
 	}
 	return dst
+}
+
+// mapKnown translates text into room up to the first byte that is not in byByte. Inlined, its loop runs out of registers.
+//
+//go:noinline
+func (t *translation) mapKnown(room, text []byte) (read, written int) {
+	for i, c := range text {
+		e := &t.byByte[c]
+		if !e.known {
+			return i, written
+		}
+		room[written] = e.to
+		written += int(e.size)
+	}
+	return len(text), written
 }

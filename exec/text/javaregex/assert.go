@@ -11,6 +11,9 @@ const noRune rune = -1
 // boundWords are the characters that \b treats as word characters.
 var boundWords = sync.OnceValue(boundWord)
 
+// wordBytes has those that are ASCII.
+var wordBytes, _, _ = bytesOf(wordSet)
+
 func isBoundWord(r rune) bool {
 	if r < utf8.RuneSelf {
 		return r == '_' || r != noRune && isWordByte(r)
@@ -39,7 +42,7 @@ func (n *node) holds(before, after rune) bool {
 // holdsAt reports whether assertion n is true at position p of text.
 func (n *node) holdsAt(text []byte, p int) bool {
 	if n.assert == wordEdge && 0 < p && p < len(text) && text[p-1]|text[p] < utf8.RuneSelf {
-		return isBoundWord(rune(text[p-1])) != isBoundWord(rune(text[p]))
+		return wordBytes[text[p-1]] != wordBytes[text[p]]
 	}
 	after, size := noRune, 0
 	if p < len(text) {

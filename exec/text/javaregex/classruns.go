@@ -10,12 +10,13 @@ import (
 // maxMaskedText is the length of the longest text for which a Searcher builds bit masks, which need as much memory.
 const maxMaskedText = 32 << 10
 
-// classRuns finds all matches of a pattern that only repeats a class, such as [,;] or \p{L}{4,}, in one pass.
+// classRuns finds all matches of a pattern that only repeats a class, such as [,;], \p{L}{4,} or \b\d+\b, in one pass.
 type classRuns struct {
 	set      set
 	min, max int               // max -1: no limit
 	classes  *textscan.Classes // class 0 has the bytes that may be part of a member, and class 1 those beyond ASCII
 	mixed    bool              // set has some characters beyond ASCII, but not all
+	wordEdge *node             // the \b on both sides of the run, or nil
 	plane    []uint64          // a bit for each member below U+10000; built on first use
 
 	blocks     []textscan.Block // buffer
@@ -28,10 +29,16 @@ func newClassRuns(re *Regexp) *classRuns {
 	if n.op == opCapture {
 		n = n.subs[0]
 	}
+	if n.op == opConcat && len(n.subs) == 3 && isWordEdge(n.subs[0]) && isWordEdge(n.subs[2]) {
+		c.wordEdge, n = n.subs[0], n.subs[1]
+	}
+	if n.op == opCapture && re.groups == 1 {
+		n = n.subs[0]
+	}
 	if n.op == opRepeat && n.min > 0 && n.greed != lazy {
 		n, c.min, c.max = n.subs[0], n.min, n.max
 	}
-	if n.op != opSet {
+	if n.op != opSet || (c.wordEdge != nil && n.set.overlaps(wordSet.negate())) {
 		return nil
 	}
 	members, high, allHigh := bytesOf(n.set)
@@ -39,6 +46,8 @@ func newClassRuns(re *Regexp) *classRuns {
 	c.classes = textscan.NewClasses(func(b byte) bool { return members[b] }, func(b byte) bool { return b >= utf8.RuneSelf })
 	return c
 }
+
+func isWordEdge(n *node) bool { return n.op == opAssert && n.assert == wordEdge }
 
 // find returns the start and the end of each match in text. They are valid until the next call.
 func (c *classRuns) find(text string) []int32 {
@@ -51,7 +60,7 @@ func (c *classRuns) find(text string) []int32 {
 		c.unmarkOthers(text)
 	}
 	runs, before := c.runs[:0], uint64(0)
-	isOneByte := c.max == 1 && high == 0
+	isOneByte := c.max == 1 && high == 0 && c.wordEdge == nil
 	for i := range c.blocks {
 		members, start := c.blocks[i][0], int32(i*textscan.BlockSize)
 		if isOneByte {
@@ -66,7 +75,10 @@ func (c *classRuns) find(text string) []int32 {
 		}
 		before = members >> 63
 	}
-	if c.runs = runs; isOneByte || (c.min == 1 && c.max < 0) {
+	if c.runs = runs; c.wordEdge != nil {
+		return c.keepWords(bytesIn(text))
+	}
+	if isOneByte || (c.min == 1 && c.max < 0) {
 		return runs
 	}
 	return c.cut(text, high == 0)
@@ -96,6 +108,19 @@ func (c *classRuns) unmarkOthers(text string) {
 		}
 		p += size
 	}
+}
+
+// keepWords keeps the runs that are whole words of min to max characters. No other part of a run lies between two edges.
+func (c *classRuns) keepWords(b []byte) []int32 {
+	words := c.runs[:0]
+	for i := 0; i < len(c.runs); i += 2 {
+		from, to := int(c.runs[i]), int(c.runs[i+1])
+		fits := to-from >= c.min && (c.max < 0 || to-from <= c.max)
+		if fits && c.wordEdge.holdsAt(b, from) && c.wordEdge.holdsAt(b, to) {
+			words = append(words, int32(from), int32(to))
+		}
+	}
+	return words
 }
 
 // cut divides the longest runs into matches of min to max characters.

@@ -11,7 +11,7 @@ import (
 
 // textOfRuns returns a text whose runs often cross the borders of the words of a mask.
 func textOfRuns(r *rand.Rand) (text string) {
-	pieces := []string{"a", "a", "b", "1", "1", ".", ".", " ", "é", "ж", "€", "𝐀", "😀", "\xff", "\xc3", "\xa9", "\n", "\r\n"}
+	pieces := []string{"a", "a", "b", "_", "1", "1", ".", ".", " ", "é", "ж", "€", "𝐀", "😀", "\xff", "\xc3", "\xa9", "\n", "\r\n"}
 	for range r.IntN(1 << r.IntN(8)) {
 		text += strings.Repeat(pieces[r.IntN(len(pieces))], max(1, r.IntN(1500)-1420))
 	}
@@ -29,7 +29,7 @@ func TestMasksOnRandomPatterns(t *testing.T) {
 		pattern := run()
 		switch seed % 3 {
 		case 0:
-			pattern = strings.Replace(pick("%;(%)"), "%", pattern, 1)
+			pattern = strings.Replace(pick(`%;%;(%);((%));\b%\b;\b(%)\b;(\b%\b)`), "%", pattern, 1)
 		case 1:
 			pattern = pick(`;\b;\B;(?<!a)`) + pattern + "(" + run() + run() + ")" + pick(";;{2};?;+") + pick(`;;$;\z;\b;a|b;$\n`)
 		default:
@@ -71,7 +71,7 @@ func TestFewAttempts(t *testing.T) {
 		re, _ := Compile(pattern, 0)
 		s := re.Searcher()
 		s.begin(text)
-		s.markStarts(text)
+		s.starts = s.markStarts(text)
 		if at := s.candidate(bytesIn(text), 0); at != strings.Index(text, want) {
 			t.Errorf("%s: the first candidate is at %d", pattern, at)
 		}

@@ -19,6 +19,8 @@ type Searcher struct {
 	dfaFirst    bool   // the last text had no match, and the matcher was slow to find that out
 	place       [4]int // of a literal or of a run of a class, which may also be group 1
 
+	failed int // the number of attempts that have failed in the text at hand
+
 	runs   func() *classRuns   // returns nil if the pattern is more than a class
 	filter func() *startFilter // may return nil
 	starts *startFilter        // the filter, once it has marked the text at hand
@@ -108,7 +110,10 @@ func (s *Searcher) Match(text string) (bool, error) {
 	}
 	if s.literals().prefixes == nil { // else the matcher has few places to try
 		if d := s.decider(text); d != nil && d.exact {
-			_, found := d.search(bytesIn(text), 0)
+			from, found := s.firstStart(text), false
+			if from >= 0 {
+				_, found = d.search(bytesIn(text), from)
+			}
 			return found, nil
 		}
 	}
@@ -261,7 +266,7 @@ func (s *Searcher) begin(text string) {
 		s.part = s.matcher(s.partProgram())
 	}
 	s.part.begin(text)
-	s.starts = nil
+	s.starts, s.failed = nil, 0
 }
 
 // next finds the first match at or after from, and its groups if locate is set. It runs the backtracking matcher at
@@ -272,6 +277,9 @@ func (s *Searcher) next(text string, from int, locate bool) Verdict {
 	m, b := s.part, bytesIn(text)
 	budget, earliest := m.budget, -1
 	if s.dfaFirst { // it skips nothing yet, because the steps for a text must not depend on earlier texts
+		if s.firstStart(text) < 0 {
+			return NotMatched
+		}
 		if earliest = s.earliest(text, from); earliest < 0 {
 			return NotMatched
 		}
@@ -289,7 +297,11 @@ func (s *Searcher) next(text string, from int, locate bool) Verdict {
 			return v
 		case v == NotMatched:
 			at = m.afterFailure(at)
-			s.markStarts(text)
+			if s.failed++; s.failed == s.literals().unfiltered {
+				if s.starts = s.markStarts(text); s.starts != nil {
+					continue
+				}
+			}
 			if isQuick := !m.remembers && budget-m.budget <= allowance+perByte*(at-from); isQuick {
 				continue
 			}
@@ -313,16 +325,29 @@ func (s *Searcher) next(text string, from int, locate bool) Verdict {
 	return NotMatched
 }
 
-// markStarts lets the filter choose the further candidates in text. It is called when an attempt has failed, because a
-// match at the first candidate is found sooner without it.
-func (s *Searcher) markStarts(text string) {
-	if s.starts != nil || len(text) > maxMaskedText || s.literals().prefixes != nil {
-		return
+// markStarts returns the filter with the possible starts in text, or nil if there is none or it does not pay.
+func (s *Searcher) markStarts(text string) *startFilter {
+	if s.anchored || len(text) > maxMaskedText || s.literals().unfiltered == 0 {
+		return nil
 	}
-	if s.starts = s.filter(); s.starts != nil {
-		s.starts.mark(text)
+	f := s.filter()
+	if f != nil {
+		f.mark(text)
 		s.masked = max(s.masked, len(text))
 	}
+	return f
+}
+
+// firstStart returns a lower bound on the start of a match in text, or -1 if there is no match.
+func (s *Searcher) firstStart(text string) int {
+	const shortText = 24 // a DFA reads it in the time that the filter needs
+	if len(text) <= shortText {
+		return 0
+	}
+	if f := s.markStarts(text); f != nil {
+		return f.next(bytesIn(text), 0)
+	}
+	return 0
 }
 
 // candidate returns the first position in b where a match may begin, or -1 if there is none. The search starts at the given offset.
@@ -332,14 +357,14 @@ func (s *Searcher) candidate(b []byte, at int) int {
 		if at > 0 {
 			return -1
 		}
+	case s.starts != nil:
+		at = s.starts.next(b, at)
 	case s.literals().prefixes != nil:
 		behind := s.sets.behind
 		if at, _ = s.sets.prefixes.Index(b, max(at-behind, 0)); at < 0 || at+behind > len(b) {
 			return -1
 		}
 		at += behind
-	case s.starts != nil:
-		at = s.starts.next(b, at)
 	case first != nil:
 		for at < len(b) && (!first[b[at]] || insideRune(b, at)) {
 			at++

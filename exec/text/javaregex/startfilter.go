@@ -113,30 +113,42 @@ func (f *startFilter) mark(text string) {
 		}
 	}
 	for _, step := range slices.Backward(f.steps) {
-		class, carry := step.class%len(textscan.Block{}), uint64(0) // carry has the first bit of the following word
-		for i := n - 1; i >= 0; i-- {
-			members, after := blocks[i][class], starts[i]
-			before := members & (after>>1 | carry<<63)
-			switch carry = after; step.count {
-			case atMostOne:
-				before |= after
-			case anyNumber:
-				before = extendBackwards(before|after, members)
-				carry = before
-			}
-			starts[i] = before
-		}
+		step.apply(starts, blocks)
 	}
 	f.starts = starts
 }
 
+// apply replaces positions by those from which the step leads to one of them.
+func (s filterStep) apply(positions []uint64, blocks []textscan.Block) {
+	blocks = blocks[:len(positions)]
+	class, following := uint(s.class)%uint(len(textscan.Block{})), uint64(0)
+	if s.count == anyNumber {
+		for i, after := range slices.Backward(positions) {
+			members := blocks[i][class]
+			following = extendBackwards(after|members&(following<<63), members)
+			positions[i] = following
+		}
+		return
+	}
+	var skipped uint64
+	if s.count == atMostOne {
+		skipped = ^skipped
+	}
+	for i, after := range slices.Backward(positions) {
+		positions[i] = blocks[i][class]&(after>>1|following<<63) | after&skipped
+		following = after
+	}
+}
+
 // extendBackwards adds to positions those from which a run of members leads to one of them.
 func extendBackwards(positions, members uint64) uint64 {
-	for distance := uint(1); distance < 64; distance *= 2 {
-		positions |= members & (positions >> distance)
-		members &= members >> distance
-	}
-	return positions
+	// Each round doubles the length of the runs. A loop would need shifts by a variable, which are slower.
+	positions, members = positions|members&(positions>>1), members&(members>>1)
+	positions, members = positions|members&(positions>>2), members&(members>>2)
+	positions, members = positions|members&(positions>>4), members&(members>>4)
+	positions, members = positions|members&(positions>>8), members&(members>>8)
+	positions, members = positions|members&(positions>>16), members&(members>>16)
+	return positions | members&(positions>>32)
 }
 
 // next returns the first position in b from at on where a match may begin, or -1.
