@@ -241,8 +241,8 @@ func compileGrok(expression string) (*javaregex.Regexp, []string, error) {
 }
 
 // LogField returns the pattern of the function grok, parse_clf or parse_syslog, and the group that is the value of a
-// field in its result. expression is the second argument of grok. ok is false for other functions, unless exactly one
-// group has the name, and for a pattern that needs backtracking, whose errors must quote it as it was written.
+// field in its result. expression is the second argument of grok. ok is false for other functions, for a field that is
+// not exactly one group, and for a pattern that needs backtracking, whose errors must quote it as it was written.
 func LogField(function, expression, field string) (pattern string, group int, ok bool) {
 	var re *javaregex.Regexp
 	var names []string
@@ -256,7 +256,8 @@ func LogField(function, expression, field string) (pattern string, group int, ok
 		re, names, err = compileNamed(syslogPattern)
 	}
 	at := slices.Index(names, field)
-	if err != nil || field == "" || at < 0 || slices.Contains(names[at+1:], field) || re.Engine() == "backtracking" {
+	isOneGroup := field != "" && at >= 0 && !slices.Contains(names[at+1:], field)
+	if err != nil || !isOneGroup || re.Engine() == "backtracking" {
 		return "", 0, false
 	}
 	return re.String(), at + 1, true

@@ -66,7 +66,7 @@ type searchers struct {
 	last      *javaregex.Searcher
 	lastSize  int // when last was returned; it grows while it is used
 	bytes     int
-	extractor *javaregex.Extractor // for a constant pattern; built on first use
+	extractor *javaregex.Extractor // the extractor of a constant pattern, built on first use
 	spans     []javaregex.Span     // buffer
 }
 

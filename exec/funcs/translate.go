@@ -13,19 +13,19 @@ import (
 func translateKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	s, from, to := bytesOf(args[0]), bytesOf(args[1]), bytesOf(args[2])
 	var lastFrom, lastTo []byte
-	var table *translation
+	var table *characterMapping
 	return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) {
 		f, t := from.at(i), to.at(i)
 		if table == nil || !bytes.Equal(f, lastFrom) || !bytes.Equal(t, lastTo) {
 			c.Quota.Workspace(4 * int64(len(f)+len(t)))
-			table, lastFrom, lastTo = newTranslation(f, t), f, t
+			table, lastFrom, lastTo = newCharacterMapping(f, t), f, t
 		}
 		return table.append(dst, s.at(i)), true
 	})
 }
 
-// translation is the character mapping of translate.
-type translation struct {
+// characterMapping is the character mapping of translate.
+type characterMapping struct {
 	byRune map[rune]rune // -1: the character is removed
 	// byByte has the same for the ASCII characters that are removed or stay ASCII.
 	byByte [256]byteTranslation
@@ -37,10 +37,10 @@ type byteTranslation struct {
 	_        byte // the table is faster to index with entries of four bytes
 }
 
-// newTranslation maps each character of from to the one at the same position in to, and removes it if to is too short.
+// newCharacterMapping maps each character of from to the one at the same position in to, and removes it if to is too short.
 // If a character occurs twice in from, its first occurrence is used.
-func newTranslation(from, to []byte) *translation {
-	t := &translation{byRune: map[rune]rune{}}
+func newCharacterMapping(from, to []byte) *characterMapping {
+	t := &characterMapping{byRune: map[rune]rune{}}
 	for c := range byte(utf8.RuneSelf) {
 		t.byByte[c] = byteTranslation{known: true, to: c, size: 1}
 	}
@@ -61,7 +61,7 @@ func newTranslation(from, to []byte) *translation {
 }
 
 // append appends the translation of text to dst.
-func (t *translation) append(dst, text []byte) []byte {
+func (t *characterMapping) append(dst, text []byte) []byte {
 	for len(text) > 0 {
 		dst = slices.Grow(dst, len(text))
 		read, written := t.mapKnown(dst[len(dst):cap(dst)], text)
@@ -82,7 +82,7 @@ func (t *translation) append(dst, text []byte) []byte {
 // mapKnown translates text into room up to the first byte that is not in byByte. Inlined, its loop runs out of registers.
 //
 //go:noinline
-func (t *translation) mapKnown(room, text []byte) (read, written int) {
+func (t *characterMapping) mapKnown(room, text []byte) (read, written int) {
 	for i, c := range text {
 		e := &t.byByte[c]
 		if !e.known {

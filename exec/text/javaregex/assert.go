@@ -11,7 +11,7 @@ const noRune rune = -1
 // boundWords are the characters that \b treats as word characters.
 var boundWords = sync.OnceValue(boundWord)
 
-// wordBytes has those that are ASCII.
+// wordBytes holds the word characters of ASCII.
 var wordBytes, _, _ = bytesOf(wordSet)
 
 func isBoundWord(r rune) bool {
@@ -41,7 +41,7 @@ func (n *node) holds(before, after rune) bool {
 
 // holdsAt reports whether assertion n is true at position p of text.
 func (n *node) holdsAt(text []byte, p int) bool {
-	if n.assert == wordEdge && 0 < p && p < len(text) && text[p-1]|text[p] < utf8.RuneSelf {
+	if inASCII := 0 < p && p < len(text) && text[p-1]|text[p] < utf8.RuneSelf; inASCII && n.assert == wordEdge {
 		return wordBytes[text[p-1]] != wordBytes[text[p]]
 	}
 	after, size := noRune, 0

@@ -376,14 +376,18 @@ func (c *compiler) repeat(n *node) {
 // matches in the same order, but in runs and not a character at a time. It returns nil for other repetitions.
 func unrollLoop(n *node) *node {
 	body := n.subs[0]
-	if n.min != 0 || n.max >= 0 || n.greed != greedy || body.op != opAlternate || len(body.subs) != 2 {
+	isStar := n.min == 0 && n.max < 0 && n.greed == greedy
+	if !isStar || body.op != opAlternate || len(body.subs) != 2 {
 		return nil
 	}
 	plain, escape := body.subs[0], body.subs[1]
 	if plain.op != opSet {
 		plain, escape = escape, plain
 	}
-	if plain.op != opSet || escape.op != opConcat || escape.subs[0].op != opSet || escape.subs[0].set.overlaps(plain.set) {
+	if plain.op != opSet || escape.op != opConcat {
+		return nil
+	}
+	if first := escape.subs[0]; first.op != opSet || first.set.overlaps(plain.set) {
 		return nil
 	}
 	run := &node{op: opRepeat, max: -1, subs: []*node{plain}}

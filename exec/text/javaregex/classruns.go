@@ -29,7 +29,7 @@ func newClassRuns(re *Regexp) *classRuns {
 	if n.op == opCapture {
 		n = n.subs[0]
 	}
-	if n.op == opConcat && len(n.subs) == 3 && isWordEdge(n.subs[0]) && isWordEdge(n.subs[2]) {
+	if hasThreeParts := n.op == opConcat && len(n.subs) == 3; hasThreeParts && isWordEdge(n.subs[0]) && isWordEdge(n.subs[2]) {
 		c.wordEdge, n = n.subs[0], n.subs[1]
 	}
 	if n.op == opCapture && re.groups == 1 {
@@ -84,9 +84,18 @@ func (c *classRuns) find(text string) []int32 {
 	return c.cut(text, high == 0)
 }
 
+// planeSize is the number of characters in Unicode's basic plane.
+const planeSize = 1 << 16
+
+func (c *classRuns) has(r rune) bool {
+	if r >= planeSize {
+		return c.set.has(r)
+	}
+	return c.plane[r>>6]>>(r&63)&1 == 1
+}
+
 // unmarkOthers removes the characters beyond ASCII that are not in the set from class 0.
 func (c *classRuns) unmarkOthers(text string) {
-	const planeSize = 1 << 16
 	if c.plane == nil {
 		c.plane = make([]uint64, planeSize/64)
 		for i := 0; i < len(c.set); i += 2 {
@@ -101,7 +110,7 @@ func (c *classRuns) unmarkOthers(text string) {
 			continue
 		}
 		r, size := utf8.DecodeRuneInString(text[p:])
-		if isMember := (r < planeSize && c.plane[r>>6]>>(r&63)&1 == 1) || (r >= planeSize && c.set.has(r)); !isMember {
+		if !c.has(r) {
 			for q := uint(p); q < uint(p+size); q++ {
 				c.blocks[q/textscan.BlockSize][0] &^= 1 << (q % textscan.BlockSize)
 			}

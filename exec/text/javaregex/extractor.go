@@ -1,7 +1,9 @@
 package javaregex
 
 import (
+	"math"
 	"math/bits"
+	"runtime"
 	"unsafe"
 )
 
@@ -44,6 +46,9 @@ func (s *Searcher) Extractor(full bool, want func(group int) bool) *Extractor {
 	x.layouts.init(p, want)
 	if a := newTagNFA(re, full, want); a != nil {
 		x.tracer = &tracer{tagDFA: *newTagDFA(a), portable: !hasVectors()}
+		if runtime.GOARCH == "arm64" && !x.tracer.portable { // there only the tracer has vector instructions
+			x.layouts.untilSample = math.MaxInt
+		}
 	} else if full {
 		x.searcher.whole = x.searcher.matcher(p)
 	} else {

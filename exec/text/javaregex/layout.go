@@ -86,7 +86,8 @@ func newLayout(p *program, slots []int, text string) *layout {
 }
 
 func (b *layoutBuilder) finish(full bool) *layout {
-	if needsEnd := full || len(b.guards) > 0; (needsEnd && !b.end()) || b.at < b.pinned {
+	needsEnd := full || len(b.guards) > 0
+	if (needsEnd && !b.end()) || b.at < b.pinned {
 		return nil
 	}
 	for i := 1; i < len(b.fields); i++ {

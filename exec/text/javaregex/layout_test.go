@@ -148,6 +148,7 @@ func TestLayoutsTakeUsualLines(t *testing.T) {
 	short, _, _ := strings.Cut(combinedLine, ` "-"`)
 	b, spans := joined(slices.Repeat([]string{combinedLine, combinedLine, short}, 2000))
 	x, traced := re.Extractor(true, everyGroup), 0
+	x.layouts.untilSample = 0 // on every processor
 	x.Begin(b, spans)
 	for i := range spans {
 		if x.RunAt(i).Len == 0 {

@@ -28,9 +28,9 @@ type layoutSet struct {
 	// The pause between two samples doubles each time, because there may be no useful layout.
 	pause, untilSample int
 
-	offsets  [][batchTexts]int32 // for each slot and each text that has fitted: a position in the buffer, or -1
+	offsets  [][batchTexts]int32 // the position in the buffer, or -1, for each slot and each text that has fitted
 	open     []int32             // the indexes in the batch of the texts that have fitted no layout
-	at, ends [batchTexts]int32   // for each of those, the position in it and its end
+	at, ends [batchTexts]int32   // the current position and the end of each open text
 }
 
 func (s *layoutSet) init(p *program, want func(group int) bool) {

@@ -194,8 +194,6 @@ type literalSets struct {
 	behind       int             // the prefixes begin this many bytes before the match
 	required     *textsearch.Set // every text with a match has one of them; nil: not known
 	onlyLiterals bool            // the pattern matches the prefixes and nothing else
-	// unfiltered is the number of attempts in a text after which a startFilter pays, or 0 if it never does.
-	unfiltered int
 }
 
 func (re *Regexp) findLiterals() *literalSets {
@@ -217,12 +215,6 @@ func (re *Regexp) findLiterals() *literalSets {
 		sets.onlyLiterals = first.complete && !re.root.any(func(n *node) bool {
 			return n.op == opAssert || n.op == opLook || n.op == opAtomic || n.greed == possessive
 		})
-	}
-	switch length := shortest(first.literals); {
-	case length == 0:
-		sets.unfiltered = 1
-	case length <= 2 && sets.behind == 0: // such prefixes are frequent, but a search for them is cheaper than the filter
-		sets.unfiltered = 2
 	}
 	switch {
 	case sets.prefixes != nil && (sets.onlyLiterals || rarity(required) <= rarity(first.literals)):

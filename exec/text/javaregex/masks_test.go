@@ -78,6 +78,15 @@ func TestFewAttempts(t *testing.T) {
 	}
 }
 
+func TestWordsFromAnOffset(t *testing.T) {
+	re, _ := Compile(`\b\d+\b`, 0)
+	var starts []int
+	err := re.Searcher().EachFrom("123 45", 1, func(m []int) bool { starts = append(starts, m[0]); return true })
+	if !slices.Equal(starts, []int{4}) || err != nil {
+		t.Errorf("matches at %v, %v; want one at 4", starts, err)
+	}
+}
+
 func TestUnrolledLoop(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 14))
 	for _, pattern := range []string{`((?:[^.a]|a.)*)(\.|1)`, `(?:(\.)|\w)*(1)`, `((?:\.(\d)?|\w)*)a`, `(?:\w|a1)*1`} {

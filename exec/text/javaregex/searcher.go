@@ -17,9 +17,7 @@ type Searcher struct {
 	dfa         *dfa
 	sets        *literalSets
 	dfaFirst    bool   // the last text had no match, and the matcher was slow to find that out
-	place       [4]int // of a literal or of a run of a class, which may also be group 1
-
-	failed int // the number of attempts that have failed in the text at hand
+	place       [4]int // the offsets of a literal or of a run of a class, which may also be group 1
 
 	runs   func() *classRuns   // returns nil if the pattern is more than a class
 	filter func() *startFilter // may return nil
@@ -186,9 +184,9 @@ func (s *Searcher) Each(text string, f func(m []int) bool) error { return s.Each
 
 // EachFrom is like Each, but begins the search at a byte offset.
 func (s *Searcher) EachFrom(text string, at int, f func(m []int) bool) error {
-	if runs, ok := s.findRuns(text[min(at, len(text)):]); ok {
+	if runs, ok := s.findRuns(text, at); ok {
 		for ; len(runs) > 0; runs = runs[2:] {
-			from, to := at+int(runs[0]), at+int(runs[1])
+			from, to := int(runs[0]), int(runs[1])
 			if s.place = [4]int{from, to, from, to}; !f(s.place[:2*s.groups+2]) {
 				break
 			}
@@ -212,10 +210,11 @@ func (s *Searcher) EachFrom(text string, at int, f func(m []int) bool) error {
 	return nil
 }
 
-// findRuns returns the starts and ends of all matches in text, if the pattern only repeats a class and text is not huge.
-func (s *Searcher) findRuns(text string) (runs []int32, ok bool) {
+// findRuns returns the starts and ends of all matches in text, if the pattern only repeats a class, text is not huge, and
+// the search is from its start.
+func (s *Searcher) findRuns(text string, from int) (runs []int32, ok bool) {
 	c := s.runs()
-	if c == nil || len(text) > maxMaskedText {
+	if c == nil || len(text) > maxMaskedText || from > 0 {
 		return nil, false
 	}
 	s.masked = max(s.masked, len(text))
@@ -266,7 +265,7 @@ func (s *Searcher) begin(text string) {
 		s.part = s.matcher(s.partProgram())
 	}
 	s.part.begin(text)
-	s.starts, s.failed = nil, 0
+	s.starts = nil
 }
 
 // next finds the first match at or after from, and its groups if locate is set. It runs the backtracking matcher at
@@ -297,7 +296,7 @@ func (s *Searcher) next(text string, from int, locate bool) Verdict {
 			return v
 		case v == NotMatched:
 			at = m.afterFailure(at)
-			if s.failed++; s.failed == s.literals().unfiltered {
+			if s.starts == nil { // a match at the first candidate is found sooner without the filter
 				if s.starts = s.markStarts(text); s.starts != nil {
 					continue
 				}
@@ -327,7 +326,7 @@ func (s *Searcher) next(text string, from int, locate bool) Verdict {
 
 // markStarts returns the filter with the possible starts in text, or nil if there is none or it does not pay.
 func (s *Searcher) markStarts(text string) *startFilter {
-	if s.anchored || len(text) > maxMaskedText || s.literals().unfiltered == 0 {
+	if s.anchored || len(text) > maxMaskedText || s.literals().prefixes != nil {
 		return nil
 	}
 	f := s.filter()

@@ -13,7 +13,7 @@ import (
 type startFilter struct {
 	steps   []filterStep
 	sets    []byteSet
-	classes *textscan.Classes // of sets
+	classes *textscan.Classes // class i is sets[i]
 	toEnd   bool              // the steps are followed by the end of the text
 
 	blocks []textscan.Block // buffer
