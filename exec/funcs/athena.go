@@ -283,7 +283,7 @@ func withRegex(k regexKernel, params ...param) bindFunc {
 // regexpFind is the kernel of Athena's regexp_extract. It returns the whole match, or the group given by the third argument, and NULL if there is no
 // match.
 func regexpFind(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error) {
-	s, pattern, find := stringsOf(args[0]), stringsOf(args[1]), re.findExtracted(args, n, 0)
+	s, pattern, find := stringsOf(args[0]), stringsOf(args[1]), re.findExtracted(c, args, n, 0)
 	return tryTextRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool, error) {
 		r, g := re.at(c, pattern.at(i)), int64(0)
 		if r == nil {

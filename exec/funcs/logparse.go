@@ -189,7 +189,7 @@ func namedGroups(re *javaregex.Regexp, names []string) Kernel {
 		}
 	}
 	return (&regexArg{fixed: re}).kernel(func(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error) {
-		s, find := stringsOf(args[0]), re.findInLines(args[0], n, named)
+		s, find := stringsOf(args[0]), re.findGroups(c, args[0], n, named...)
 		var p pairList
 		return textMapRows(c, args[:1], n, func(keys, values *textItems, i int) (bool, error) {
 			m, err := find(re.at(c, ""), i)

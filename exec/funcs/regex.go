@@ -107,7 +107,7 @@ func regexpExtract(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error
 	if len(args) > 2 {
 		group = fixedReader[int64](args[2])
 	}
-	find := re.findExtracted(args, n, 1)
+	find := re.findExtracted(c, args, n, 1)
 	return tryTextRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool, error) {
 		r := re.at(c, pattern.at(i))
 		if r == nil {

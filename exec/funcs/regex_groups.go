@@ -39,7 +39,7 @@ func bindRegexGroups(orEmpty bool) bindFunc {
 		}
 		t := arrow.StructOf(fields...)
 		return Bound{Casts: casts, Type: t, Kernel: re.kernel(func(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error) {
-			s, nulls, find := stringsOf(args[0]), nullsOf(args[0]), re.findGroups(args[0], n, groups...)
+			s, nulls, find := stringsOf(args[0]), nullsOf(args[0]), re.findGroups(c, args[0], n, groups...)
 			columns := make([]textItems, len(groups))
 			for k := range columns {
 				columns[k] = sizedTextItems(c, n, 0)

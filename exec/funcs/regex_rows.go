@@ -12,17 +12,13 @@ const leastExtracted = 64
 // rowFinder returns the first match in row i, as r.Find does. r is the result of searchers.at for the row.
 type rowFinder func(r *javaregex.Searcher, i int) ([]int, error)
 
-// findSingly returns a finder that searches one row of v at a time.
-func findSingly(v Vec) rowFinder {
-	text := stringsOf(v)
-	return func(r *javaregex.Searcher, i int) ([]int, error) { return r.Find(text.at(i)) }
-}
-
-// findInLines returns a finder of the constant pattern in the n rows of v, which are likely to match from their start.
-// It locates only the given groups, which must be the same in all calls.
-func (s *searchers) findInLines(v Vec, n int, groups []int) rowFinder {
-	if v.Const || n < leastExtracted || slices.Contains(groups, 0) {
-		return findSingly(v)
+// findGroups returns a finder of the first matches in the n rows of v. It may locate only the given groups, which must
+// be the same in all calls.
+func (s *searchers) findGroups(c *Ctx, v Vec, n int, groups ...int) rowFinder {
+	isBatch := !v.Const && n >= leastExtracted
+	if !isBatch || slices.Contains(groups, 0) || !s.matchesFromStart(c, stringsOf(v).at(n/2)) {
+		text := stringsOf(v)
+		return func(r *javaregex.Searcher, i int) ([]int, error) { return r.Find(text.at(i)) }
 	}
 	if s.extractor == nil || s.extractor.Err() != nil {
 		s.extractor = s.searcher(s.owner.fixed).Extractor(false, func(g int) bool { return slices.Contains(groups, g) })
@@ -39,19 +35,20 @@ func (s *searchers) findInLines(v Vec, n int, groups []int) rowFinder {
 	}
 }
 
-// findGroups is like findInLines for any pattern. One that is anchored or has many groups usually describes a line.
-func (s *searchers) findGroups(v Vec, n int, groups ...int) rowFinder {
-	const manyGroups = 3
-	if re := s.owner.fixed; re != nil && (re.Anchored() || re.NumGroups() >= manyGroups) {
-		return s.findInLines(v, n, groups)
+// matchesFromStart reports whether the pattern is constant and matches a sample row from its start. An Extractor is fast
+// for such rows, but a Searcher is faster at finding a match further on, or at ruling one out.
+func (s *searchers) matchesFromStart(c *Ctx, sample string) bool {
+	if s.fixed == nil {
+		return false
 	}
-	return findSingly(v)
+	m, _ := s.at(c, "").Find(sample) // an error recurs if the query needs that row
+	return m != nil && m[0] == 0
 }
 
 // findExtracted returns a finder for the arguments of regexp_extract. group is the one that the call takes by default.
-func (s *searchers) findExtracted(args []Vec, n, group int) rowFinder {
+func (s *searchers) findExtracted(c *Ctx, args []Vec, n, group int) rowFinder {
 	if len(args) > 2 {
 		group = s.owner.group
 	}
-	return s.findGroups(args[0], n, group)
+	return s.findGroups(c, args[0], n, group)
 }

@@ -13,21 +13,22 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 )
 
-// damagedLogLines returns lines of an access log, of which some are damaged, empty or NULL.
+// damagedLogLines returns lines of an access log, of which some are damaged, empty or NULL. The middle one, which
+// decides whether an Extractor is used, is whole.
 func damagedLogLines(r *rand.Rand, n int) arrow.Array {
 	const line = `10.0.0.1 - bob [02/Mar/2026:00:00:00 +0000] "GET /a?b=c HTTP/1.1" 200 512 "-" "Mozilla/5.0 (X11; Linux)"`
 	pieces := []string{" ", `"`, `\"`, "é", "\u2028", "\xff", "\r", strings.Repeat("long ", 400)}
 	b := array.NewStringBuilder(heap)
-	for range n {
-		switch at := r.IntN(len(line)); r.IntN(12) {
-		case 0:
-			b.AppendNull()
-		case 1:
-			b.Append(line[:at*r.IntN(2)])
-		case 2, 3, 4:
-			b.Append(line[:at] + pieces[r.IntN(len(pieces))] + line[at+r.IntN(2):])
-		default:
+	for i := range n {
+		switch at, kind := r.IntN(len(line)), r.IntN(12); {
+		case kind > 4 || i == n/2:
 			b.Append(line)
+		case kind == 0:
+			b.AppendNull()
+		case kind == 1:
+			b.Append(line[:at*r.IntN(2)])
+		default:
+			b.Append(line[:at] + pieces[r.IntN(len(pieces))] + line[at+r.IntN(2):])
 		}
 	}
 	return b.NewArray()
@@ -36,9 +37,9 @@ func damagedLogLines(r *rand.Rand, n int) arrow.Array {
 // TestExtractedRowsEqualSingleRows relies on a single row being too few for an Extractor.
 func TestExtractedRowsEqualSingleRows(t *testing.T) {
 	const n, pattern = 5 * leastExtracted, `^(\S+) \S+ \S+ \[([^:]+):[^\]]+\] "(\w+) (\S+) [^"]*" (\d+)( x)?`
-	lines := array.NewSlice(damagedLogLines(rand.New(rand.NewPCG(1, 2)), n+3), 3, n+3)
+	lines := array.NewSlice(damagedLogLines(rand.New(rand.NewPCG(1, 2)), n+6), 3, n+3)
 	for _, call := range [][]any{
-		{"parse_clf"}, {"parse_syslog"}, {"grok", "%{COMBINEDAPACHELOG}"}, {"grok", `%{WORD:a} (?<b>/)(?!\1)`},
+		{"parse_clf"}, {"grok", "%{COMBINEDAPACHELOG}"}, {"grok", `%{IP:a} (?<b>\S+) (?!\1)`},
 		{"regexp_extract", pattern}, {"regexp_extract", pattern, 4}, {"regexp_extract", pattern, 6},
 		{dialect.Athena.Functions + "regexp_extract", pattern}, {dialect.Athena.Functions + "regexp_extract", pattern, 5},
 		{"regexp_groups", pattern, 5, 2, 6}, {"regexp_groups", pattern, 0, 1},

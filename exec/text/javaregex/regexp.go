@@ -95,9 +95,6 @@ func everyGroup(int) bool { return true }
 // Literal returns the only string that the pattern matches, or "" if it is not a sequence of literal characters.
 func (re *Regexp) Literal() string { return re.literal }
 
-// Anchored reports whether the pattern matches only at the start of a text.
-func (re *Regexp) Anchored() bool { return re.anchored }
-
 // String returns the pattern.
 func (re *Regexp) String() string { return re.pattern }
 

@@ -17,6 +17,7 @@ type Searcher struct {
 	dfa         *dfa
 	sets        *literalSets
 	dfaFirst    bool   // the last text had no match, and the matcher was slow to find that out
+	lastMissed  bool   // the last text that Match gave to the DFA had no match
 	place       [4]int // the offsets of a literal or of a run of a class, which may also be group 1
 
 	runs   func() *classRuns   // returns nil if the pattern is more than a class
@@ -108,10 +109,11 @@ func (s *Searcher) Match(text string) (bool, error) {
 	}
 	if s.literals().prefixes == nil { // else the matcher has few places to try
 		if d := s.decider(text); d != nil && d.exact {
-			from, found := s.firstStart(text), false
-			if from >= 0 {
-				_, found = d.search(bytesIn(text), from)
+			if s.lastMissed && s.lacksStart(text) { // the DFA finds an early match sooner than the filter
+				return false, nil
 			}
+			_, found := d.search(bytesIn(text), 0)
+			s.lastMissed = !found
 			return found, nil
 		}
 	}
@@ -276,7 +278,7 @@ func (s *Searcher) next(text string, from int, locate bool) Verdict {
 	m, b := s.part, bytesIn(text)
 	budget, earliest := m.budget, -1
 	if s.dfaFirst { // it skips nothing yet, because the steps for a text must not depend on earlier texts
-		if s.firstStart(text) < 0 {
+		if s.lacksStart(text) {
 			return NotMatched
 		}
 		if earliest = s.earliest(text, from); earliest < 0 {
@@ -337,16 +339,14 @@ func (s *Searcher) markStarts(text string) *startFilter {
 	return f
 }
 
-// firstStart returns a lower bound on the start of a match in text, or -1 if there is no match.
-func (s *Searcher) firstStart(text string) int {
+// lacksStart reports whether the filter rules out a match in text.
+func (s *Searcher) lacksStart(text string) bool {
 	const shortText = 24 // a DFA reads it in the time that the filter needs
 	if len(text) <= shortText {
-		return 0
+		return false
 	}
-	if f := s.markStarts(text); f != nil {
-		return f.next(bytesIn(text), 0)
-	}
-	return 0
+	f := s.markStarts(text)
+	return f != nil && f.next(bytesIn(text), 0) < 0
 }
 
 // candidate returns the first position in b where a match may begin, or -1 if there is none. The search starts at the given offset.
