@@ -11,6 +11,9 @@ const noRune rune = -1
 // boundWords are the characters that \b treats as word characters.
 var boundWords = sync.OnceValue(boundWord)
 
+// wordBytes holds the word characters of ASCII.
+var wordBytes, _, _ = bytesOf(wordSet)
+
 func isBoundWord(r rune) bool {
 	if r < utf8.RuneSelf {
 		return r == '_' || r != noRune && isWordByte(r)
@@ -38,6 +41,9 @@ func (n *node) holds(before, after rune) bool {
 
 // holdsAt reports whether assertion n is true at position p of text.
 func (n *node) holdsAt(text []byte, p int) bool {
+	if inASCII := 0 < p && p < len(text) && text[p-1]|text[p] < utf8.RuneSelf; inASCII && n.assert == wordEdge {
+		return wordBytes[text[p-1]] != wordBytes[text[p]]
+	}
 	after, size := noRune, 0
 	if p < len(text) {
 		after, size = utf8.DecodeRune(text[p:])
