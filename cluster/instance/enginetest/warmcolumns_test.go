@@ -44,12 +44,14 @@ func TestWarmColumnsAgreeWithText(t *testing.T) {
 	conditions := []string{
 		"true", "X = 'a'", "X <> ''", "X in ('a', '11', 'éé')", "X like '%aa%'", "X > 'a'", "X is null", "X is not null",
 		"length(X) > 1", "(X = 'a' or X is null)", "X rlike '^é'", "X + 0 > 5", "small <> 0", "small in (-1, 2)", "small < 40000",
-		"c.n >= 2", "c.n in (1, 3)", "d > 0.5", "id % 50 = 0",
+		"c.n >= 2", "c.n in (1, 3)", "d > 0.5", "id % 50 = 0", "(X like 'é%' or X like '%1' or s like '%a')",
 	}
 	values := []string{"X", "X", "length(X)", "upper(X)", "X = ''", "if(small > 0, X, 'no')", "coalesce(X, s)", "c", "c.sub", "c.n", "d"}
 	shapes := []string{
 		"select id, %s, %s from TABLE where %s and %s",
 		"select a, b, count(*), max(small) from (select %s a, %s b, small from TABLE where %s and %s) t group by a, b",
+		"select g, count(distinct a), min(a), max(a), max_by(a, id) from (select id %% 50 g, %s a, id from TABLE " +
+			"where %[3]s and %[4]s) t group by g",
 	}
 	for seed := range uint64(scaletest.Count(t, 2)) {
 		r, dir := rand.New(rand.NewPCG(seed, 0)), t.TempDir()
