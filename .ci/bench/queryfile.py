@@ -5,6 +5,7 @@
   -- duckdb      DuckDB's text. If it is missing or empty, winnow's text is used. "none" skips DuckDB.
   -- chdb        chDB runs only if this line is present. If its text is empty, DuckDB's is used.
   -- polars      The same for Polars.
+  -- datafusion  The same for DataFusion.
   -- rg          The arguments of ripgrep, which replaces DuckDB. winnow's text is then "grep ARGUMENTS".
   -- check       For queries that write to {OUT}: a DuckDB query over {OUT}, whose rows are compared. Not measured.
 """
@@ -38,7 +39,7 @@ def read(path: Path) -> dict[str, Query]:
 def _parse(block: str) -> Query:
     head, body = block.split("\n", 1)
     name, *options = head.split()
-    parts = ["winnow", *re.split(r"(?m)^-- (duckdb|chdb|polars|rg|check)\s*$", body)]
+    parts = ["winnow", *re.split(r"(?m)^-- (duckdb|chdb|polars|datafusion|rg|check)\s*$", body)]
     sections = {title: text.strip().rstrip(";") for title, text in zip(parts[::2], parts[1::2], strict=True)}
     check = sections.pop("check", "")
     default = "none" if "rg" in sections else sections.get("duckdb") or sections["winnow"]

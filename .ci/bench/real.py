@@ -6,7 +6,6 @@ README.md describes the method, and queries/real.toml has the archives and queri
 import dataclasses
 import re
 import sys
-import tomllib
 from argparse import Namespace
 from collections import defaultdict
 
@@ -60,10 +59,9 @@ class Case:
 
 def read_cases(args: Namespace) -> list[Case]:
     """Returns the selected cases whose archives have a clone, and prepares their files."""
-    sections = tomllib.loads((workload.HERE / "queries/real.toml").read_text(encoding="utf-8"))
     forms = [args.form] if args.form else list(real_data.FORMS)
     cases = []
-    for archive in (real_data.Archive(name, **section) for name, section in sections.items()):
+    for archive in real_data.read_archives().values():
         named = {f"{archive.name}_{title}_{form}": (title, form) for title in archive.queries for form in forms}
         selected = [name for name in named if re.search(args.only, name)]
         if not selected or not (folder := real_data.prepare(args, archive)):
@@ -86,18 +84,21 @@ def open_runners(args: Namespace, binary: str, cases: list[Case], profiles: str 
     return {"table": Runner(args, binary, tables, profiles), "path": Runner(args, binary, {}, profiles)}
 
 
-def best_runs(args: Namespace, runners: dict[str, Runner], case: Case) -> dict[str, Run]:
-    """Returns the best run of each way and peer. Rows that differ from those of the declared table are an error."""
-    shape_data.warm(args.data, {case.table.folder})
-    query, peers = case.query(), JSON_PEERS if case.table.form in shape_tables.JSON_FORMS else PEERS
+def best_runs(args: Namespace, ways: dict[str, tuple[Runner, Query]], peers: list[str]) -> dict[str, Run]:
+    """Returns the best run of each way and peer. Rows that differ from those of the first way are an error.
+
+    The peers get the runner and the query of the first way.
+    """
+    first_way = next(iter(ways))
+    peer_runner, query = ways[first_way]
     runs: dict[str, list[Run]] = defaultdict(list)
     for _ in range(args.rounds):
-        for way, runner in runners.items():
-            runs[way].append(runner.without_startup(runner.measure("winnow", case.query(way))))
+        for way, (runner, way_query) in ways.items():
+            runs[way].append(runner.without_startup(runner.measure("winnow", way_query)))
         for peer in peers:
-            runs[peer].append(runners["table"].measure(peer, query))
+            runs[peer].append(peer_runner.measure(peer, query))
         for *_, latest in runs.values():
-            latest.error = latest.error or query.mismatch(latest, runs["table"][0])
+            latest.error = latest.error or query.mismatch(latest, runs[first_way][0])
         agreeing = [peer for peer in peers if not runs[peer][-1].error]
         peers = sorted(agreeing, key=lambda peer: runs[peer][0].cpu)[: 2 if args.best is None else args.best]
     return {name: shapes.best_of(query, rounds) for name, rounds in runs.items()}
@@ -111,7 +112,9 @@ def compare_peers(args: Namespace, runners: dict[str, Runner], cases: list[Case]
     cpu: dict[str, dict[str, float]] = {way: {} for way in WAYS}
     wall: dict[str, dict[str, float]] = {way: {} for way in WAYS}
     for case in cases:
-        runs = best_runs(args, runners, case)
+        shape_data.warm(args.data, {case.table.folder})
+        ways = {way: (runners[way], case.query(way)) for way in WAYS}
+        runs = best_runs(args, ways, JSON_PEERS if case.table.form in shape_tables.JSON_FORMS else PEERS)
         for name, run in runs.items():
             if run.error:
                 print(f"{case.name}, {name} does not count: {run.error}", file=sys.stderr)

@@ -1,4 +1,4 @@
-"""Measures one run of a query of the suites shapes, services and real, in a new process with an empty cache."""
+"""Measures one run of a query of the suites shapes, services, real and analysts, in a new process with an empty cache."""
 
 import dataclasses
 import json
@@ -29,6 +29,7 @@ class Runner:
         self.args, self.binary, self.tables, self.profiles = args, binary, tables, profiles
         self.scratch = tempfile.mkdtemp(dir=args.scratch)
         self.out = f"{self.scratch}/out"
+        self.cache: str | None = None  # A subclass sets a folder here if its processes share a cache.
         self.flags = ["--warehouse", f"{self.scratch}/warehouse", "--slots", str(THREADS), "--spill-dir", self.scratch]
         self.shell = [binary, "sql", "-q", *self.flags]
         ddl = "".join(table.ddl(name) for name, table in tables.items())
@@ -37,9 +38,7 @@ class Runner:
         self.startup = min((self._process([*self.shell, "-e", "select 1"]) for _ in range(3)), key=lambda run: run.wall)
 
     def measure(self, engine: str, query: Query) -> Run:
-        shutil.rmtree(self.out, ignore_errors=True)
-        os.mkdir(self.out)
-        run = self._winnow(query) if engine == "winnow" else self._peer(engine, query.texts[engine])
+        run = self._execute(engine, query)
         if query.check and not run.error:
             written = self._peer("duckdb", query.check)
             run.rows, run.error = written.rows, written.error
@@ -50,15 +49,27 @@ class Runner:
         cpu, wall = run.cpu - self.startup.cpu, run.wall - self.startup.wall
         return dataclasses.replace(run, cpu=max(cpu, RESOLUTION), wall=max(wall, RESOLUTION))
 
+    def _execute(self, engine: str, query: Query) -> Run:
+        self._clear_output()
+        return self._winnow(query) if engine == "winnow" else self._peer(engine, query.texts[engine])
+
+    def _clear_output(self) -> None:
+        shutil.rmtree(self.out, ignore_errors=True)
+        os.mkdir(self.out)
+
+    def _winnow_options(self, query: Query) -> list[str]:
+        options = ["--dialect", query.options.get("dialect", "hive")]
+        if self.profiles:
+            os.makedirs(self.profiles, exist_ok=True)
+            options += ["--cpuprofile", f"{self.profiles}/{query.name}.prof"]
+        return options
+
     def _winnow(self, query: Query) -> Run:
         text = query.texts["winnow"]
         if text.startswith("grep "):
             return self._search([self.binary, "grep", *self.flags, "-h"], text.removeprefix("grep "))
-        command = [*self.shell, "--dialect", query.options.get("dialect", "hive")]
+        command = [*self.shell, *self._winnow_options(query)]
         command += ["--no-header", "--null", "\\N", "--format", "csv", "-f", "-"]
-        if self.profiles:
-            os.makedirs(self.profiles, exist_ok=True)
-            command += ["--cpuprofile", f"{self.profiles}/{query.name}.prof"]
         run = self._process(command, self._fill(text))
         run.rows = rowsets.from_csv(run.output)
         return run
@@ -89,4 +100,4 @@ class Runner:
 
     def _process(self, command: list[str], stdin: str = "") -> Run:
         env = {**os.environ, "TMPDIR": self.scratch, "PYTHONPATH": str(workload.HERE)}
-        return timing.process(command, stdin, env, limit=LIMIT)
+        return timing.process(command, stdin, env, self.cache, LIMIT)

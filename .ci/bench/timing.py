@@ -79,7 +79,8 @@ class Shell:
 
     def __init__(self, command: list[str]) -> None:
         self.program = command[0]
-        self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
+        env = {**os.environ, "TZ": "UTC"}
+        self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, env=env)
         self.proc = Path(f"/proc/{self.process.pid}")
 
     @classmethod

@@ -33,8 +33,8 @@ script_style() {
   "$(tool actionlint)" .github/workflows/*.yml
   ruff check --no-cache .ci cmd/python cmd/python/winnow
   (cd .ci/integration && mypy --config-file ../mypy.ini --cache-dir "$scratch" . ../lib ../mkdocs)
-  (cd .ci/bench && mypy --config-file ../mypy.ini --cache-dir "$scratch" coordinator.py critical.py formats.py real*.py shape*.py \
-    tpc_warm.py peers/{format,shape,warm}*.py)
+  (cd .ci/bench && mypy --config-file ../mypy.ini --cache-dir "$scratch" analyst*.py coordinator.py critical.py formats.py real*.py \
+    shape*.py tpc_warm.py peers/{format,shape,warm}*.py)
 }
 
 web_ui_style() { bash cluster/server/web/page/build.sh check; }

@@ -1,4 +1,4 @@
-"""Measures one query of the suites shapes, services and real in one peer. The job and the result are JSON.
+"""Measures one query of the suites shapes, services, real and analysts in one peer. The job and the result are JSON.
 
 A peer is a module shape_ENGINE.py. Its function prepare returns a function that runs the query, which alone is timed.
 The engines duckdb-text and chdb-text read JSON records as text and parse them with a function, which can be faster.

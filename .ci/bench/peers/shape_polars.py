@@ -65,7 +65,7 @@ def prepare(job: Job) -> Callable[[], object]:
 
     def run() -> object:
         frames = {name: scan(table, schemas[name]) for name, table in job.tables.items()}
-        if job.text.startswith("select"):
+        if job.text.startswith(("select", "with")):
             plan = pl.SQLContext(frames).execute(job.text)
         else:
             plan = eval(f"({job.text}\n)", {"pl": pl, "c": pl.col, "top": top, "xpath": xpath, **frames})

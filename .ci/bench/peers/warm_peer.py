@@ -1,4 +1,4 @@
-"""DuckDB as the peer of tpc_warm.py. Like winnow sql --stdio-json, it answers each line of JSON with one.
+"""DuckDB as the peer on its own tables. Like winnow sql --stdio-json, it answers each line of JSON with one.
 
 A response has the CPU time of the statement, without that of converting its rows to Python's values.
 """
