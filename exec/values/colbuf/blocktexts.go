@@ -58,6 +58,7 @@ func (e *Encoder) appendDictionary(dst []byte, d *dictionaryBuilder) []byte {
 		return dst
 	}
 	d.coding.note(d.hasPaid(), d.values)
+	dst = withRoom(dst, len(d.data)+4*len(d.offsets))
 	dst = binary.AppendUvarint(binary.AppendUvarint(dst, uint64(d.null)), uint64(d.values))
 	return e.appendEntries(dst, d.data, d.offsets, d.values, &d.compression)
 }
