@@ -19,7 +19,7 @@ func textToDouble(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o.vals[i] = v
 		if !ok {
 			o.setNull(i)
-		} else if !args[0].Const {
+		} else if !args[0].Const && len(in.at(i)) <= textscan.ShortDouble {
 			i += textscan.Doubles(o.vals[i+1:], in.data, offsets[i+1:n], offsets[i+2:n+1])
 		}
 	}

@@ -103,7 +103,7 @@ func (d *columnDecoder) doubles(c *colbuf.Column, b []byte) {
 	}
 	short := !d.parser.IsExact(c) || !d.hasLeadingZeros(b)
 	for r := 0; r < len(d.from); r++ {
-		if short {
+		if short && d.to[r]-d.from[r] <= textscan.ShortDouble {
 			r += textscan.Doubles(c.Float64s[start+r:start+len(d.from)], b, d.from[r:], d.to[r:])
 			c.Float64s = c.Float64s[:start+r]
 		}

@@ -11,6 +11,10 @@ var divisors = [32]float64{
 	-1, -1e1, -1e2, -1e3, -1e4, -1e5, -1e6, -1e7, -1e8, -1e9, -1e10, -1e11, -1e12, -1e13, -1e14, -1e15,
 }
 
+// ShortDouble is the length of the longest fields without a sign that Doubles parses. A caller saves time if it does
+// not begin with a longer one.
+const ShortDouble = 16
+
 // Doubles parses the fields b[from[i]:to[i]] into out and returns the number of values written. It stops at the first
 // field that is not an optional minus and 1 to 15 digits with an optional point, or that ends within the first 16 bytes
 // of b. One division converts such a number exactly, and neither its sign nor its point causes a branch.

@@ -234,8 +234,10 @@ const SafeDigits, printedDigits = 15, 17
 
 // ExactDouble parses b as a double. It returns false if a double would not preserve the digits of b.
 func ExactDouble(b []byte) (float64, bool) {
-	if v, ok := datatype.ParseShortDouble(b); ok && !hasLeadingZero(b) {
-		return v, true
+	if n, ok := textscan.FixedPointOf(b); ok && !hasLeadingZero(b) {
+		if v := n.Double(); keepsDigits(v, n) {
+			return v, true
+		}
 	}
 	n, ok := ScanNumber(b)
 	if !ok {
@@ -246,7 +248,7 @@ func ExactDouble(b []byte) (float64, bool) {
 	switch {
 	case err != nil, len(b) > longestDouble, v == 0 && n.Significant > 0:
 		return 0, false
-	case n.Significant <= SafeDigits && (!n.Whole || n.Before <= SafeDigits), n.Significant <= printedDigits && (isRounded(b, v, n.After) || bytes.ContainsAny(b, "eE")):
+	case n.Significant <= SafeDigits && (!n.Whole || n.Before <= SafeDigits), n.Significant <= printedDigits && bytes.ContainsAny(b, "eE"):
 		return v, true
 	}
 	// The digits must be those of the double, as they are if a program has printed it with more digits than it needs.
@@ -265,22 +267,23 @@ func IsShortest(b []byte, v float64) bool {
 	return sameDigits(b, strconv.AppendFloat(text[:0], v, 'e', -1, 64), n.Significant)
 }
 
-// isRounded reports whether b equals v rounded to the given number of decimal places. b must have at most printedDigits digits. The test is faster than
+// keepsDigits reports whether n equals v, its nearest double, rounded to the places of n. The test is faster than
 // formatting v, and returns false if it cannot decide.
-func isRounded(b []byte, v float64, places int) bool {
-	const exactPowers = 22 // of ten, in a double
-	point := bytes.IndexByte(b, '.')
-	if places == 0 || places > exactPowers || point < 0 || point+places >= len(b) {
+func keepsDigits(v float64, n textscan.FixedPoint) bool {
+	const exactPowers = 22                     // of ten, in a double
+	const safeLimit, printedLimit = 1e15, 1e17 // ten to SafeDigits and to printedDigits
+	for n.Digits >= safeLimit && n.Places > 0 && n.Digits%10 == 0 {
+		n.Digits, n.Places = n.Digits/10, n.Places-1
+	}
+	if n.Digits < safeLimit {
+		return true
+	}
+	if n.Digits >= printedLimit || n.Places == 0 || n.Places > exactPowers {
 		return false
 	}
-	var digits int64
-	for _, c := range b[:point+1+places] {
-		if c-'0' <= 9 {
-			digits = digits*10 + int64(c-'0')
-		}
-	}
+	digits := int64(n.Digits)
 	high := float64(digits)
-	return math.Abs(math.FMA(math.Abs(v), math.Pow10(places), -high)-float64(digits-int64(high))) < 0.5
+	return math.Abs(math.FMA(math.Abs(v), math.Pow10(n.Places), -high)-float64(digits-int64(high))) < 0.5
 }
 
 func hasLeadingZero(b []byte) bool {

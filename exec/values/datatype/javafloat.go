@@ -3,6 +3,8 @@ package datatype
 import (
 	"math"
 	"strconv"
+
+	"github.com/winnowdb/winnow/exec/text/textscan"
 )
 
 // AppendDouble appends v in the format of Java's Double.toString. It uses the fewest digits that parse back to v, except for the large integers
@@ -125,15 +127,12 @@ func appendSmallest(dst []byte, v float64, bits int) []byte {
 	return append(dst, "4.9E-324"...)
 }
 
-// pow10 holds the powers of ten that float64 represents exactly.
-var pow10 = [...]float64{1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22}
-
 // ParseDouble parses a double as Java's Double.parseDouble does. It ignores surrounding spaces and accepts a suffix d or f, NaN, Infinity, and
 // hexadecimal with a p exponent. A value that overflows, such as 1e400, is Infinity. CAST and Hive's LazySimpleSerDe use the same rules.
 func ParseDouble(b []byte) (float64, bool) {
 	b = TrimBlanks(b)
-	if v, ok := ParseShortDouble(b); ok {
-		return v, true
+	if n, ok := textscan.FixedPointOf(b); ok {
+		return n.Double(), true
 	}
 	if len(b) == 0 || len(b) > 1100 {
 		return 0, false
@@ -184,42 +183,6 @@ func ParseFloat(b []byte) (float32, bool) {
 		return float32(w), true
 	}
 	return f, true
-}
-
-// ParseShortDouble reads [-]digits[.digits] of up to 15 digits, which can be converted exactly with one division.
-func ParseShortDouble(b []byte) (float64, bool) {
-	i, neg := 0, false
-	if len(b) > 0 && b[0] == '-' {
-		i, neg = 1, true
-	}
-	if len(b)-i > 16 || len(b) == i {
-		return 0, false
-	}
-	var m uint64
-	digits, frac := 0, -1
-	for ; i < len(b); i++ {
-		c := b[i] - '0'
-		if c <= 9 {
-			m = m*10 + uint64(c)
-			digits++
-			continue
-		}
-		if b[i] != '.' || frac >= 0 {
-			return 0, false
-		}
-		frac = digits
-	}
-	if digits == 0 || digits > 15 {
-		return 0, false
-	}
-	v := float64(m)
-	if frac >= 0 {
-		v /= pow10[digits-frac]
-	}
-	if neg {
-		v = -v
-	}
-	return v, true
 }
 
 // javaFloatSyntax reports whether b, which has no sign, is a floating-point number in Java's syntax. The check is needed because Go's parser also
