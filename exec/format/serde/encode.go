@@ -1,6 +1,7 @@
 package serde
 
 import (
+	"bytes"
 	"encoding/base64"
 	"io"
 	"strconv"
@@ -238,12 +239,24 @@ func newCSVEncoder(s *spec) (Encoder, error) {
 }
 
 func (e *csvEncoder) cell(a arrow.Array) rowtext.Cell {
+	text := datatype.TextAppender(a, time.UTC)
+	switch a.(type) {
+	case *array.Binary:
+		text = func(dst []byte, i int) []byte { return appendPlain(dst, a, i) }
+	case *array.Float64:
+		if e.sparing && !e.needsQuotes([]byte("-0123456789.E"+"NaN"+"Infinity")) {
+			return text
+		}
+	}
 	return func(dst []byte, i int) []byte {
-		e.field = appendPlain(e.field[:0], a, i)
+		e.field = text(e.field[:0], i)
 		if e.sparing && !e.needsQuotes(e.field) {
 			return append(dst, e.field...)
 		}
 		dst = append(dst, e.quote)
+		if bytes.IndexByte(e.field, e.quote) < 0 && (e.escape == e.quote || bytes.IndexByte(e.field, e.escape) < 0) {
+			return append(append(dst, e.field...), e.quote)
+		}
 		for _, x := range e.field {
 			switch {
 			case x == e.quote:
@@ -272,9 +285,7 @@ func newJSONEncoder(s *spec) (Encoder, error) {
 	f := rowtext.Format{
 		Before: rowtext.Separated("{", ",", len(s.Columns)), After: "}" + string(recordEnd(s.props)), Null: "null",
 		Special: rowtext.Special(rowtext.InJSON), StringQuote: '"',
-		Cell: func(a arrow.Array) rowtext.Cell {
-			return func(dst []byte, i int) []byte { return datatype.JSONStyle{Zone: time.UTC}.Append(dst, a, i) }
-		},
+		Cell: datatype.JSONStyle{Zone: time.UTC}.Appender,
 	}
 	for i, c := range s.Columns {
 		key := c.Name

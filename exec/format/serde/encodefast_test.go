@@ -59,38 +59,3 @@ func TestEncodersWithoutFastPaths(t *testing.T) {
 		}
 	}
 }
-
-func TestDoubtfulColumnsShowAllLosses(t *testing.T) {
-	rec := awkwardRows()
-	for _, c := range []struct {
-		first, sep, null string
-		doubtful         int
-	}{
-		{"string", ",", "", 0}, {"string", "\t", "", 0}, {"string", "-", "", 0},
-		{"date", ",", "", 1}, {"string", ",", "a", 3},
-	} {
-		props := map[string]string{
-			"typed": "spark", "multiline": "true", "escapeChar": `"`, "winnow.export": "true",
-			"separatorChar": c.sep, "serialization.null.format": c.null,
-		}
-		if c.null == "" {
-			delete(props, "serialization.null.format")
-		}
-		table, _ := tableOf(t, "csv", props, "s "+c.first, "i int", "b bigint")
-		warnings := func(columns []int) string {
-			r, err := newReadBack(table, columns)
-			if err != nil {
-				t.Fatal(err)
-			}
-			lost := r.noLosses()
-			if err := r.write(new(bytes.Buffer), rec, &lost); err != nil {
-				t.Fatal(err)
-			}
-			return strings.Join(lost.warnings(table).Texts(), "\n")
-		}
-		doubtful := table.doubtfulColumns()
-		if got, want := warnings(doubtful), warnings([]int{0, 1, 2}); got != want || len(doubtful) != c.doubtful {
-			t.Errorf("%+v: columns %v give %q, all give %q", c, doubtful, got, want)
-		}
-	}
-}

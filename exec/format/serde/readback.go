@@ -28,6 +28,7 @@ func notReadBack(format string, args ...any) *diag.Error {
 type readBack struct {
 	table   *Table
 	export  bool
+	byCopy  bool // the result of isWrittenByCopy
 	enc     Encoder
 	dec     Decoder
 	columns []int // that dec decodes
@@ -75,37 +76,50 @@ type changedValues struct {
 	written, read string
 }
 
-// doubtfulColumns returns the columns whose values may read back differently. Those are all, except in the CSV that
-// COPY writes: it quotes whatever could shift a field and has no text for NULL, so it keeps all strings and integers.
-func (t *Table) doubtfulColumns() (columns []int) {
-	p := t.spec.props
-	chars, err := newCSVChars(p)
-	_, multiline := t.Framing.(textfile.QuotedLines)
-	quotesAll := multiline && csvSpark(p) && err == nil && chars.quote == '"' && chars.escape == '"'
-	asWritten := p[property.NullFormat.Key] == "" && t.spec.notations == nil && t.form == nil
-	exact := quotesAll && asWritten && property.Export.Get(p)
-	for i, typ := range t.Types {
-		if simple := datatype.IsInteger(typ) || typ == datatype.String; !exact || !simple {
+func newReadBack(t *Table) (r *readBack, err error) {
+	r = &readBack{table: t, export: property.Export.Get(t.spec.props), end: recordEnd(t.spec.props)}
+	r.byCopy = t.isWrittenByCopy()
+	r.enc, err = t.NewEncoder()
+	return r, err
+}
+
+// doubtfulColumns returns the columns of rec whose values may read back differently.
+func (r *readBack) doubtfulColumns(rec arrow.Record) (columns []int) {
+	isJSON := r.table.Format.JSON
+	keepsFields := r.byCopy && (isJSON || !slices.ContainsFunc(rec.Columns(), hasNULByte))
+	for i, a := range rec.Columns() {
+		isKept := keepsFields && datatype.Equal(a.DataType(), r.table.Types[i]) && keptByCopy(a, isJSON)
+		if !isKept {
 			columns = append(columns, i)
 		}
 	}
 	return columns
 }
 
-// newReadBack returns a readBack that compares the given columns.
-func newReadBack(t *Table, columns []int) (r *readBack, err error) {
-	r = &readBack{table: t, export: property.Export.Get(t.spec.props), end: recordEnd(t.spec.props)}
-	if r.enc, err = t.NewEncoder(); err != nil {
-		return nil, err
+// prepare makes a decoder of the given columns, unless r has one.
+func (r *readBack) prepare(columns []int) error {
+	if r.dec != nil && slices.Equal(columns, r.columns) {
+		return nil
 	}
 	need := Need{Columns: columns, Mem: vec.NewPoolAllocator(vec.UninitializedAllocator{})}
-	r.columns, r.cols = columns, t.NewColumns(need)
-	r.dec, err = t.newUTF8Decoder(need) // without the conversion from the table's encoding: the text is still UTF-8
-	return r, err
+	dec, err := r.table.newUTF8Decoder(need) // without the conversion from the table's encoding: the text is still UTF-8
+	if err == nil {
+		r.dec, r.columns, r.cols = dec, columns, r.table.NewColumns(need)
+	}
+	return err
 }
 
 // write writes the rows of rec to out, and records in lost the data that does not read back unchanged.
 func (r *readBack) write(out io.Writer, rec arrow.Record, lost *losses) error {
+	columns := r.doubtfulColumns(rec)
+	if r.byCopy && len(columns) == 0 && (r.table.Format.JSON || !mayHaveNullRow(rec)) {
+		lost.rows += rec.NumRows()
+		lost.records += rec.NumRows()
+		return r.enc.Encode(out, rec)
+	}
+	if err := r.prepare(columns); err != nil {
+		return err
+	}
 	r.out, r.records, r.doubtful, r.replaced = out, 0, false, false
 	err := r.enc.Encode(r, rec)
 	rows, decoded := int(rec.NumRows()), r.cols.Rows()

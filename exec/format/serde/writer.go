@@ -45,7 +45,7 @@ func (o *Output) take() (*readBack, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if len(o.idle) == 0 {
-		return newReadBack(o.table, o.table.doubtfulColumns())
+		return newReadBack(o.table)
 	}
 	r := o.idle[len(o.idle)-1]
 	o.idle = o.idle[:len(o.idle)-1]

@@ -134,9 +134,9 @@ func (r *Rows) Append(dst []byte, enough int) []byte {
 			case c.offsets != nil:
 				dst = c.appendString(dst, i)
 			case c.int32s != nil:
-				dst = c.appendQuote(appendInt(c.appendQuote(dst), int64(c.int32s[i])))
+				dst = c.appendQuote(datatype.AppendInt(c.appendQuote(dst), int64(c.int32s[i])))
 			case c.int64s != nil:
-				dst = c.appendQuote(appendInt(c.appendQuote(dst), c.int64s[i]))
+				dst = c.appendQuote(datatype.AppendInt(c.appendQuote(dst), c.int64s[i]))
 			default:
 				dst = c.cell(dst, i)
 			}

@@ -31,26 +31,16 @@ func appendJavaFloat(dst []byte, v float64, bits int) []byte {
 	}
 	if abs == 0 || (abs >= 1e-3 && abs < 1e7) {
 		// Measurements have few decimal places. No two numbers of up to 15 digits are the same double, so these digits are the fewest.
-		if millionths := uint64(abs*1e6 + 0.5); bits == 64 && abs > 0 && float64(millionths)/1e6 == abs {
-			if v < 0 {
+		if scaled := int64(abs*1e8 + 0.5); bits == 64 && float64(scaled)/1e8 == abs {
+			if math.Signbit(v) {
 				dst = append(dst, '-')
 			}
-			dst = append(strconv.AppendUint(dst, millionths/1e6, 10), '.')
-			for rest := uint32(millionths % 1e6); ; {
-				dst = append(dst, byte('0'+rest/1e5))
-				if rest = rest % 1e5 * 10; rest == 0 {
-					return dst
-				}
-			}
+			return appendFraction(AppendInt(dst, scaled/1e8), uint64(scaled%1e8))
 		}
-		start := len(dst)
-		dst = strconv.AppendFloat(dst, v, 'f', -1, bits)
-		for _, c := range dst[start:] {
-			if c == '.' {
-				return dst
-			}
+		if dst = strconv.AppendFloat(dst, v, 'f', -1, bits); abs == math.Trunc(abs) {
+			dst = append(dst, '.', '0')
 		}
-		return append(dst, '.', '0')
+		return dst
 	}
 	if digits, pow, ok := largeWhole(abs, bits); ok {
 		if v < 0 {

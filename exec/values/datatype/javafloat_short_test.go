@@ -11,7 +11,7 @@ import (
 func TestDoublesWithFewPlaces(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 50_000 {
-		v := float64(r.Int64N(int64(math.Pow10(1+r.IntN(15))))) / math.Pow10(r.IntN(9)) * float64(1-2*r.IntN(2))
+		v := float64(r.Int64N(int64(math.Pow10(1+r.IntN(15))))) / math.Pow10(r.IntN(12)) * float64(1-2*r.IntN(2))
 		if r.IntN(4) == 0 {
 			v = math.Nextafter(v, 0)
 		}

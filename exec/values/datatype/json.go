@@ -23,6 +23,21 @@ func (s JSONStyle) Append(dst []byte, a arrow.Array, i int) []byte {
 	return AppendNested(dst, a, i, s)
 }
 
+// Appender returns a function that appends a non-NULL value of a as Append does. It inspects the usual types only once.
+func (s JSONStyle) Appender(a arrow.Array) func(dst []byte, i int) []byte {
+	if IsTimestamp(a.DataType()) {
+		text := TextAppender(a, s.Zone)
+		return func(dst []byte, i int) []byte { return append(text(append(dst, '"'), i), '"') }
+	}
+	doubles, _ := a.(*array.Float64)
+	return func(dst []byte, i int) []byte {
+		if doubles != nil && math.Abs(doubles.Value(i)) <= math.MaxFloat64 {
+			return AppendDouble(dst, doubles.Value(i))
+		}
+		return s.Append(dst, a, i)
+	}
+}
+
 // Structs implements NestedStyle.
 func (JSONStyle) Structs() StructForm { return StructAsObject }
 

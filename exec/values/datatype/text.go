@@ -9,6 +9,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"github.com/winnowdb/winnow/exec/text/textscan"
 )
 
 // Text returns value i of a as AppendText writes it.
@@ -42,6 +44,8 @@ func TextAppender(a arrow.Array, zone *time.Location) func(dst []byte, i int) []
 		return func(dst []byte, i int) []byte { return strconv.AppendInt(dst, v.Value(i), 10) }
 	case *array.Float64:
 		return func(dst []byte, i int) []byte { return AppendDouble(dst, v.Value(i)) }
+	case *array.String:
+		return func(dst []byte, i int) []byte { return append(dst, Padded(v, i)...) }
 	case *array.Decimal128:
 		if t, ok := v.DataType().(*TimestampType); ok && !t.declared {
 			return func(dst []byte, i int) []byte { return AppendTimestamp(dst, v.Value(i)) }
@@ -59,6 +63,22 @@ func Padded(a *array.String, i int) string {
 		}
 	}
 	return v
+}
+
+// AreUTF8 reports whether all values are valid UTF-8. It checks their bytes in one pass, and that no value
+// begins in the middle of a character.
+func AreUTF8(a *array.String) bool {
+	text := a.ValueBytes()
+	if !textscan.ValidUTF8(text) {
+		return false
+	}
+	offsets := a.ValueOffsets()
+	for _, at := range offsets {
+		if i := int(at - offsets[0]); i < len(text) && !utf8.RuneStart(text[i]) {
+			return false
+		}
+	}
+	return true
 }
 
 // AppendCastText appends value i of a as CAST to string formats it. Unlike AppendText, it writes booleans as TRUE and FALSE, does not pad char, and

@@ -6,7 +6,6 @@ package stdarrow
 
 import (
 	"strings"
-	"unicode/utf8"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -166,7 +165,7 @@ func timesOfDay(a *array.Decimal128, t *arrow.Time64Type) arrow.Array {
 
 // validText returns the string array a with invalid UTF-8 replaced by U+FFFD, because clients reject a whole batch that contains invalid UTF-8.
 func validText(a *array.String) arrow.Array {
-	if isUTF8(a) {
+	if datatype.AreUTF8(a) {
 		a.Retain()
 		return a
 	}
@@ -181,21 +180,6 @@ func validText(a *array.String) arrow.Array {
 		b.Append(strings.ToValidUTF8(a.Value(i), "\uFFFD"))
 	}
 	return b.NewArray()
-}
-
-// isUTF8 reports whether all values are valid UTF-8. It checks their bytes in one pass, and that no value begins in the middle of a character.
-func isUTF8(a *array.String) bool {
-	text := a.ValueBytes()
-	if !utf8.Valid(text) {
-		return false
-	}
-	offsets := a.ValueOffsets()
-	for _, at := range offsets {
-		if i := int(at - offsets[0]); i < len(text) && !utf8.RuneStart(text[i]) {
-			return false
-		}
-	}
-	return true
 }
 
 func asText(a arrow.Array) arrow.Array {

@@ -1,4 +1,4 @@
-package rowtext
+package datatype
 
 import (
 	"math"
@@ -17,7 +17,7 @@ func TestAppendInt(t *testing.T) {
 		values = append(values, v*10001, r.Int64()>>r.IntN(64))
 	}
 	for _, v := range values {
-		if got := string(appendInt([]byte("x"), v)); got != "x"+strconv.FormatInt(v, 10) {
+		if got := string(AppendInt([]byte("x"), v)); got != "x"+strconv.FormatInt(v, 10) {
 			t.Fatalf("%d is written as %s", v, got)
 		}
 	}
