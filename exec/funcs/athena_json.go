@@ -12,9 +12,11 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
+const notJSON = "%[1]q is not JSON"
+
 // athenaJSON lists Athena's JSON functions. Their arguments are strings or values of type json, which are stored as strings too.
 var athenaJSON = []Scalar{
-	{Name: "json_parse", Bind: failingBind("%[1]q is not JSON", strictBind(datatype.JSON, sortedJSON, onlyText))},
+	{Name: "json_parse", Bind: failingBind(notJSON, strictBind(datatype.JSON, sortedJSON, onlyText))},
 	{Name: "json_extract", Bind: bindAtPath("json_extract", datatype.JSON, func(w *jsonWriter, dst, doc []byte, v span) ([]byte, bool) {
 		return w.value(dst, doc, v), true
 	}), Traits: Traits{Keeps: aJSONValue}},
@@ -29,7 +31,7 @@ var athenaJSON = []Scalar{
 	{Name: "json_array_get", Bind: strictBind(datatype.JSON, jsonElement, onlyText, whole)},
 	{Name: "json_array_contains", Bind: bindJSONContains},
 	{Name: "is_json_scalar",
-		Bind: failingBind("%[1]q is not JSON", strictBind(datatype.Bool, textToBool(isJSONScalar), onlyText))},
+		Bind: failingBind(notJSON, strictBind(datatype.Bool, textToBool(isJSONScalar), onlyText))},
 	{Name: "json_format", Bind: func(args []Arg) (Bound, error) {
 		if len(args) == 1 && isJSON(args[0].Type) { // parsing it again would round decimals
 			return Bound{Type: datatype.String, Kernel: relabelKernel(datatype.String)}, nil
@@ -219,14 +221,17 @@ func scalarAsWritten(dst, v []byte) ([]byte, bool) {
 
 // sortedJSON computes json_parse: the compact form of a JSON document, with members sorted by name.
 func sortedJSON(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-	w := jsonWriter{sorted: true}
-	return tryText(datatype.JSON, func(dst, doc []byte) ([]byte, bool) {
-		c.willParseJSON(doc)
-		if !w.tree.parse(doc) || !w.tree.isAll() {
-			return dst, false
-		}
-		return w.node(dst, 0), true
-	})(c, args, n)
+	w := jsonWriter{c: c, sorted: true}
+	return tryText(datatype.JSON, w.document)(c, args, n)
+}
+
+// document appends doc as JSON. It returns false if doc is not exactly one JSON value.
+func (w *jsonWriter) document(dst, doc []byte) ([]byte, bool) {
+	w.c.willParseJSON(doc)
+	if !w.tree.parse(doc) || !w.tree.isAll() {
+		return dst, false
+	}
+	return w.node(dst, 0), true
 }
 
 // jsonSize returns the number of members of a JSON object or elements of a JSON array, and 0 for a scalar.

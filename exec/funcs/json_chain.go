@@ -2,6 +2,7 @@ package funcs
 
 import (
 	"bytes"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -21,6 +22,8 @@ const (
 	NameStep  = "." // a key in any case, as in a.b
 	KeyStep   = "=" // a key as it is written, as in a['b']
 	IndexStep = "#" // a position in an array, counted from 0, or from the end if it is negative
+	// ItemsStep gives an array of strings, as JSONAs would with the column name after it. Later steps apply to each item.
+	ItemsStep = "*"
 )
 
 // chainStep is a parsed step of JSONAt.
@@ -28,6 +31,11 @@ type chainStep struct {
 	key              string
 	index            int
 	anyCase, isIndex bool
+	opening          string // the text of an object up to its first value, if that has the key
+}
+
+func keyStep(key string, anyCase bool) chainStep {
+	return chainStep{key: key, anyCase: anyCase, opening: "{" + string(datatype.AppendQuoted(nil, key)) + ":"}
 }
 
 func bindJSONAt(args []Arg) (Bound, error) {
@@ -36,18 +44,24 @@ func bindJSONAt(args []Arg) (Bound, error) {
 		return Bound{}, err
 	}
 	steps := make([]chainStep, len(texts))
+	itemsAt := slices.IndexFunc(texts, func(text string) bool { return strings.HasPrefix(text, ItemsStep) })
 	for i, text := range texts {
 		if key, ok := strings.CutPrefix(text, NameStep); ok {
-			steps[i] = chainStep{key: key, anyCase: true}
+			steps[i] = keyStep(key, true)
 		} else if key, ok := strings.CutPrefix(text, KeyStep); ok {
-			steps[i] = chainStep{key: key}
+			steps[i] = keyStep(key, false)
 		} else if index, err := strconv.Atoi(strings.TrimPrefix(text, IndexStep)); err == nil {
 			steps[i] = chainStep{index: index, isIndex: true}
-		} else {
+		} else if i != itemsAt {
 			return Bound{}, diag.Errorf(diag.Type, "%q is not a step of %s", text, JSONAt)
 		}
 	}
-	return Bound{Casts: []arrow.DataType{datatype.String}, Type: datatype.String, Kernel: followChain(steps)}, nil
+	b := Bound{Casts: []arrow.DataType{datatype.String}, Type: datatype.String, Kernel: followChain(steps)}
+	if itemsAt >= 0 {
+		chain := itemsChain{before: steps[:itemsAt], after: steps[itemsAt+1:], column: texts[itemsAt][len(ItemsStep):]}
+		b.Type, b.Kernel = datatype.Array(datatype.String), chain.kernel
+	}
+	return b, nil
 }
 
 func followChain(steps []chainStep) Kernel {
@@ -55,28 +69,60 @@ func followChain(steps []chainStep) Kernel {
 		docs := bytesOf(args[0])
 		finder := stepFinder{c: c}
 		return textRows(c, datatype.String, args[:1], n, func(dst []byte, i int) ([]byte, bool) {
-			text, start := docs.at(i), len(dst)
-			for _, step := range steps {
-				text = finder.find(step, text)
-				if len(text) == 0 || text[0] == 'n' {
-					return dst[:start], false
-				}
-				if text[0] == '"' { // a string may hold JSON for the next step
-					from := len(dst)
-					dst = appendUnescaped(dst, text[1:len(text)-1])
-					text = dst[from:]
-				}
-			}
-			return append(dst[:start], text...), true
+			return finder.follow(steps, dst, docs.at(i))
 		})
 	}
 }
 
+// follow appends the text to which steps lead, or returns false for NULL.
+func (f *stepFinder) follow(steps []chainStep, dst, text []byte) ([]byte, bool) {
+	start := len(dst)
+	for i := range steps {
+		if end := steps[i].endOfSoleString(text); end > 0 && end == len(text) {
+			text = steps[i].soleString(text)
+			continue
+		}
+		text = f.find(steps[i], text)
+		if len(text) == 0 || text[0] == 'n' {
+			return dst[:start], false
+		}
+		if text[0] == '"' { // a string may hold JSON for the next step
+			from := len(dst)
+			dst = appendUnescaped(dst, text[1:len(text)-1])
+			text = dst[from:]
+		}
+	}
+	return append(dst[:start], text...), true
+}
+
+// opens reports whether text begins like an object whose first member has the key of s.
+func (s *chainStep) opens(text []byte) bool {
+	return s.opening != "" && strings.HasPrefix(asString(text), s.opening)
+}
+
+// endOfSoleString returns the length of the object {"key":"…"} with which text begins, if that string has no escapes.
+// Otherwise it returns 0. A scan writes such objects if only that key is wanted.
+func (s *chainStep) endOfSoleString(text []byte) int {
+	from := len(s.opening) + 1
+	if !s.opens(text) || len(text) <= from || text[from-1] != '"' {
+		return 0
+	}
+	quote := from + bytes.IndexByte(text[from:len(text)-1], '"')
+	if quote < from || text[quote+1] != '}' || bytes.IndexByte(text[from:quote], '\\') >= 0 {
+		return 0
+	}
+	return quote + 2
+}
+
+// soleString returns the string in an object that endOfSoleString has found.
+func (s *chainStep) soleString(object []byte) []byte { return object[len(s.opening)+1 : len(object)-2] }
+
 // stepFinder follows steps in the rows of one batch.
 type stepFinder struct {
-	c         *Ctx
-	keyBuffer []byte
-	hasWarned bool
+	c          *Ctx
+	keyBuffer  []byte
+	itemBuffer []byte
+	hasWarned  bool
 }
 
 // find returns the value in doc to which the step leads. It returns nil if there is none, or if doc is not JSON.
@@ -108,7 +154,7 @@ func (f *stepFinder) find(step chainStep, doc []byte) (value []byte) {
 			return true
 		})
 	}
-	if !isValid || len(bytes.TrimSpace(doc[s.i:])) > 0 {
+	if !isValid || !s.isAll() {
 		f.warnIfMalformed(doc)
 		return nil
 	}
@@ -120,7 +166,7 @@ func (f *stepFinder) warnIfMalformed(doc []byte) {
 	if f.hasWarned || !BeginsLikeJSON(doc) {
 		return
 	}
-	if s := (jsonScanner{b: doc, allowsNaN: true}); !s.skip() || len(bytes.TrimSpace(doc[s.i:])) > 0 {
+	if s := (jsonScanner{b: doc, allowsNaN: true}); !s.skip() || !s.isAll() {
 		const text = "text that is not valid JSON, such as %.60q, has NULL for all its keys and items: use regexp_extract"
 		f.c.Warn(warning.SuspiciousSQL.Newf(text, doc).OfColumn(JSONAt)) // a list keeps one warning for each column
 		f.hasWarned = true

@@ -70,9 +70,7 @@ func (o inferredJSON) kernel(t arrow.DataType) Kernel {
 				b.AppendNull()
 			}
 		}
-		if o.column != "" {
-			o.warn(c, &r, t)
-		}
+		o.warn(c, &r, t)
 		return datatype.Finish(b, t), nil
 	}
 }
@@ -89,6 +87,9 @@ func (o inferredJSON) rename(c *jsonColumn) {
 }
 
 func (o inferredJSON) warn(c *Ctx, r *jsonReader, t arrow.DataType) {
+	if o.column == "" {
+		return
+	}
 	if r.misfit {
 		kind := "arrays or objects of the expected kind"
 		if o.closed {

@@ -27,6 +27,7 @@ type memberFinder struct {
 	events []uint32 // those from at on
 	odd    []uint32 // the same for JSONNumbers.Odd
 	doc    []byte
+	rest   []byte // the text after the object with which a regular doc begins
 }
 
 // jsonKey is a member of a JSON object that a memberFinder searches for.
@@ -95,7 +96,7 @@ func (f *memberFinder) text(row int) []byte {
 // next advances to the next row, finds the requested members in it, and returns its JSON document. regular reports whether the document begins with a
 // valid object in which no requested key occurs twice.
 func (f *memberFinder) next() (doc []byte, regular bool) {
-	f.doc = f.text(f.row)
+	f.doc, f.rest = f.text(f.row), nil
 	if f.tokens != nil && len(f.doc) < longJSON {
 		if f.at == len(f.chunk) {
 			f.scanChunk()
@@ -104,7 +105,9 @@ func (f *memberFinder) next() (doc []byte, regular bool) {
 	}
 	if f.row++; !regular && len(f.members) > 1 {
 		f.forget()
-		regular = f.byBytes(&jsonScanner{b: f.doc}, 0)
+		s := jsonScanner{b: f.doc}
+		regular = f.byBytes(&s, 0)
+		f.rest = f.doc[s.i:]
 	}
 	return f.doc, regular
 }

@@ -18,6 +18,7 @@ const ParseJSONAs = "json_parse as"
 
 var parseJSONAs = []Scalar{
 	{Name: ParseJSONAs, Bind: bindJSONRead(ParseJSONAs, func(t arrow.DataType) Kernel { return readJSON(t, afterJSONParse) })},
+	{Name: ParseJSONOnly, Bind: failingBind(notJSON, bindParseOnly)},
 	{Name: JSONAs, Bind: bindInferredJSON(JSONAs)},
 	{Name: JSONAt, Bind: bindJSONAt, Traits: Traits{NeverFails: always, Nulls: NullIfFirst, Keeps: aJSONValue}},
 	{Name: JSONDeclared, Bind: bindInferredJSON(JSONDeclared)},

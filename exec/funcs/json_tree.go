@@ -36,12 +36,7 @@ func (t *jsonTree) isAll() bool { return len(bytes.TrimSpace(t.b[t.nodes[0].to:]
 // text returns the bytes of node k.
 func (t *jsonTree) text(k int32) []byte { return t.b[t.nodes[k].from:t.nodes[k].to] }
 
-func (t *jsonTree) blanks(i int) int {
-	for i < len(t.b) && t.b[i] <= ' ' && 1<<t.b[i]&uint64(1<<' '|1<<'\t'|1<<'\n'|1<<'\r') != 0 {
-		i++
-	}
-	return i
-}
+func (t *jsonTree) blanks(i int) int { return afterBlanks(t.b, i) }
 
 // value parses the value that begins at offset i and is nested depth levels deep. Like the other parsing methods, it returns the end offset, or 0 if the
 // text is malformed.

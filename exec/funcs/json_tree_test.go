@@ -68,8 +68,9 @@ func writeByScanner(v []byte, sorted bool) string {
 func TestJSONTreeEqualsScanner(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 6))
 	texts := []string{"", " ", `"`, `"\`, "[", "{", `{"a"`, "1", "[1,]", `{"a":1,}`}
-	for _, depth := range []int{maxJSONDepth, maxJSONDepth + 1} {
-		texts = append(texts, strings.Repeat("[", depth)+strings.Repeat("]", depth))
+	for _, depth := range []int{63, 64, 65, 127, 128, maxJSONDepth, maxJSONDepth + 1} {
+		objects := strings.Repeat(`{"a":`, depth-1) + "[1]" + strings.Repeat(`,"b":2}`, depth-1)
+		texts = append(texts, strings.Repeat("[", depth)+strings.Repeat("]", depth), objects, objects[:len(objects)-1]+"]")
 	}
 	for range 10_000 {
 		texts = append(texts, randomJSONText(r))

@@ -1,6 +1,7 @@
 package optimize
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/logical"
 )
 
 // The binder parses inferred JSON text once for each step of a chain such as a.b[0]['c']. This file turns the steps
@@ -87,4 +89,109 @@ func chainStep(call *expr.Call) (step string, ok bool) {
 		return funcs.IndexStep + strconv.FormatInt(index.Value(0)-1, 10), index.Value(0) > 0
 	}
 	return "", false
+}
+
+// joinItems lets funcs.JSONAt split the array that it finds, so that the text of the array is read only once.
+func joinItems(e expr.Expr) expr.Expr {
+	parsed, ok := e.(*expr.Call)
+	if !ok || parsed.Name != funcs.JSONAs || !datatype.Equal(parsed.T, datatype.Array(datatype.String)) {
+		return e
+	}
+	chain := asChain(parsed.Args[0], datatype.String)
+	if chain == nil || parsed.IsWatched() {
+		return e
+	}
+	column := ""
+	if len(parsed.Args) > 2 {
+		column, _ = expr.LiteralText(parsed.Args[2])
+	}
+	return cmp.Or(withSteps(chain, expr.String(funcs.ItemsStep+column)), e)
+}
+
+// asChain returns e if it is a call of funcs.JSONAt that gives the type t, and else nil.
+func asChain(e expr.Expr, t arrow.DataType) *expr.Call {
+	if call, ok := e.(*expr.Call); ok && call.Name == funcs.JSONAt && datatype.Equal(call.T, t) {
+		return call
+	}
+	return nil
+}
+
+// withSteps returns chain with further steps, or nil if it cannot take them.
+func withSteps(chain *expr.Call, steps ...expr.Expr) expr.Expr {
+	b := expr.Builder{At: chain.At}
+	longer := b.Call(funcs.JSONAt, slices.Concat(chain.Args, steps)...)
+	if b.Err != nil {
+		return nil
+	}
+	longer.(*expr.Call).TakeWatch(chain)
+	return longer
+}
+
+// joinExplodedChains lets funcs.JSONAt follow the steps in the items of an exploded array, if root uses nothing else of
+// them. The items are then not copied and parsed again. u has the uses from before the chains were joined.
+func joinExplodedChains(root logical.Node, u uses) logical.Node {
+	joined := map[uint32]bool{} // the columns of items that have become those of their chains
+	result, _ := rewrite(root, func(n logical.Node) (logical.Node, error) { // it returns no error
+		if len(joined) > 0 {
+			n = logical.MapExprs(n, func(e expr.Expr) expr.Expr {
+				return expr.Rewrite(e, func(e expr.Expr) expr.Expr {
+					if column := columnOfChain(e); column != nil && joined[column.ID] {
+						return column
+					}
+					return e
+				})
+			})
+		}
+		g, ok := n.(*logical.Generate)
+		if !ok || (g.Function != "explode" && g.Function != "posexplode") {
+			return n, nil
+		}
+		items, item := asChain(g.Args[0], datatype.Array(datatype.String)), g.Out[len(g.Out)-1].ID
+		if items == nil || u.fields(item) == nil {
+			return n, nil
+		}
+		if chain := soleChain(root, item); chain != nil {
+			if values := withSteps(items, chain.Args[1:]...); values != nil {
+				joined[item] = true
+				n = logical.MapExprs(g, func(expr.Expr) expr.Expr { return values })
+			}
+		}
+		return n, nil
+	})
+	return result
+}
+
+// columnOfChain returns the column that e reads, if e is an unwatched call of funcs.JSONAt that gives a string.
+func columnOfChain(e expr.Expr) (column *expr.Column) {
+	if chain := asChain(e, datatype.String); chain != nil && !chain.IsWatched() {
+		column, _ = chain.Args[0].(*expr.Column)
+	}
+	return column
+}
+
+// soleChain returns the chain through which all expressions of root read a column, or nil if there is no such chain.
+func soleChain(root logical.Node, id uint32) (sole *expr.Call) {
+	otherUses := 0
+	rewriteAll(root, func(e expr.Expr) expr.Expr {
+		if column, ok := e.(*expr.Column); ok && column.ID == id {
+			otherUses++
+		} else if column := columnOfChain(e); column != nil && column.ID == id {
+			if sole = cmp.Or(sole, e.(*expr.Call)); expr.Equal(sole, e) {
+				otherUses--
+			}
+		}
+		return e
+	})
+	if otherUses > 0 {
+		return nil
+	}
+	return sole
+}
+
+// rewriteAll applies f to all parts of all expressions of root, from the leaves up.
+func rewriteAll(root logical.Node, f func(expr.Expr) expr.Expr) logical.Node {
+	root, _ = rewrite(root, func(n logical.Node) (logical.Node, error) { // it returns no error
+		return logical.MapExprs(n, func(e expr.Expr) expr.Expr { return expr.Rewrite(e, f) }), nil
+	})
+	return root
 }

@@ -16,13 +16,14 @@ import (
 
 // shortenNested avoids building arrays, maps and JSON strings of which only parts are used.
 func shortenNested(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
-	return rewrite(n, func(n logical.Node) (logical.Node, error) {
+	shortened, _ := rewrite(n, func(n logical.Node) (logical.Node, error) { // it returns no error
 		for merged := n; merged != nil; merged = withNestedInput(n) {
 			n = merged
 		}
 		shorten := func(e expr.Expr) expr.Expr { return joinChain(readJSONOnce(e)) }
 		return logical.MapExprs(n, func(e expr.Expr) expr.Expr { return expr.Rewrite(e, shorten) }), nil
 	})
+	return joinExplodedChains(rewriteAll(shortened, joinItems), usesOf(n)), nil
 }
 
 // maxMergedParts limits the size of the expressions that withNestedInput builds, since each merge can double it.

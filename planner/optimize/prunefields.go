@@ -26,9 +26,9 @@ func pruneFields(_ context.Context, _ *Env, n logical.Node) (logical.Node, error
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		scan, ok := n.(*logical.Scan)
 		if !ok {
-			return n, nil
+			return u.narrowParses(n), nil
 		}
-		c := *scan
+		c := *u.narrowParses(scan).(*logical.Scan)
 		c.Columns = slices.Clone(scan.Columns)
 		skipsMembers := serde.SkipsMembers(scan.Table.Format.Reader())
 		skipsInEntries := skipsMembers && property.Exact.Get(scan.Table.Properties())
@@ -269,22 +269,10 @@ func pathsOfArgument(call *expr.Call, paths []string) []string {
 	case call.Name == funcs.JSONAs && datatype.IsNested(call.T),
 		call.Name == funcs.JSONDeclared && call.T.ID() == arrow.MAP: // a struct warns of its unknown keys
 		return pathsInText(call.T, paths)
-	case datatype.Equal(t, datatype.String):
-		return pathOfKeys(call.JSONKeys()...)
+	case datatype.Equal(t, datatype.String), datatype.Equal(t, datatype.JSON):
+		return pathsInDocument(call, paths)
 	}
 	return nil
-}
-
-// pathOfKeys returns the one path through the given keys of JSON objects, or nil if there is none.
-func pathOfKeys(keys ...string) []string {
-	if len(keys) == 0 || slices.Contains(keys, "") {
-		return nil
-	}
-	steps := make([]string, len(keys))
-	for i, key := range keys {
-		steps[i] = colbuf.StepOfKey(key)
-	}
-	return []string{strings.Join(steps, ".")}
 }
 
 // isLookup reports whether call returns an item of an array or a value of a map.

@@ -34,7 +34,7 @@ const Newest = 13
 
 // Revision counts the changes of the messages and features, so that two builds with the same Newest can tell which is
 // older.
-const Revision = 11
+const Revision = 12
 
 // Next is the protocol of the features that were added while Newest could not be raised. Only workers with this
 // Revision have them; see member.Release.Has.
@@ -98,6 +98,7 @@ var all = []Feature{
 	{"advice on a bound without an offset", Next, calls(funcs.OrderAgainst)},
 	{"records with more than the usual fields", Next, readsProperty(property.UsualFields.Key)},
 	{"JSON objects after a prefix", Next, readsObjects},
+	{"paths into the arrays of JSON text", Next, readsIndexedItems},
 	Clouds,
 	WholeFiles,
 }
@@ -305,6 +306,12 @@ func readsInferredFields(part proto.Message) bool {
 	scan, ok := part.(*winnowpb.Scan)
 	hasFields := func(c *winnowpb.ScanColumn) bool { return len(c.Path) > 0 }
 	return ok && property.Exact.Get(scan.Properties) && slices.ContainsFunc(scan.Columns, hasFields)
+}
+
+// readsIndexedItems finds the paths for which an older worker would empty an object in the place of an array.
+func readsIndexedItems(part proto.Message) bool {
+	c, _ := part.(*winnowpb.ScanColumn)
+	return slices.ContainsFunc(c.GetPath(), func(path string) bool { return strings.Contains(path, datatype.IndexStep) })
 }
 
 // functionOf returns the name of the function of any kind that part calls, or "".

@@ -349,7 +349,7 @@ func (d *json) value(s *jsonShape, c *colbuf.Column) bool {
 	if s.quoted && d.b[d.i] != '"' {
 		return d.wrong(c)
 	}
-	if d.exact && len(s.members) > 0 && (d.b[d.i] == '{' || d.b[d.i] == '[') {
+	if d.exact && s.asStruct != nil && (d.b[d.i] == '{' || d.b[d.i] == '[') {
 		return d.wantedText(s, c)
 	}
 	return d.scalar(c)

@@ -86,6 +86,9 @@ func beforeBlanks(b []byte, end int) int {
 
 // hasOddNumber reports whether the value at byte p contains a number that the SerDe accepts but JSON does not allow.
 func (s *jsonRecords) hasOddNumber(p int) bool {
+	if bytes.IndexByte(s.tokens.Kinds(s.valueTokens(p)), textscan.Scalar) < 0 {
+		return false
+	}
 	if s.numbers == nil {
 		s.numbers = textscan.NewJSONNumbers()
 	}

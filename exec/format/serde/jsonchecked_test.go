@@ -1,6 +1,7 @@
 package serde
 
 import (
+	"bytes"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -134,4 +135,42 @@ func firstRow(t *testing.T, table *Table, need Need, record string) (row []strin
 		row = append(row, datatype.Text(a, 0))
 	}
 	return row
+}
+
+// The wanted members of the items of an array in a string are the same, whether they are located or walked to.
+func TestJSONCopiesLocatedItems(t *testing.T) {
+	r := rand.New(rand.NewPCG(5, 6))
+	for _, format := range []string{"json", "openx"} {
+		for _, step := range []string{datatype.ItemStep, datatype.IndexStep} {
+			table, _ := tableOf(t, format, map[string]string{"winnow.exact": "true"}, "s string")
+			need := Need{Columns: []int{0}, Fields: [][]string{{"l." + step + ".a", "l." + step + ".b.k", "l." + step + ".k." + step + ".a"}}}
+			var rows [2][]string
+			var text []byte
+			for range 500 {
+				items := randomJSON(r, 0) + "," + randomJSON(r, 1) + `, {"k":[` + randomJSON(r, 0) + "]}," + randomJSON(r, 0)
+				text = append(text, `{"s":{"a":1,"l":[`+strings.ReplaceAll(items, "01", "1")+`],"b":2}}`+"\n"...)
+			}
+			for located := range rows {
+				for line := range bytes.Lines(text) {
+					d, err := table.NewDecoder(need)
+					if err != nil {
+						t.Fatal(err)
+					}
+					chunks, out := d.(*jsonChunk), table.NewColumns(need)
+					for i := 0; located == 1 && i < len(chunks.records.items); i++ {
+						chunks.records.locate(chunks.records.items[i])
+					}
+					if err := chunks.DecodeChunk(line, out); err != nil || len(chunks.records.items) == 0 {
+						t.Fatal(err, chunks.records.items)
+					}
+					rows[located] = append(rows[located], datatype.Text(out.Finish()[0], 0))
+				}
+			}
+			for i, want := range rows[0] {
+				if got := rows[1][i]; got != want {
+					t.Fatalf("%s, %s: got\n%s, want\n%s", format, step, got, want)
+				}
+			}
+		}
+	}
 }

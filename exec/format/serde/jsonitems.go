@@ -1,6 +1,8 @@
 package serde
 
 import (
+	"bytes"
+
 	"github.com/winnowdb/winnow/exec/text/textscan"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 )
@@ -38,6 +40,9 @@ func (s *jsonRecords) locate(shape *jsonShape) {
 
 // addItems adds shape and the shapes in it to s.items, if their fields can be located.
 func (s *jsonRecords) addItems(shape *jsonShape) {
+	if shape.items != nil && len(shape.items.members) > 0 {
+		s.addItems(shape.items.asStruct)
+	}
 	if len(shape.fields) > 0 && !shape.closed && newObject(shape) != nil {
 		s.items = append(s.items, shape)
 	}
@@ -73,10 +78,7 @@ func (d *json) locatedObject(s *jsonShape, cols []*colbuf.Column, row int) bool 
 	opening := int32(r.tokens.Tokens(open) - r.first)
 	colons, end := r.colonsOf(open)
 	for _, colon := range colons {
-		if colon.name >= len(s.byName) || r.outline.In(r.tokens.Tokens(colon.at)-r.first) != opening {
-			continue
-		}
-		f := s.byName[colon.name]
+		f := r.fieldAt(colon, s, opening)
 		if f == nil {
 			continue
 		}
@@ -94,4 +96,66 @@ func (d *json) locatedObject(s *jsonShape, cols []*colbuf.Column, row int) bool 
 	}
 	d.i = end
 	return true
+}
+
+// hasLocatedItems reports whether jsonRecords knows the names of the wanted members of the items in a string.
+func (s *jsonShape) hasLocatedItems() bool {
+	return s.items != nil && len(s.items.members) > 0 && s.items.asStruct.byName != nil
+}
+
+// copyLocatedItems is json.copyWanted for an array of a checked record, whose items have the given shape.
+func (d *json) copyLocatedItems(item *jsonShape) {
+	r, b := d.checked, d.b
+	first, last := r.valueTokens(d.i)
+	colons, end := r.colonsOf(d.i)
+	kinds := r.tokens.Kinds(r.first, last)
+	d.compact = append(d.compact, '[')
+	for token := first - r.first + 1; token < len(kinds)-1; token += 2 { // a comma or the bracket follows each item
+		opening := token
+		if kinds[token] == textscan.OpenObject || kinds[token] == textscan.OpenArray {
+			token = r.outline.End(token)
+		}
+		if d.separate(); kinds[opening] != textscan.OpenObject {
+			d.i = r.tokens.Start(r.first+opening, d.i)
+			d.copyWanted(item) // the syntax is checked already
+			continue
+		}
+		d.compact = append(d.compact, '{')
+		for ; len(colons) > 0 && r.tokens.Tokens(colons[0].at)-r.first < token; colons = colons[1:] {
+			if f := r.fieldAt(colons[0], item.asStruct, int32(opening)); f != nil {
+				d.copyMember(f, b, colons[0].at)
+			}
+		}
+		d.compact = append(d.compact, '}')
+	}
+	d.compact, d.i = append(d.compact, ']'), end
+}
+
+// copyMember appends the member f of a checked record, which has its colon at the given offset.
+func (d *json) copyMember(f *jsonField, b []byte, colon int) {
+	quote := beforeBlanks(b, colon) - 1
+	d.separate()
+	d.i = colon + 1
+	if isCompact := quote+1 == colon && b[colon+1] == '"'; isCompact {
+		end := d.checked.tokens.After(colon + 1)
+		text := b[quote-len(f.name)-1 : end]
+		if isLowered := d.lower && mayHaveUpper(text[:1+len(f.name)]); !isLowered && isFinalString(text) {
+			d.compact = append(d.compact, text...)
+			return
+		}
+	}
+	d.compact = append(append(append(d.compact, '"'), d.keyText(b[quote-len(f.name):quote])...), `":`...)
+	d.copyWanted(f.shape)
+}
+
+// isFinalString reports whether text ends with a string, and has no escape that a copy may write differently.
+func isFinalString(text []byte) bool { return text[len(text)-1] == '"' && bytes.IndexByte(text, '\\') < 0 }
+
+// fieldAt returns the field of shape whose key precedes colon. It returns nil if there is none, or if the colon is not
+// directly in the object that begins at the token opening.
+func (s *jsonRecords) fieldAt(colon jsonColon, shape *jsonShape, opening int32) *jsonField {
+	if colon.name >= len(shape.byName) || s.outline.In(s.tokens.Tokens(colon.at)-s.first) != opening {
+		return nil
+	}
+	return shape.byName[colon.name]
 }

@@ -1,6 +1,7 @@
 package serde
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -86,6 +87,13 @@ func (s *jsonShape) wantMembers(paths []string) {
 		if !slices.Contains(paths, "") {
 			s.members[key].wantMembers(paths)
 		}
+	}
+	indexed := s.members[datatype.IndexStep]
+	if len(s.members) == 1 { // JSON functions may look for other keys in the items
+		s.items = cmp.Or(s.members[datatype.ItemStep], indexed)
+	}
+	if indexed != nil {
+		s.members = nil
 	}
 }
 
@@ -185,16 +193,19 @@ func (d *json) copyWanted(s *jsonShape) (ok bool) {
 	if d.atEnd() {
 		return false
 	}
-	switch first, items := d.b[d.i], s.members[datatype.ItemStep]; {
+	switch first := d.b[d.i]; {
 	case first == '{' && len(s.members) > 0:
 		d.compact = append(d.compact, '{')
 		ok = d.enter() && d.copyFields(s.asStruct)
 		d.compact = append(d.compact, '}')
-	case first == '[' && items != nil && len(s.members) == 1: // JSON functions may look for other keys in the items
+	case first == '[' && d.checked != nil && s.hasLocatedItems():
+		d.copyLocatedItems(s.items)
+		ok = true
+	case first == '[' && s.items != nil:
 		d.compact = append(d.compact, '[')
 		ok = d.eachItem(func() bool {
 			d.separate()
-			return d.copyWanted(items)
+			return d.copyWanted(s.items)
 		})
 		d.compact = append(d.compact, ']')
 	default:
@@ -205,6 +216,7 @@ func (d *json) copyWanted(s *jsonShape) (ok bool) {
 
 // copyFields reads the rest of an object that has been entered, and copies the members that are fields of s.
 func (d *json) copyFields(s *jsonShape) (ok bool) {
+	s.walked.objects++
 	for key := &s.seen.start; ; {
 		if d.blanks(); d.accept('}') {
 			d.depth--
@@ -218,6 +230,7 @@ func (d *json) copyFields(s *jsonShape) (ok bool) {
 			d.compact = append(datatype.AppendQuoted(d.compact, colbuf.String(d.keyText(key.name))), ':')
 			ok = d.copyWanted(s.kids[key.field])
 		} else {
+			s.walked.skippedMembers++
 			ok = d.skip()
 		}
 		if d.blanks(); !ok || !d.accept(',') {

@@ -66,7 +66,8 @@ func (s *jsonRecords) addFields(o *jsonObject) {
 		f.index, s.at = len(s.at), append(s.at, -1)
 		if f.object != nil {
 			s.addFields(f.object)
-		} else {
+		}
+		if f.object == nil || f.shape.items != nil {
 			s.addItems(f.shape)
 		}
 	}

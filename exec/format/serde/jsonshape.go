@@ -32,6 +32,7 @@ type jsonShape struct {
 	keys     []string              // of a map: the wanted keys; empty: all
 	entries  map[string]*jsonShape // the shapes of those values of a map of which only parts are wanted, by key
 	asStruct *jsonShape            // has the wanted members of a string as fields, for nextKey
+	items    *jsonShape            // the wanted parts of the items of an array in a string; nil: all
 	seen     seenKeys
 	byName   []*jsonField // as in jsonObject, once jsonRecords.reviewItems has chosen this shape
 	walked   walkCounts

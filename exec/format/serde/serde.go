@@ -53,7 +53,7 @@ type Need struct {
 	//
 	// A path passes through arrays. It can end with a key of a nested map, or with the keys that lead to a member of
 	// the JSON object in a string, whose other members may then be left out. See colbuf.StepOfKey and IntoEntry.
-	// Within a string, datatype.ItemStep leads to the items of an array.
+	// Within a string, datatype.ItemStep or IndexStep leads to the items of an array.
 	Fields [][]string
 	// Entries says, for each of Columns, that a map with string keys is decoded as a struct: one field per key in Fields, NULL if the map has no such
 	// entry.
