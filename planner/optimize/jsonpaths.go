@@ -32,7 +32,7 @@ func pathsInDocument(call *expr.Call, paths []string) []string {
 		steps = funcs.JSONSteps(call.Name, path)
 	}
 	switch athena := dialect.Athena.Functions; call.Name {
-	case athena + "json_parse":
+	case athena + "json_parse", funcs.ParseJSONOnly:
 		return paths
 	case athena + "json_array_length":
 		return []string{countedItems}

@@ -36,8 +36,9 @@ func randomDocument(r *rand.Rand, key string, depth int) string {
 // Leaving out parts of JSON documents, and joining the functions that read them, changes no value, error or warning.
 func TestJSONPathsChangeNoResult(t *testing.T) {
 	r, rig := rand.New(rand.NewPCG(1, 2)), newEstimateRig(t, instance.Cluster{})
-	rig.put("docs/a.json", 1500, func(i int) string {
-		return fmt.Sprintf(`{"n":%d,"p":{"k%d":1,"a":%s,"b":%s}}`+"\n", i, i%700, randomDocument(r, "a", 3), randomDocument(r, "b", 3))
+	rig.put("docs/a.json", 250, func(i int) string {
+		a, b := randomDocument(r, "a", 3), randomDocument(r, "b", 3)
+		return fmt.Sprintf(`{"n":%d,"p":{"k%[1]d":1,"a":%s,"b":%s}}`+"\n", i, a, b)
 	})
 	rig.run("create external table docs (n int, p string) stored as jsonfile location 's3://b/docs'")
 	rig.run("create external table lines (p string) location 's3://b/docs'")
@@ -74,6 +75,10 @@ func TestJSONPathsChangeNoResult(t *testing.T) {
 		check("select n, " + use + " from 's3://b/docs' lateral view explode(p.a) x as e")
 		check("select n, i, " + use + " from 's3://b/docs' lateral view outer posexplode(p.b.a) x as i, e where n % 3 > 0")
 	}
+	const joined = "json at(p, '.a', '*p.a', '.b')"
+	if plan, _ := rig.run("explain select e.b from 's3://b/docs' lateral view explode(p.a) x as e"); !strings.Contains(plan, joined) {
+		t.Errorf("the plan lacks %s:\n%s", joined, plan)
+	}
 	check("select n, f.c from 's3://b/docs' lateral view explode(p.a) x as e lateral view explode(e.a) y as f")
 	check("select e from 's3://b/docs' lateral view explode(p.a) x as e where e.b = 'x' union all select 'z'")
 	rig.run("set winnow.dialect=athena")
@@ -87,7 +92,7 @@ func TestJSONPathsChangeNoResult(t *testing.T) {
 		check(pick(r,
 			fmt.Sprintf("select json_extract(%s, '%s'), json_size(%[1]s, '%[3]s') from %s", doc, at(), at(), from),
 			fmt.Sprintf("select json_array_length(json_extract(%s, '%s')) from %s", doc, at(), from),
-			fmt.Sprintf("select json_extract(j, '%s') from (select json_parse(json_format(json_parse(p))) as j from %s) t", at(), from),
+			fmt.Sprintf("select json_extract(j, '%s'), j -> 'b' ->> 'c' from (select json_parse(p) as j from %s) t", at(), from),
 			fmt.Sprintf("select json_extract(c, '%s') from %s cross join unnest(%s(json_extract(%s, '%s.a') as array(json))) as u(c)",
 				inner, from, pick(r, "cast", "try_cast", "try_cast"), doc, start)))
 	}

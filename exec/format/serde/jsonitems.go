@@ -78,7 +78,10 @@ func (d *json) locatedObject(s *jsonShape, cols []*colbuf.Column, row int) bool 
 	opening := int32(r.tokens.Tokens(open) - r.first)
 	colons, end := r.colonsOf(open)
 	for _, colon := range colons {
-		f := r.fieldAt(colon, s, opening)
+		if colon.name >= len(s.byName) || r.outline.In(r.tokens.Tokens(colon.at)-r.first) != opening {
+			continue
+		}
+		f := s.byName[colon.name]
 		if f == nil {
 			continue
 		}
@@ -105,7 +108,7 @@ func (s *jsonShape) hasLocatedItems() bool {
 
 // copyLocatedItems is json.copyWanted for an array of a checked record, whose items have the given shape.
 func (d *json) copyLocatedItems(item *jsonShape) {
-	r, b := d.checked, d.b
+	r, byName := d.checked, item.asStruct.byName
 	first, last := r.valueTokens(d.i)
 	colons, end := r.colonsOf(d.i)
 	kinds := r.tokens.Kinds(r.first, last)
@@ -121,9 +124,13 @@ func (d *json) copyLocatedItems(item *jsonShape) {
 			continue
 		}
 		d.compact = append(d.compact, '{')
-		for ; len(colons) > 0 && r.tokens.Tokens(colons[0].at)-r.first < token; colons = colons[1:] {
-			if f := r.fieldAt(colons[0], item.asStruct, int32(opening)); f != nil {
-				d.copyMember(f, b, colons[0].at)
+		for ; len(colons) > 0; colons = colons[1:] {
+			name, colon := colons[0].name, r.tokens.Tokens(colons[0].at)-r.first
+			if colon > token {
+				break
+			}
+			if name < len(byName) && byName[name] != nil && r.outline.In(colon) == int32(opening) {
+				d.copyMember(byName[name], colons[0].at)
 			}
 		}
 		d.compact = append(d.compact, '}')
@@ -132,7 +139,8 @@ func (d *json) copyLocatedItems(item *jsonShape) {
 }
 
 // copyMember appends the member f of a checked record, which has its colon at the given offset.
-func (d *json) copyMember(f *jsonField, b []byte, colon int) {
+func (d *json) copyMember(f *jsonField, colon int) {
+	b := d.b
 	quote := beforeBlanks(b, colon) - 1
 	d.separate()
 	d.i = colon + 1
@@ -149,13 +157,6 @@ func (d *json) copyMember(f *jsonField, b []byte, colon int) {
 }
 
 // isFinalString reports whether text ends with a string, and has no escape that a copy may write differently.
-func isFinalString(text []byte) bool { return text[len(text)-1] == '"' && bytes.IndexByte(text, '\\') < 0 }
-
-// fieldAt returns the field of shape whose key precedes colon. It returns nil if there is none, or if the colon is not
-// directly in the object that begins at the token opening.
-func (s *jsonRecords) fieldAt(colon jsonColon, shape *jsonShape, opening int32) *jsonField {
-	if colon.name >= len(shape.byName) || s.outline.In(s.tokens.Tokens(colon.at)-s.first) != opening {
-		return nil
-	}
-	return shape.byName[colon.name]
+func isFinalString(text []byte) bool {
+	return text[len(text)-1] == '"' && bytes.IndexByte(text, '\\') < 0
 }
