@@ -75,6 +75,7 @@ func TestJSONPathsChangeNoResult(t *testing.T) {
 		check("select n, " + use + " from 's3://b/docs' lateral view explode(p.a) x as e")
 		check("select n, i, " + use + " from 's3://b/docs' lateral view outer posexplode(p.b.a) x as i, e where n % 3 > 0")
 	}
+	rig.run("set winnow.rules.off=zip")
 	const joined = "json at(p, '.a', '*p.a', '.b')"
 	if plan, _ := rig.run("explain select e.b from 's3://b/docs' lateral view explode(p.a) x as e"); !strings.Contains(plan, joined) {
 		t.Errorf("the plan lacks %s:\n%s", joined, plan)

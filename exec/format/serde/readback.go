@@ -112,7 +112,8 @@ func (r *readBack) prepare(columns []int) error {
 // write writes the rows of rec to out, and records in lost the data that does not read back unchanged.
 func (r *readBack) write(out io.Writer, rec arrow.Record, lost *losses) error {
 	columns := r.doubtfulColumns(rec)
-	if r.byCopy && len(columns) == 0 && (r.table.Format.JSON || !mayHaveNullRow(rec)) {
+	keepsValues := r.byCopy && len(columns) == 0
+	if keepsValues && (r.table.Format.JSON || !mayHaveNullRow(rec)) {
 		lost.rows += rec.NumRows()
 		lost.records += rec.NumRows()
 		return r.enc.Encode(out, rec)
