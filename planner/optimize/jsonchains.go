@@ -130,7 +130,8 @@ func withSteps(chain *expr.Call, steps ...expr.Expr) expr.Expr {
 // joinExplodedChains lets funcs.JSONAt follow the steps in the items of an exploded array, if root uses nothing else of
 // them. The items are then not copied and parsed again. u has the uses from before the chains were joined.
 func joinExplodedChains(root logical.Node, u uses) logical.Node {
-	joined := map[uint32]bool{}                                             // the columns of items that have become those of their chains
+	// joined has the columns of items that now hold the results of their chains.
+	joined := map[uint32]bool{}
 	result, _ := rewrite(root, func(n logical.Node) (logical.Node, error) { // it returns no error
 		if len(joined) > 0 {
 			n = logical.MapExprs(n, func(e expr.Expr) expr.Expr {
