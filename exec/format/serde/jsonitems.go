@@ -1,6 +1,8 @@
 package serde
 
 import (
+	"bytes"
+
 	"github.com/winnowdb/winnow/exec/text/textscan"
 	"github.com/winnowdb/winnow/exec/values/colbuf"
 )
@@ -38,6 +40,9 @@ func (s *jsonRecords) locate(shape *jsonShape) {
 
 // addItems adds shape and the shapes in it to s.items, if their fields can be located.
 func (s *jsonRecords) addItems(shape *jsonShape) {
+	if shape.items != nil && len(shape.items.members) > 0 {
+		s.addItems(shape.items.asStruct)
+	}
 	if len(shape.fields) > 0 && !shape.closed && newObject(shape) != nil {
 		s.items = append(s.items, shape)
 	}
@@ -94,4 +99,64 @@ func (d *json) locatedObject(s *jsonShape, cols []*colbuf.Column, row int) bool 
 	}
 	d.i = end
 	return true
+}
+
+// hasLocatedItems reports whether jsonRecords knows the names of the wanted members of the items in a string.
+func (s *jsonShape) hasLocatedItems() bool {
+	return s.items != nil && len(s.items.members) > 0 && s.items.asStruct.byName != nil
+}
+
+// copyLocatedItems is json.copyWanted for an array of a checked record, whose items have the given shape.
+func (d *json) copyLocatedItems(item *jsonShape) {
+	r, byName := d.checked, item.asStruct.byName
+	first, last := r.valueTokens(d.i)
+	colons, end := r.colonsOf(d.i)
+	kinds := r.tokens.Kinds(r.first, last)
+	d.compact = append(d.compact, '[')
+	for token := first - r.first + 1; token < len(kinds)-1; token += 2 { // a comma or the bracket follows each item
+		opening := token
+		if kinds[token] == textscan.OpenObject || kinds[token] == textscan.OpenArray {
+			token = r.outline.End(token)
+		}
+		if d.separate(); kinds[opening] != textscan.OpenObject {
+			d.i = r.tokens.Start(r.first+opening, d.i)
+			d.copyWanted(item) // the syntax is checked already
+			continue
+		}
+		d.compact = append(d.compact, '{')
+		for ; len(colons) > 0; colons = colons[1:] {
+			name, colon := colons[0].name, r.tokens.Tokens(colons[0].at)-r.first
+			if colon > token {
+				break
+			}
+			if name < len(byName) && byName[name] != nil && r.outline.In(colon) == int32(opening) {
+				d.copyMember(byName[name], colons[0].at)
+			}
+		}
+		d.compact = append(d.compact, '}')
+	}
+	d.compact, d.i = append(d.compact, ']'), end
+}
+
+// copyMember appends the member f of a checked record, which has its colon at the given offset.
+func (d *json) copyMember(f *jsonField, colon int) {
+	b := d.b
+	quote := beforeBlanks(b, colon) - 1
+	d.separate()
+	d.i = colon + 1
+	if isCompact := quote+1 == colon && b[colon+1] == '"'; isCompact {
+		end := d.checked.tokens.After(colon + 1)
+		text := b[quote-len(f.name)-1 : end]
+		if isLowered := d.lower && mayHaveUpper(text[:1+len(f.name)]); !isLowered && isFinalString(text) {
+			d.compact = append(d.compact, text...)
+			return
+		}
+	}
+	d.compact = append(append(append(d.compact, '"'), d.keyText(b[quote-len(f.name):quote])...), `":`...)
+	d.copyWanted(f.shape)
+}
+
+// isFinalString reports whether text ends with a string, and has no escape that a copy may write differently.
+func isFinalString(text []byte) bool {
+	return text[len(text)-1] == '"' && bytes.IndexByte(text, '\\') < 0
 }
