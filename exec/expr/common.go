@@ -52,7 +52,9 @@ func (c *Common) EvalAll(ctx *funcs.Ctx, es []Expr, b arrow.Record) ([]arrow.Arr
 // dictionary. It then returns the index in values for each row, and otherwise nil. The caller releases values.
 func (c *Common) EvalSelected(ctx *funcs.Ctx, e Expr, b arrow.Record) (values arrow.Array, rows []int32, err error) {
 	c.begin(b)
-	if n := notesOf(e); n != nil && n.paths == nil && e.Type().ID() == arrow.STRING && c.in.holder(e) == nil {
+	n := notesOf(e)
+	needsComputing := n != nil && n.paths == nil && c.in.holder(e) == nil // else it is cached, or read with other paths
+	if needsComputing && e.Type().ID() == arrow.STRING {
 		err = ctx.Quota.Within(c.in.n, func() (err error) {
 			if values, rows, err = c.in.valuesByEntry(ctx, n); values == nil {
 				return err

@@ -14,14 +14,14 @@ import (
 )
 
 // entryMemo holds the values of an expression for the entries of a dictionary, across the batches that select from it.
-// A dictionary is any array whose rows are selected repeatedly: that of a cached or a Parquet column, or a side of a join.
+// A dictionary is any array whose rows are selected repeatedly: that of a cached or a stored column, or a side of a join.
 //
 // An entry is computed when a row first has it, so an entry that no row reaches can neither fail nor warn. Only an
 // expression that can do neither may be computed for all entries at once, which saves copying and appending them.
 type entryMemo struct {
 	dictionary arrow.Array // identifies the entries, and is not retained; nil: the other fields are not valid
-	places     []int32     // for each entry: its index in values plus 1, or 0 if it has not been computed
-	values     arrow.Array // its memory belongs to the garbage collector
+	places     []int32     // the index in values of each entry plus 1, or 0 if it has not been computed
+	values     arrow.Array // the computed entries, in memory of the garbage collector
 	isWhole    bool        // values has all entries in their order, and places is not used
 	staysLazy  bool        // computing a whole dictionary has been in vain
 	budget     *budget.Budget
@@ -42,7 +42,9 @@ type entryFunc func(c *funcs.Ctx, in *input) (funcs.Vec, error)
 // nil if there is none, or if computing the expression for each row is cheaper.
 func (in *input) dictionaryOf(n *notes) (dictionary arrow.Array, entries []int32) {
 	switch {
-	case in.distinct || in.n < minDistinctRows || n.source == nil || n.source == n.of:
+	case in.distinct || in.n < minDistinctRows:
+		return nil, nil
+	case n.source == nil || n.source == n.of: // a constant, or a function of several columns
 		return nil, nil
 	case in.hasNewEntries && !n.shared: // the memo of the enclosing expression suffices
 		return nil, nil
@@ -111,7 +113,10 @@ func (in *input) byEntry(
 func suitsWhole(n *notes, dictionary arrow.Array, reached, rows int) bool {
 	entries := dictionary.Len()
 	isMostlyReached, isSmall := 2*reached >= entries, 8*reached >= entries && 4*entries <= rows
-	return (isMostlyReached || isSmall) && datatype.Equal(dictionary.DataType(), n.source.Type()) && !MayComplain(n.of)
+	if !isMostlyReached && !isSmall {
+		return false
+	}
+	return datatype.Equal(dictionary.DataType(), n.source.Type()) && !MayComplain(n.of)
 }
 
 // keep returns the concatenation of parts, and makes it the values of m if there is room. The caller releases it.

@@ -65,7 +65,10 @@ func (s *cursor) narrows(e Expr, count int) bool {
 // isPlainTest reports whether e takes one pass over a column, such as a LIKE, and can neither fail nor warn.
 func isPlainTest(e Expr) bool {
 	call, ok := e.(*Call)
-	if !ok || notesOf(e) == nil || call.notes.cost > funcs.TextCost || call.notes.volatile {
+	if !ok || notesOf(e) == nil {
+		return false
+	}
+	if call.notes.cost > funcs.TextCost || call.notes.volatile {
 		return false
 	}
 	hasOnlyLeaves := !slices.ContainsFunc(call.Args, func(a Expr) bool { return !isLeaf(a) })

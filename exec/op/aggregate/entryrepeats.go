@@ -12,7 +12,7 @@ import (
 // That finds most repeats without reading a string if a value belongs to one group at a time, as with groups by day.
 type lastGroups struct {
 	dictionary arrow.Array // identifies the entries, and is not retained
-	groups     []uint32    // for each entry: its last group plus 1, or 0
+	groups     []uint32    // the last group of each entry plus 1, or 0
 }
 
 // withoutRepeats returns the rows of rec that call i needs, if it ignores repeats and many rows repeat a string that

@@ -41,7 +41,8 @@ func (n *node) holds(before, after rune) bool {
 
 // holdsAt reports whether assertion n is true at position p of text.
 func (n *node) holdsAt(text []byte, p int) bool {
-	if inASCII := 0 < p && p < len(text) && text[p-1]|text[p] < utf8.RuneSelf; inASCII && n.assert == wordEdge {
+	inASCII := 0 < p && p < len(text) && text[p-1]|text[p] < utf8.RuneSelf
+	if inASCII && n.assert == wordEdge {
 		return wordBytes[text[p-1]] != wordBytes[text[p]]
 	}
 	after, size := noRune, 0

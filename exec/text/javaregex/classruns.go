@@ -29,7 +29,8 @@ func newClassRuns(re *Regexp) *classRuns {
 	if n.op == opCapture {
 		n = n.subs[0]
 	}
-	if hasThreeParts := n.op == opConcat && len(n.subs) == 3; hasThreeParts && isWordEdge(n.subs[0]) && isWordEdge(n.subs[2]) {
+	hasThreeParts := n.op == opConcat && len(n.subs) == 3
+	if hasThreeParts && isWordEdge(n.subs[0]) && isWordEdge(n.subs[2]) {
 		c.wordEdge, n = n.subs[0], n.subs[1]
 	}
 	if n.op == opCapture && re.groups == 1 {

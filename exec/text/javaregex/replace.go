@@ -93,7 +93,7 @@ func (re *Regexp) reference(text string, i int) (group, end int, err error) {
 // AppendReplaceAll appends text to dst with every match replaced by r. r must come from the same pattern. grow returns dst with room for n more bytes.
 func (s *Searcher) AppendReplaceAll(dst []byte, text string, r *Replacement, grow func(dst []byte, n int) []byte) ([]byte, error) {
 	if with, ok := r.short(); ok {
-		if runs, ok := s.findRuns(text, 0); ok {
+		if runs, ok := s.findRuns(text); ok {
 			return replaceRuns(grow(dst, len(text)+len(runs)/2*len(with)+shortCopy), text, runs, with), nil
 		}
 	}

@@ -182,11 +182,8 @@ func (s *Searcher) FullMatch(text string) ([]int, error) {
 
 // Each calls f with the offsets of every match in text, from left to right, until f returns false. It finds the same matches as repeated calls of Java's
 // Matcher.find, so an empty match may directly follow another match. f must not retain m.
-func (s *Searcher) Each(text string, f func(m []int) bool) error { return s.EachFrom(text, 0, f) }
-
-// EachFrom is like Each, but begins the search at a byte offset.
-func (s *Searcher) EachFrom(text string, at int, f func(m []int) bool) error {
-	if runs, ok := s.findRuns(text, at); ok {
+func (s *Searcher) Each(text string, f func(m []int) bool) error {
+	if runs, ok := s.findRuns(text); ok {
 		for ; len(runs) > 0; runs = runs[2:] {
 			from, to := int(runs[0]), int(runs[1])
 			if s.place = [4]int{from, to, from, to}; !f(s.place[:2*s.groups+2]) {
@@ -195,6 +192,11 @@ func (s *Searcher) EachFrom(text string, at int, f func(m []int) bool) error {
 		}
 		return nil
 	}
+	return s.EachFrom(text, 0, f)
+}
+
+// EachFrom is like Each, but begins the search at a byte offset, and looks for no match before f has asked for it.
+func (s *Searcher) EachFrom(text string, at int, f func(m []int) bool) error {
 	if s.literals().required != s.literals().prefixes && s.lacksLiterals(text) {
 		return nil
 	}
@@ -212,11 +214,10 @@ func (s *Searcher) EachFrom(text string, at int, f func(m []int) bool) error {
 	return nil
 }
 
-// findRuns returns the starts and ends of all matches in text, if the pattern only repeats a class, text is not huge, and
-// the search is from its start.
-func (s *Searcher) findRuns(text string, from int) (runs []int32, ok bool) {
+// findRuns returns the starts and ends of all matches in text, if the pattern only repeats a class and text is not huge.
+func (s *Searcher) findRuns(text string) (runs []int32, ok bool) {
 	c := s.runs()
-	if c == nil || len(text) > maxMaskedText || from > 0 {
+	if c == nil || len(text) > maxMaskedText {
 		return nil, false
 	}
 	s.masked = max(s.masked, len(text))

@@ -64,7 +64,8 @@ func (f *Format) AppendLocal(dst []byte, sec int64, nano int32, zone *time.Locat
 // Parse reads all of text and returns the time in seconds since 1970-01-01 00:00:00 UTC and nanoseconds. The time is interpreted in zone unless text
 // names another zone or offset. A missing time of day means midnight. Parsing fails without a full date.
 func (f *Format) Parse(text []byte, zone *time.Location) (sec int64, nano int32, ok bool) {
-	return new(Reader).Parse(f, text, zone)
+	r := Reader{misses: mostMisses} // no text follows, so it need not remember this one
+	return r.Parse(f, text, zone)
 }
 
 // read parses all of text into p and returns the local time.

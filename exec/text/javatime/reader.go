@@ -18,9 +18,14 @@ type Reader struct {
 	hour   int64 // the local time at which its hour begins
 	nano   int32 // the fraction of its second, if digits has none
 	zone   parsedZone
+	misses int // the number of texts that were parsed in full since one was derived
 }
 
-const longestRemembered = 48
+const (
+	longestRemembered = 48
+	// Unordered times are seldom in the same hour, so after mostMisses texts only one in retryPeriod is remembered.
+	mostMisses, retryPeriod = 4, 64
+)
 
 // clockDigits says where the minute, the second and the fraction are in a text.
 type clockDigits struct{ minute, second, fraction digitRun }
@@ -28,7 +33,7 @@ type clockDigits struct{ minute, second, fraction digitRun }
 // digitRun is the place of a number. The parser knows only the rest of its text, so the place counts from the end.
 type digitRun struct{ fromEnd, length int }
 
-// Parse is Format.Parse.
+// Parse is like Format.Parse.
 func (r *Reader) Parse(f *Format, text []byte, zone *time.Location) (sec int64, nano int32, ok bool) {
 	if f.simple {
 		return f.parseSimple(text, zone)
@@ -70,14 +75,19 @@ func (r *Reader) ParseZone(
 func (r *Reader) read(f *Format, text []byte) (local int64, nano int32, ok bool) {
 	if f == r.format && len(text) == r.length {
 		if local, nano, ok = r.readInSameHour(text); ok {
+			r.misses = 0
 			return local, nano, true
 		}
 	}
 	var p parsed
-	if local, nano, ok = f.read(text, &p); ok {
+	if local, nano, ok = f.read(text, &p); !ok {
+		return 0, 0, false
+	}
+	r.format, r.zone = nil, p.parsedZone
+	if r.misses++; r.misses <= mostMisses || r.misses%retryPeriod == 0 {
 		r.remember(f, text, &p, local, nano)
 	}
-	return local, nano, ok
+	return local, nano, true
 }
 
 // readInSameHour succeeds if text differs from the remembered one only by other valid values of r.digits.
@@ -104,7 +114,6 @@ func (r *Reader) takeDigits(text []byte, run digitRun) (v int64) {
 }
 
 func (r *Reader) remember(f *Format, text []byte, p *parsed, local int64, nano int32) {
-	r.format, r.zone = nil, p.parsedZone
 	hasPlainClock := p.digits.minute.length > 0 && p.digits.second.length > 0 && p.is(hour) && p.vals[hour] < 24
 	if !hasPlainClock || len(text) > longestRemembered || !f.hasIndependentClock() {
 		return

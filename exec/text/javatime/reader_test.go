@@ -57,6 +57,7 @@ func TestReaderEqualsFullParsing(t *testing.T) {
 		for range scaletest.Count(t, 20000) {
 			const characters = "0123456789012345 :+-.A"
 			text[r.Intn(len(text))] = characters[r.Intn(len(characters))]
+			shared.misses = 0 // or it would seldom derive a time
 			wantSec, wantNano, wantOK := f.Parse(text, berlin)
 			if sec, nano, ok := shared.Parse(f, text, berlin); sec != wantSec || nano != wantNano || ok != wantOK {
 				t.Fatalf("%s: %q is %d.%09d, %t; want %d.%09d, %t", c.pattern, text, sec, nano, ok, wantSec, wantNano, wantOK)
