@@ -76,7 +76,7 @@ func compareEvaluations(t *testing.T, c *funcs.Ctx, fast, plain []Expr, selected
 	}
 }
 
-// Each case evaluates a function for two batches that select the same entries of a dictionary of 1,000.
+// Each case evaluates a function for two batches that select the first entries of a dictionary of 1,000.
 func TestEntriesAreComputedOnce(t *testing.T) {
 	names := array.NewStringBuilder(memory.DefaultAllocator)
 	for i := range 1000 {
@@ -86,7 +86,7 @@ func TestEntriesAreComputedOnce(t *testing.T) {
 	dictionary := array.NewRecord(schema, []arrow.Array{names.NewArray()}, 1000)
 	for _, c := range []struct {
 		name               string
-		reached            int
+		reached, thenMore  int
 		failsOn, warnsOf   string
 		limit              int64
 		computed           []int
@@ -94,6 +94,8 @@ func TestEntriesAreComputedOnce(t *testing.T) {
 	}{
 		{name: "few entries", reached: 100, computed: []int{100}},
 		{name: "most entries", reached: 600, computed: []int{1000}},
+		{name: "a few more", reached: 100, thenMore: 10, computed: []int{100, 10}},
+		{name: "many more", reached: 100, thenMore: 500, computed: []int{100, 900}},
 		{name: "no room", reached: 100, limit: 10000, computed: []int{100, 100}},
 		{name: "an error in no row", reached: 600, failsOn: "entry 700.", computed: []int{1000, 600}},
 		{name: "a warning in no row", reached: 600, warnsOf: "entry 700.", computed: []int{1000, 600}},
@@ -116,11 +118,11 @@ func TestEntriesAreComputedOnce(t *testing.T) {
 		}
 		e, ctx, warnings, failures := prepared(&call), timeless(), 0, 0
 		ctx.Budget, ctx.Warn = budget.New(c.limit), func(warning.Warning) { warnings++ }
-		rows := make([]int32, 2000)
-		for i := range rows {
-			rows[i] = int32(i % c.reached)
-		}
-		for range 2 {
+		for _, reached := range []int{c.reached, c.reached + c.thenMore} {
+			rows := make([]int32, 2000)
+			for i := range rows {
+				rows[i] = int32(i % reached)
+			}
 			if _, err := EvalArray(ctx, e, vec.Select(ctx.Mem, dictionary, rows)); err != nil {
 				failures++
 			}

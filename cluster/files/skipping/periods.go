@@ -7,8 +7,8 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/winnowdb/winnow/cluster/files/splits"
-	"github.com/winnowdb/winnow/cluster/files/timeindex"
 	"github.com/winnowdb/winnow/exec/prune/bounds"
+	"github.com/winnowdb/winnow/exec/prune/scantimes"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -25,7 +25,7 @@ func periodKey(k entryKey, f *winnowpb.FileRange) (_ entryKey, ok bool) {
 	folder, name := path.Split(f.Path)
 	k.pack = splits.FamilyPack(folder)
 	isFlat := !strings.ContainsAny(path.Base(folder), "0123456789")
-	if year := timeindex.YearIn(name); isFlat && year >= 0 {
+	if year := scantimes.YearIn(name); isFlat && year >= 0 {
 		k.pack = xxh3.HashString(folder+name[year:min(len(name), year+len("20060102"))]) | 1
 	}
 	return k, k.pack != f.Pack

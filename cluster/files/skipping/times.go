@@ -118,15 +118,13 @@ func (s *Scan) summarizes(f *winnowpb.FileRange) bool {
 	case serde.HasRecords(s.spec.Format):
 		return true
 	}
-	return s.analyze || !scan.IsPlainLocal(f) || mayBeDated(f) // a local footer costs no more than the cache
+	return s.analyze || !scan.IsPlainLocal(f) || scantimes.MayBeDated(f) // a local footer costs no more than the cache
 }
 
 // indexes reports whether the times in f go to the index.
 func (s *Scan) indexes(f *winnowpb.FileRange) bool {
-	return s.recorded != nil && s.recorder != nil && mayBeDated(f)
+	return s.recorded != nil && s.recorder != nil && scantimes.MayBeDated(f)
 }
-
-func mayBeDated(f *winnowpb.FileRange) bool { return timeindex.MayBeDated(f.Path, len(f.Values) > 0) }
 
 // record passes the summary of the times in f to the index.
 func (s *Scan) record(f *winnowpb.FileRange, data []byte) {

@@ -83,21 +83,6 @@ func Of(cache *diskcache.Cache, t *catalog.Table) Index {
 	}
 }
 
-// MayBeDated reports whether a query could skip a file by a date in its path or partition. No other is worth a record.
-func MayBeDated(path string, partitioned bool) bool { return partitioned || YearIn(path) >= 0 }
-
-// YearIn returns the offset of the first digits in a path that can be a year, or -1.
-func YearIn(path string) int {
-	isDigit := func(c byte) bool { return '0' <= c && c <= '9' }
-	for i := 0; i+len("2006") <= len(path); i++ {
-		isCentury := path[i:i+2] == "19" || path[i:i+2] == "20"
-		if isCentury && isDigit(path[i+2]) && isDigit(path[i+3]) {
-			return i
-		}
-	}
-	return -1
-}
-
 // Find returns the files that have a wanted extent, among others.
 func (x Index) Find(wanted timecolumn.Wanted) (files []timecolumn.File, err error) {
 	if files, err = x.findShared(x.filesKind(), wanted); err != nil {

@@ -98,7 +98,7 @@ func copiesLocal(spec *winnowpb.Scan, f *winnowpb.FileRange) bool {
 // beginLearning decides what to cache for the file that was just opened.
 //
 // A compressed or remote file costs much to read again, so its columns and statistics are cached on the first read. If
-// that is dear (see fillCost), a local file is treated as if it were uncompressed.
+// that is dear (see fillCost), those of a local file may wait for the second.
 //
 // For an uncompressed local file, decoding is most of the work, and predicates save much of it. Statistics for such a file are built only once the query
 // has read a file that statistics would have excluded, or when the same columns are read a second time. Its columns are cached only on a second read.
@@ -109,7 +109,7 @@ func (s *scan) beginLearning() error {
 		return nil
 	}
 	costly := !IsPlainLocal(f.rng) || f.input != nil && f.input.Compression != ""
-	costly = costly && (s.caching.Again || !copiesLocal(s.spec, f.rng)) && !s.postponesFill()
+	costly = costly && (s.caching.Again || !copiesLocal(s.spec, f.rng)) && !s.postponesStatistics()
 	missed := s.missed.Load()
 	// A scan with a limit usually ends before the file does, and must not keep reading just to fill a cache.
 	if s.isLimited() && !missed && f.skip == 0 && !s.wasReadThrough() {
@@ -121,7 +121,7 @@ func (s *scan) beginLearning() error {
 	chosen := func(one *summarizer) bool { return pays || (decodesAll && one.ofTime) }
 	f.summarize = f.skip == 0 && s.summaries.begin(f.rng, chosen)
 	store := f.skip == 0 && (costly || s.caching.Again) && !s.caching.Analyze && s.cache.covers(f.rng) && s.cache.hasRoom()
-	store = store && !(missed && s.isLookup())
+	store = store && !(missed && s.isLookup()) && !s.postponesFill()
 	if store {
 		l.writers = s.cache.begin(f.rng, l.writers[:0])
 		if store = slices.ContainsFunc(l.writers, (*diskcache.Writer).Active); !store {
@@ -196,7 +196,11 @@ func (s *scan) addPending(n, textBytes int) {
 		return
 	}
 	s.settle()
-	if len(l.writers) > 0 && s.postponesFill() {
+	if len(l.writers) == 0 || !s.postponesFill() {
+		return
+	}
+	s.dropColumns()
+	if !s.file.summarize || s.postponesStatistics() {
 		s.endLearning()
 	}
 }

@@ -1,6 +1,10 @@
 package scan
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+
+	"github.com/winnowdb/winnow/exec/prune/scantimes"
+)
 
 // fillCost measures what filling the column cache adds to a scan with predicates: the values of the rows that these
 // reject would otherwise not be decoded at all. The tasks of the scan in one process share it.
@@ -35,4 +39,10 @@ func (c *fillCost) isDear() bool {
 func (s *scan) postponesFill() bool {
 	isFirstRead := !s.caching.Again && !s.caching.Analyze
 	return isFirstRead && isLocal(s.file.rng) && s.fillCost.isDear()
+}
+
+// postponesStatistics reports whether the statistics of the open file are left to a second query too, so that rejected
+// rows need not be decoded at all. A dated file gets them at once, because other queries find its late rows by them.
+func (s *scan) postponesStatistics() bool {
+	return s.postponesFill() && !scantimes.MayBeDated(s.file.rng)
 }
