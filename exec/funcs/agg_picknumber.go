@@ -10,6 +10,12 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
+// Picker is a State with two arguments that keeps few values of the first, so those need not be copied for all rows.
+type Picker interface {
+	// UpdateSelected is State.Update if the first argument consists of the given rows of source.
+	UpdateSelected(groups []uint32, source arrow.Array, rows []int32, y Vec)
+}
+
 // bestByNumberState is bestState for a y that is stored as an integer: an int, a bigint, a date, a decimal or a time.
 // It compares numbers instead of sort keys. Its partial states have sort keys all the same, as those of older workers do.
 type bestByNumberState struct {
@@ -35,7 +41,23 @@ func (s *bestByNumberState) Grow(n int) {
 }
 
 func (s *bestByNumberState) Update(groups []uint32, args []Vec) error {
-	switch y := args[1]; {
+	s.offerAll(groups, args[1])
+	s.best.flush(args[0])
+	return nil
+}
+
+// UpdateSelected implements Picker.
+func (s *bestByNumberState) UpdateSelected(groups []uint32, source arrow.Array, rows []int32, y Vec) {
+	s.offerAll(groups, y)
+	for k, i := range s.best.idx {
+		s.best.idx[k] = rows[i]
+	}
+	s.best.flush(Vec{Array: source})
+}
+
+// offerAll picks the rows of a batch whose y is the best of their group so far.
+func (s *bestByNumberState) offerAll(groups []uint32, y Vec) {
+	switch {
 	case y.NullN() == y.Len():
 	case s.y.ID() == arrow.DECIMAL128:
 		values := fixedOf[decimal128.Num](y)
@@ -49,8 +71,6 @@ func (s *bestByNumberState) Update(groups []uint32, args []Vec) error {
 	default:
 		offerIntegers[int32](s, groups, y)
 	}
-	s.best.flush(args[0])
-	return nil
 }
 
 func offerIntegers[T int32 | int64](s *bestByNumberState, groups []uint32, y Vec) {

@@ -50,7 +50,8 @@ func TestWarmColumnsAgreeWithText(t *testing.T) {
 	shapes := []string{
 		"select id, %s, %s from TABLE where %s and %s",
 		"select a, b, count(*), max(small) from (select %s a, %s b, small from TABLE where %s and %s) t group by a, b",
-		"select g, count(distinct a), min(a), max(a), max_by(a, id) from (select id %% 50 g, %s a, id from TABLE " +
+		"select g, count(distinct a), min(a), max(a), max_by(a, id), min_by(s, id) " +
+			"from (select id %% 50 g, %s a, id, s from TABLE " +
 			"where %[3]s and %[4]s) t group by g",
 	}
 	for seed := range uint64(scaletest.Count(t, 2)) {

@@ -48,9 +48,10 @@ func (g *groupTable) withoutRepeats(i int, rec arrow.Record, ids []uint32) (need
 func changedPairs(out []int32, last, groups []uint32, entries []int32) []int32 {
 	n := 0
 	for i, group := range groups[:len(entries)] {
-		out[n] = int32(i)
-		n += one(last[entries[i]] != group+1)
-		last[entries[i]] = group + 1
+		if known := &last[entries[i]]; *known != group+1 {
+			*known, out[n] = group+1, int32(i)
+			n++
+		}
 	}
 	return out[:n]
 }

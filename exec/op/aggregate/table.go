@@ -161,6 +161,9 @@ func (g *groupTable) update(i int, c *boundCall, rec arrow.Record) error {
 	if len(ids) == 0 {
 		c.batch.Adapt(0, 0, 0)
 	}
+	if done, err := g.updatePicker(i, c, rec, ids); done {
+		return err
+	}
 	for at := int64(0); at < int64(len(ids)); {
 		to, some := min(at+c.batch.Rows, int64(len(ids))), rec
 		if to-at < rec.NumRows() {
@@ -185,6 +188,33 @@ func (g *groupTable) update(i int, c *boundCall, rec arrow.Record) error {
 		at = to
 	}
 	return nil
+}
+
+// updatePicker is update for a funcs.Picker whose first argument is selected from a dictionary, and whose second is a
+// column. done is false for other calls.
+func (g *groupTable) updatePicker(i int, c *boundCall, rec arrow.Record, ids []uint32) (done bool, err error) {
+	picker, ok := g.states[i].(funcs.Picker)
+	if !ok || c.distinct {
+		return false, nil
+	}
+	if _, isColumn := c.args[1].(*expr.Column); !isColumn { // computing it could need smaller steps
+		return false, nil
+	}
+	y, err := expr.Eval(g.env.Funcs, c.args[1], rec)
+	if err != nil {
+		return true, err
+	}
+	defer y.Release()
+	source, rows := expr.Selected(rec, c.args[0])
+	if source == nil || !arrow.TypeEqual(source.DataType(), c.args[0].Type()) {
+		return false, nil
+	}
+	before := g.states[i].Size()
+	picker.UpdateSelected(ids, source, rows, y)
+	grown := max(0, g.states[i].Size()-before)
+	c.batch.Adapt(int64(len(ids)), 0, grown)
+	g.unmeasured += grown
+	return true, nil
 }
 
 // arguments evaluates the arguments of c for rec. The caller releases them.
