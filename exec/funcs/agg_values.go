@@ -5,6 +5,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
+	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/exec/values/hashtable"
 	"github.com/winnowdb/winnow/exec/values/vec"
 )
@@ -225,7 +226,21 @@ func (k *valuePerGroup) keep(a arrow.Array) {
 
 // array returns the value of each group, NULL where it has none.
 func (k *valuePerGroup) array(mem memory.Allocator) arrow.Array {
+	if k.isOneChunk() {
+		return datatype.Relabel(k.chunks[0], k.t)
+	}
 	return vec.Interleave(mem, k.t, k.chunks, k.refs)
+}
+
+// isOneChunk reports whether the first chunk has just the values of all groups in their order, as it does if each row
+// of one batch is a group.
+func (k *valuePerGroup) isOneChunk() bool {
+	for g, ref := range k.refs {
+		if ref != (vec.Ref{Row: int32(g)}) {
+			return false
+		}
+	}
+	return len(k.chunks) == 1 && k.chunks[0].Len() == len(k.refs)
 }
 
 func (k *valuePerGroup) size() int64 { return k.bytes + sizeOf(k.refs) + sizeOf(k.idx) }

@@ -69,6 +69,7 @@ type boundCall struct {
 	filter         expr.Expr
 	distinct       bool
 	ignoresRepeats bool         // a value counts only the first time that its group has it
+	onlyCounts     bool         // the state needs to know only which arguments are NULL
 	batch          op.BatchSize // of the rows whose arguments are computed together
 	sharedState    int          // the first call with the same state; its own index if it has a state
 }
@@ -172,6 +173,7 @@ func bindCall(c *winnowpb.AggCall, merges bool) (*boundCall, error) {
 		return nil, err
 	}
 	call := &boundCall{args: args, distinct: c.Distinct && !agg.IgnoresDistinct}
+	call.onlyCounts = agg.Name == "count"
 	call.ignoresRepeats = call.distinct || agg.Traits.Extreme != 0
 	if c.Filter != nil {
 		if call.filter, err = expr.FromProto(c.Filter); err != nil {

@@ -75,17 +75,20 @@ func (s *distinctArgs) insert(ids []uint32, args []arrow.Array) {
 	}
 }
 
-// each calls f with batches of the distinct arguments and their groups.
-func (s *distinctArgs) each(f func(ids []uint32, args []arrow.Array) error) error {
+// each calls f with batches of the distinct arguments and their groups. With onlyNulls, strings are not copied,
+// and their arrays only tell which are NULL.
+func (s *distinctArgs) each(onlyNulls bool, f func(ids []uint32, args []arrow.Array) error) error {
 	for _, set := range s.shards {
-		if err := s.eachOf(set, f); err != nil {
+		if err := s.eachOf(set, onlyNulls, f); err != nil {
 			return err
 		}
 	}
-	return s.eachOf(&s.keys, f)
+	return s.eachOf(&s.keys, onlyNulls, f)
 }
 
-func (s *distinctArgs) eachOf(set *hashtable.Set, f func(ids []uint32, args []arrow.Array) error) error {
+func (s *distinctArgs) eachOf(
+	set *hashtable.Set, onlyNulls bool, f func(ids []uint32, args []arrow.Array) error,
+) error {
 	var ids []uint32
 	total := set.Len()
 	for at, most := 0, s.env.RowsPerBatch(int64(total), set.Size()); at < total; at += most {
@@ -95,7 +98,14 @@ func (s *distinctArgs) eachOf(set *hashtable.Set, f func(ids []uint32, args []ar
 			copy(ids, arrow.GetValues[uint32](groups.Data(), 1))
 			groups.Release()
 		}
-		args := set.Columns(s.env.Mem, s.types, s.ids)
+		args := make([]arrow.Array, len(s.types))
+		for c, t := range s.types {
+			if onlyNulls && t.ID() == arrow.STRING {
+				args[c] = set.Nulls(s.env.Mem, c, s.ids)
+			} else {
+				args[c] = set.Column(s.env.Mem, c, t, s.ids)
+			}
+		}
 		err := f(ids, args)
 		vec.ReleaseAll(args)
 		if err != nil {

@@ -155,6 +155,9 @@ func (o *groupReader) next() (arrow.Record, error) {
 		if o.at += n; len(ids) == 0 {
 			continue
 		}
+		if g := o.table; g.passes && !g.spec.partialOutput && len(ids) == g.n {
+			return o.passedGroups(), nil
+		}
 		cols := o.table.keysOf(ids)
 		for i, s := range o.states {
 			if len(ids) == n && o.partitions == 0 {
@@ -166,6 +169,23 @@ func (o *groupReader) next() (arrow.Record, error) {
 		return op.NewRecord(o.schema, cols, len(ids))
 	}
 	return nil, nil
+}
+
+// passedGroups returns all groups of a table in which each row is a group, without copying their keys.
+func (o *groupReader) passedGroups() arrow.Record {
+	keys, out := o.table.passed, vec.NewSelection(o.table.env.Mem, o.schema, o.table.n)
+	for c, col := range keys.cols {
+		if keys.rows[c] != nil {
+			out.AddRows(col, keys.rows[c])
+			continue
+		}
+		col.Retain()
+		out.AddArray(col)
+	}
+	for _, results := range vec.RetainAll(o.states) {
+		out.AddArray(results)
+	}
+	return out
 }
 
 // size estimates the number of bytes that the reader holds until it has returned all groups.

@@ -59,6 +59,8 @@ const (
 	minSievedRows  = 1 << 13
 	minSievedBatch = 128
 	maxHeldBytes   = 64 << 20
+	// So many lone rows are a batch of their own, whose keys are copied only if an operator above reads them.
+	minSelectedRows = 1 << 9
 	// Unless they may drop rows, the sieves of all slots hold at most 1/heldPart of the memory, lest tables spill.
 	heldPart = 8
 	// sieveRowBytes is the size of a sieveMemory for each row.
@@ -208,7 +210,7 @@ func (s *sieve) hashBatch(b *heldBatch) error {
 	return nil
 }
 
-// loneRows returns the next lone rows that are wanted, or nil. It joins those of several batches, because each result
+// loneRows returns the next lone rows that are wanted, or nil. It joins those of small batches, because each result
 // becomes a batch of the output, and small ones slow down all operators above.
 func (s *sieve) loneRows() arrow.Record {
 	var from []arrow.Record
@@ -220,6 +222,10 @@ func (s *sieve) loneRows() arrow.Record {
 		b := &s.held[s.nextLone]
 		if s.top != nil {
 			b.lone = s.top.contenders(b.rec, b.lone)
+		}
+		if len(refs) == 0 && len(b.lone) >= minSelectedRows {
+			s.nextLone++
+			return vec.Select(s.Env.Mem, b.rec, b.lone)
 		}
 		bytes += vec.Size(b.rec) + s.groupBytes*int64(len(b.lone))
 		if isFull := len(refs)+len(b.lone) > most || bytes > op.BatchBytes(s.Env.Budget); isFull && len(refs) > 0 {

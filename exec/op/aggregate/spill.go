@@ -92,7 +92,7 @@ func (a *aggregate) spillDistinct(i int) error {
 		}, schema)
 	}
 	a.table.distinct[i] = newDistinctArgs(a.Env, &a.aggSpec, i)
-	return set.each(func(ids []uint32, args []arrow.Array) error {
+	return set.each(false, func(ids []uint32, args []arrow.Array) error {
 		rec, err := op.NewRecord(schema, append(a.table.keysOf(ids), vec.RetainAll(args)...), len(ids))
 		if err != nil {
 			return err

@@ -286,7 +286,9 @@ func (g *groupTable) applyDistinct() error {
 		if s == nil {
 			continue
 		}
-		err := s.each(func(ids []uint32, args []arrow.Array) error { return g.states[i].Update(ids, vecsOf(args)) })
+		err := s.each(g.spec.calls[i].onlyCounts, func(ids []uint32, args []arrow.Array) error {
+			return g.states[i].Update(ids, vecsOf(args))
+		})
 		if err != nil {
 			return err
 		}

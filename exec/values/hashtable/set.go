@@ -138,10 +138,7 @@ func (s *Set) Column(mem memory.Allocator, c int, t arrow.DataType, numbers []ui
 		return vec.Interleave(mem, t, s.first[c].chunks, refs)
 	}
 	col := &s.table.columns[c]
-	if s.null = s.null[:0]; len(col.null) > 0 {
-		s.null = vec.Sized(s.null, n)
-		gather(s.null, as[int8](col.null), numbers)
-	}
+	s.gatherNulls(col, numbers)
 	switch {
 	case col.width == stringWidth:
 		return s.strings(mem, t, col, numbers)
@@ -154,6 +151,20 @@ func (s *Set) Column(mem memory.Allocator, c int, t arrow.DataType, numbers []ui
 		})
 	}
 	return vec.FixedColumn(mem, t, n, n*col.width, s.null, func(values []byte) { gatherBytes(values, col.data, col.width, numbers) })
+}
+
+// Nulls returns a column of zeros that has the NULLs of Column for a column c of strings.
+func (s *Set) Nulls(mem memory.Allocator, c int, numbers []uint32) arrow.Array {
+	s.gatherNulls(&s.table.columns[c], numbers)
+	return vec.FixedColumn(mem, arrow.PrimitiveTypes.Int8, len(numbers), len(numbers), s.null, func(b []byte) { clear(b) })
+}
+
+// gatherNulls sets s.null for the rows with the given numbers.
+func (s *Set) gatherNulls(col *column, numbers []uint32) {
+	if s.null = s.null[:0]; len(col.null) > 0 {
+		s.null = vec.Sized(s.null, len(numbers))
+		gather(s.null, as[int8](col.null), numbers)
+	}
 }
 
 func (s *Set) strings(mem memory.Allocator, t arrow.DataType, col *column, numbers []uint32) arrow.Array {
