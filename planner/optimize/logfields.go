@@ -1,12 +1,26 @@
 package optimize
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/logical"
 )
+
+// mayBeQuoted reports whether a warning about strings that are no numbers may quote a part of e, an expression of n.
+// Implicit casts and sum give such warnings, in which the user must recognize the statement.
+func mayBeQuoted(n logical.Node, e expr.Expr) bool {
+	if expr.ChecksCasts(e) {
+		return true
+	}
+	a, ok := n.(*logical.Aggregate)
+	isSummed := func(call logical.AggCall) bool { return call.Name == "sum" && slices.Contains(call.Args, e) }
+	return ok && datatype.IsText(e.Type()) && slices.ContainsFunc(a.Calls, isSummed)
+}
 
 // extractLogField rewrites one field of a parsed log line, such as parse_clf(line)['status'], as a group of the pattern,
 // so that no map is built. Like the map, Athena's regexp_extract gives NULL for a line or a group that does not match.

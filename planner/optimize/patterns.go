@@ -24,7 +24,7 @@ func mergePatterns(_ context.Context, _ *Env, n logical.Node) (logical.Node, err
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		extracts := map[uint64][]*expr.Call{} // by the hash of value and pattern
 		n = logical.MapExprs(n, func(e expr.Expr) expr.Expr {
-			if !expr.ChecksCasts(e) { // the warning of a cast quotes its operand, which the user must recognize
+			if !mayBeQuoted(n, e) {
 				e = expr.Rewrite(e, extractLogField)
 			}
 			return expr.Rewrite(e, func(e expr.Expr) expr.Expr {
