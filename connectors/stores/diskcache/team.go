@@ -19,16 +19,21 @@ type jointEntry struct {
 	collector *Writer // has the members of those that have ended; nil: there are none
 }
 
-// Update is like Cache.Update.
+// Update is like Cache.Update. If other writers have ended, the new one continues their file, which saves a copy.
 func (t *Team) Update(c *Cache, k Key) *Writer {
 	w := c.Update(k)
 	if w == nil {
 		return nil
 	}
-	w.joint = t.join(w.draft.name)
-	w.joint.mu.Lock()
-	defer w.joint.mu.Unlock()
-	w.joint.open++
+	j := t.join(w.draft.name)
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.collector.Active() {
+		w, j.collector = j.collector, nil
+		w.inherited = len(w.extents)
+	}
+	w.joint = j
+	j.open++
 	return w
 }
 

@@ -40,3 +40,30 @@ func TestTeamLosesNoMember(t *testing.T) {
 		t.Errorf("%d entries are left", len(team.entries))
 	}
 }
+
+func TestWriterContinuesEndedFile(t *testing.T) {
+	c := newCache(t, t.TempDir(), 1<<30)
+	var team Team
+	last := team.Update(c, key(0))
+	for i := range uint64(4) {
+		w := team.Update(c, key(0))
+		if continues := w.draft.size() > 0; continues != (i > 0) {
+			t.Errorf("writer %d begins with %d bytes", i, w.draft.size())
+		}
+		w.Begin(Member{Name: i})
+		w.Block(bytes.Repeat([]byte{byte(i)}, 2*bufferBytes))
+		if w.End(); i == 2 {
+			w.Abort()
+		}
+		w.Commit()
+	}
+	last.Commit()
+	e := c.Entry(key(0))
+	defer e.Close()
+	for i := range uint64(4) {
+		got, ok, err := blocksOf(e, Member{Name: i})
+		if err != nil || ok == (i == 2) || (ok && got[0][0] != byte(i)) {
+			t.Errorf("member %d: found %t, %v", i, ok, err)
+		}
+	}
+}

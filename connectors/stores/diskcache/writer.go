@@ -18,14 +18,15 @@ const (
 // Writer writes members of an entry. It is not safe for concurrent use, and it must end with Commit or Abort. If the entry cannot be written, or grows
 // beyond half of the cache, it is silently discarded. A nil *Writer writes nothing.
 type Writer struct {
-	draft   draft
-	joint   *jointEntry // nil: the writer belongs to no Team
-	table   string
-	seed    uint32
-	extents []extent // of the members that have ended
-	current extent
-	begun   bool
-	header  [blockHeaderBytes]byte
+	draft     draft
+	joint     *jointEntry // nil: the writer belongs to no Team
+	table     string
+	seed      uint32
+	extents   []extent // of the members that have ended
+	inherited int      // the number of extents that other writers of the Team have written
+	current   extent
+	begun     bool
+	header    [blockHeaderBytes]byte
 }
 
 // Update returns a writer that adds members to an entry, or replaces them. It returns nil if nothing can be written at present.
@@ -117,7 +118,14 @@ func (w *Writer) Abort() {
 	if w == nil {
 		return
 	}
-	w.draft.abort()
+	if w.joint != nil && w.inherited > 0 {
+		if w.Drop(); len(w.extents) > w.inherited {
+			w.draft.cut(w.extents[w.inherited].offset)
+		}
+		w.extents = w.extents[:w.inherited]
+	} else {
+		w.draft.abort()
+	}
 	if w.joint != nil {
 		w.joint.end(w)
 	}
