@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"testing/synctest"
 
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 )
@@ -102,12 +103,19 @@ func TestAnHourReadsFewSegments(t *testing.T) {
 				}
 			}
 			before, _ := s.stored()
-			x = s.open()
-			x.Find(entryKind, c.key(0, 0))
-			s.store.requests.Store(0)
-			s.check(x.Commit(false))
-			if after, _ := s.stored(); !slices.Equal(before, after) || s.store.requests.Load() > 0 {
-				t.Errorf("another run has read or changed the segments: %d, then %d", len(before), len(after))
+			synctest.Test(t, func(t *testing.T) {
+				s := site{t, s.Place, s.store}
+				x := s.open()
+				x.Find(entryKind, c.key(0, 0))
+				synctest.Wait() // Find reads ahead in the background, and those requests are not Commit's
+				s.store.requests.Store(0)
+				s.check(x.Commit(false))
+			})
+			if after, _ := s.stored(); !slices.Equal(before, after) {
+				t.Errorf("another run has changed the segments: %v, then %v", before, after)
+			}
+			if requests := s.store.requests.Load(); requests > 0 {
+				t.Errorf("the commit of another run has made %d requests", requests)
 			}
 		})
 	}
