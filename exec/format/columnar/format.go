@@ -3,6 +3,7 @@ package columnar
 import (
 	"context"
 	"io"
+	"iter"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -31,6 +32,9 @@ type Format struct {
 	Open func(path string, src Source, size int64, memory *budget.Buffers) (File, error)
 	// Piece prepares a whole file for merging. It is nil if the files of the format cannot be merged.
 	Piece func(path string, file []byte) (Piece, error)
+	// Cut writes a file of size bytes to w without some of its rows, whose numbers (from 0) come in ascending order.
+	// It fails with code Unsupported if the other rows cannot be kept exactly. It is nil if the format has no such copy.
+	Cut func(path string, src Source, size int64, rows iter.Seq[int64], w io.Writer, memory *budget.Buffers) error
 	// Unreadable names the part of a table's definition that readers will refuse, or returns "". It may be nil.
 	Unreadable func(columns []Column, props map[string]string) string
 	// Output is nil if the format is read-only.

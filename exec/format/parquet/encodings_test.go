@@ -98,6 +98,9 @@ func TestHandmade(t *testing.T) {
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
+		if err == nil {
+			checkCutOfFirst(t, name, data, parse(t, c.typ), got[1:])
+		}
 	}
 }
 

@@ -32,7 +32,7 @@ func Columnar() *columnar.Format {
 			Mark:        "parquet",
 		},
 		Properties: property.OfParquet, Positional: property.ParquetByPosition,
-		Open: Open, Piece: newPiece,
+		Open: Open, Piece: newPiece, Cut: cut,
 		Output: &columnar.Output{
 			Prepare:      prepareOutput,
 			Compression:  property.ParquetCompression.Key,
