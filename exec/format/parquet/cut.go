@@ -25,10 +25,10 @@ import (
 type cutter struct {
 	*File
 	source  chunkReader
-	format  *Format // its codec is that of the current chunk
+	format  *Format // the settings for encoding, with the codec of the current chunk
 	w       io.Writer
 	offset  int64    // bytes that have been written
-	removed []rowSet // by row group
+	removed []rowSet // the rows to remove, by row group
 }
 
 // rowSet is a bitmap of rows in a row group.

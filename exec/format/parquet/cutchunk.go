@@ -25,7 +25,7 @@ type usage struct {
 // chunkReader reads the levels and the physical values of one chunk after another.
 type chunkReader struct {
 	leaf
-	row     int64 // of the last entry
+	row     int64 // the row of the last entry
 	width   int
 	boolean bool
 
@@ -108,8 +108,8 @@ func (s *chunkReader) nextPlain() (v []byte, err error) {
 // entry is the levels and the value of one entry of a page.
 type entry struct {
 	def, rep int16
-	value    []byte // as PLAIN, but a whole byte for a boolean; nil: there is none
-	place    int    // in the dictionary; -1: the value is not from there
+	value    []byte // the value as PLAIN, but a whole byte for a boolean; nil: there is none
+	place    int    // the index in the dictionary; -1: the value is not from there
 }
 
 // eachKept reads a page and calls visit for the entries of the rows that are not removed.
@@ -268,7 +268,8 @@ func (s *chunkReader) keepUsed(d *dictionary) []uint32 {
 func (c *cutter) addEntry(out *encoder, e *entry, places []uint32) error {
 	indexed, plain := e.place >= 0, e.place < 0 && e.value != nil
 	isFull := e.rep == 0 && (out.open >= pageEntries || len(out.plain) >= pageBytes)
-	if changesEncoding := plain && len(out.places) > 0 || indexed && len(out.plain) > 0; isFull || changesEncoding {
+	leavesDictionary, returnsToIt := plain && len(out.places) > 0, indexed && len(out.plain) > 0
+	if isFull || leavesDictionary || returnsToIt {
 		if err := c.flush(out); err != nil {
 			return err
 		}
