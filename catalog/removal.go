@@ -29,6 +29,20 @@ type RemovedPartition struct {
 	Folder int
 	// Protections has the owners and permissions of the folders that were removed with its files.
 	Protections Protections `json:",omitempty"`
+	// Rest is what a DELETE of single rows has left of the partition.
+	Rest Rest `json:",omitzero"`
+}
+
+// Rest lets UNDELETE tell that a partition has been neither rewritten nor loaded again since a DELETE of single rows.
+type Rest struct {
+	Copies []Copy `json:",omitempty"` // they have the other rows of the removed files
+	Other  string `json:",omitempty"` // if there are no copies, the name of a file that stayed; "": none did
+}
+
+// Copy identifies a file by its contents, because UNDELETE and RENAME give files new names.
+type Copy struct {
+	Size   int64
+	SHA256 string // in hexadecimal
 }
 
 // Protections are by what follows the location of a partition in the path of a folder, such as "" or "/host1".
@@ -48,8 +62,9 @@ type Undoable struct {
 	Statement  string
 	Table      *Table
 	Partitions []PartitionSpec
-	// Protections are by the locations of the partitions.
+	// Protections and Rests are by the locations of the partitions.
 	Protections map[string]Protections
+	Rests       map[string]Rest
 }
 
 // Removal returns the record for an entry that has the given folders.
@@ -63,7 +78,7 @@ func (u Undoable) Removal(folders []Folder) (*Removal, error) {
 	top := strings.TrimSuffix(u.Table.Location, "/")
 	for _, p := range u.Partitions {
 		removed := RemovedPartition{Values: p.Values, Own: p.Own, Location: strings.TrimSuffix(p.Location, "/"), Folder: -1}
-		removed.Protections = u.Protections[removed.Location]
+		removed.Protections, removed.Rest = u.Protections[removed.Location], u.Rests[removed.Location]
 		if i, hasFolder := indexes[removed.Location]; hasFolder {
 			removed.Folder = i
 		}

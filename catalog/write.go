@@ -113,6 +113,12 @@ func SplitName(p string) (start, write, rest string) {
 	return "", "", name
 }
 
+// IsMerged reports whether the file at p has a MergedMark, and so has rows that were in the table before.
+func IsMerged(p string) bool {
+	start, write, _ := SplitName(p)
+	return write != "" && strings.HasPrefix(p[strings.LastIndexByte(p, '/')+1:], start+MergedMark)
+}
+
 // CutWrite splits s into a leading write name and the text after the hyphen that follows the name. If s does not begin with a write name, it returns ""
 // and s.
 func CutWrite(s string) (name, rest string) {

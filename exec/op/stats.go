@@ -111,6 +111,7 @@ func MergeStats(dst, src *winnowpb.Stats) {
 	dst.RowsRead += src.RowsRead
 	dst.BadRows += src.BadRows
 	dst.BadValues += src.BadValues
+	dst.SparedRows += src.SparedRows
 	dst.ExtraFields += src.ExtraFields
 	dst.LongLines += src.LongLines
 	dst.BadUtf8 += src.BadUtf8

@@ -2,10 +2,8 @@ package bind
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -94,75 +92,6 @@ func (b *binder) topMultiInsert(ins *ast.MultiInsert) ([]*Target, error) {
 		t.Plan = plans[i]
 	}
 	return targets, nil
-}
-
-// Delete binds the condition of a DELETE from t. keys has one row for each partition of t, with the typed values of the partition columns. The plan
-// returns, as bigint, the indexes of the rows of keys that satisfy the condition. It reads no file of t unless a subquery does.
-func Delete(env *Env, st *ast.Delete, t *catalog.Table, keys arrow.Record) (logical.Node, error) {
-	const index = "$index"
-	partitions := &logical.Values{Out: []logical.Field{{Name: index, T: datatype.BigInt}}}
-	typeOf := meaning.ColumnTypes(t)
-	for _, c := range t.Partition {
-		partitions.Out = append(partitions.Out, logical.Field{Name: c.Name, T: typeOf(c)})
-	}
-	for i := range keys.NumRows() {
-		row := []expr.Expr{expr.BigInt(i)}
-		for _, column := range keys.Columns() {
-			row = append(row, &expr.Literal{Value: array.NewSlice(column, i, i+1)})
-		}
-		partitions.Rows = append(partitions.Rows, row)
-	}
-	b := newBinder(env)
-	defer b.memory.Close()
-	b.noteTime(st)
-	b.meanings = true
-	source := b.virtual(partitions, cmp.Or(st.Alias.Name, t.Name))
-	for i := range source.cols {
-		source.cols[i].db = t.DatabaseThere()
-	}
-	items := []ast.SelectItem{{Expr: &ast.Name{Parts: []ast.Ident{{Name: index}}}}}
-	n, err := b.query(&ast.Query{Body: &ast.Select{Pos: st.Pos, Items: items, Where: st.Where}}, queryCtx{top: true, source: &source})
-	if err == nil {
-		n, err = b.finish(n)
-	}
-	if err != nil {
-		return nil, notByPartitions(st, t, err)
-	}
-	for at := n; len(at.Inputs()) > 0; at = at.Inputs()[0] {
-		if f, ok := at.(*logical.Filter); ok && slices.ContainsFunc(f.Conds, expr.IsVolatile) {
-			return nil, errPartOfPartition(t, st.Where.Span(), "the condition can differ between the rows of a partition")
-		}
-	}
-	return n, nil
-}
-
-// notByPartitions replaces err with a clearer error if err was caused by a reference to a data column of t, which the condition of a DELETE cannot use.
-// Other errors are returned unchanged.
-func notByPartitions(st *ast.Delete, t *catalog.Table, err error) error {
-	var unknown *diag.Error
-	if !errors.As(err, &unknown) || unknown.Kind != diag.Unknown {
-		return err
-	}
-	ast.Walk(st, func(n ast.Node) bool {
-		if name, ok := n.(*ast.Name); ok && name.Start == unknown.Span.Start {
-			for _, part := range name.Parts {
-				if strings.HasPrefix(part.Name, "$") || slices.ContainsFunc(t.Columns, func(c catalog.Column) bool { return c.Name == part.Name }) {
-					err = errPartOfPartition(t, name.Span(), part.Name+" is not a partition column")
-				}
-			}
-		}
-		return true
-	})
-	return err
-}
-
-func errPartOfPartition(t *catalog.Table, at diag.Span, why string) error {
-	err := diag.At(at, diag.Unsupported, "DELETE can remove only whole partitions or all rows of %s: %s", t.FullName(), why)
-	if t.IsPartitioned() {
-		return err.WithHint("overwrite the table with the rows to keep: INSERT OVERWRITE TABLE %[1]s SELECT * FROM %[1]s WHERE …; "+
-			"a partition in which no row remains needs a DELETE by its partition columns", t.FullName())
-	}
-	return err.WithHint("overwrite the table with the rows to keep: INSERT OVERWRITE TABLE %[1]s SELECT * FROM %[1]s WHERE …", t.FullName())
 }
 
 // reader returns another reference to the shared relation source, with the same column names but new column IDs.

@@ -225,7 +225,7 @@ var hiddenColumns = [...]struct {
 func (b *binder) scanAsDeclared(t *catalog.Table, alias string, at diag.Span) relation {
 	t = TableAtLevel(b.asSet(t), b.assumedLevel())
 	n := &logical.Scan{Table: t, Alias: alias, ID: b.id(), At: at, Recursive: b.recursive(t), Strict: b.strict(t)}
-	n.InView = len(b.views) > 0
+	n.InView, n.Exact = len(b.views) > 0, b.exact
 	b.digits = max(b.digits, ShownDigits(t, b.session.Settings))
 	add := func(name string, typ arrow.DataType, source logical.ColumnSource, index int) {
 		f := b.field(alias, name, typ)

@@ -32,6 +32,7 @@ func (c *cutter) scan(n *logical.Scan) (*stageBuilder, error) {
 		ScanId: n.ID, Format: n.Table.Format.Reader(), Properties: n.Table.Properties(), Table: n.Table.FullName(),
 		DataColumns: catalogFields(n.Table.Columns), PartitionColumns: catalogFields(n.Table.Partition),
 		Filters: filters, Limit: n.Limit, Strict: n.Strict, Guessed: n.Table.Guessed, Named: n.Table.Named,
+		ForDelete: n.ForDelete,
 	}
 	s.Format = serde.TaskFormat(s.Format, s.Properties)
 	if copied := copiedColumns(n); copied != "" {

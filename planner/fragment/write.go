@@ -27,7 +27,7 @@ func (c *cutter) write(n *logical.Write) (*stageBuilder, error) {
 	w := &winnowpb.Write{
 		Format: n.Format, Properties: map[string]string{}, Columns: catalogFields(n.Table.Columns),
 		Staging: n.Staging, Location: n.Location, MaxPartitions: n.MaxPartitions, Name: n.Name, File: n.File,
-		Concatenate: n.Concatenate, KeepProtection: n.Concatenate,
+		Concatenate: n.Concatenate, KeepProtection: n.Concatenate, Cut: n.Cut,
 	}
 	maps.Copy(w.Properties, n.Properties)
 	for _, col := range n.Table.Partition[len(n.Table.Partition)-n.Dynamic:] {

@@ -144,6 +144,10 @@ type Scan struct {
 	Recursive bool
 	// Strict is set if the first value or record that does not fit the table fails the query.
 	Strict bool
+	// Exact is set if the dates in paths may not prune the scan, because that can miss late rows.
+	Exact bool
+	// ForDelete is set if DELETE removes the rows that meet the condition above the scan; see winnowpb.Scan.
+	ForDelete bool
 	// ForUnion is set if the scan stands for those of several branches of a union.
 	ForUnion bool
 	// InView is set if the scan belongs to the definition of a view.
@@ -488,4 +492,5 @@ type Write struct {
 	Replace       bool          // replace the rows of that table
 	File          bool          // Location is the one file to write
 	Concatenate   bool          // Input is a Scan, whose files are merged as they are
+	Cut           bool          // with Concatenate: each file is copied alone, without the rows that its split names
 }

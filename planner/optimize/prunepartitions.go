@@ -97,6 +97,10 @@ func newKeyFilter(ctx context.Context, env *Env, s *logical.Scan, outer []expr.E
 	if k.table, err = k.asked(ctx, k.table); err != nil {
 		return nil, err
 	}
+	if s.Exact {
+		k.time, k.timed = nil, nil
+		return k, nil
+	}
 	if time != nil {
 		return k, k.overrule(ctx)
 	}

@@ -162,7 +162,7 @@ func (f *branchFinder) filesKey(b unionBranch) string {
 	s, t, p, h := b.scan, b.scan.Table, b.scan.Pruned, sha256.New()
 	fmt.Fprintf(h, "%p %p", b.union, t.Version)
 	fmt.Fprintln(h, t.FullName(), t.Location, t.Format.Reader(), t.Properties(), t.Columns, t.Partition, t.Guessed)
-	fmt.Fprintln(h, s.Recursive, s.Strict, s.Copied, s.Narrowed, s.Divides == nil, p.Time, p.Partitions)
+	fmt.Fprintln(h, s.Recursive, s.Strict, s.ForDelete, s.Copied, s.Narrowed, s.Divides == nil, p.Time, p.Partitions)
 	for _, file := range p.Filter.Files[t.Location] {
 		fmt.Fprintln(h, file.Path)
 	}

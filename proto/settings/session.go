@@ -150,7 +150,8 @@ var (
 		"the bytes of text in each block into which ANALYZE divides large files for a shared index")
 	FileBytes = Int("winnow.write.file.bytes", 512<<20, 1, Unbounded,
 		"the target size of the files written to a table or folder: a file that has reached it is closed")
-	MergeAge   = Duration("winnow.merge.min.age", "5m", "CONCATENATE leaves the files that were modified within this time")
+	MergeAge = Duration("winnow.merge.min.age", "5m",
+		"CONCATENATE leaves the files that were modified within this time, and DELETE refuses them on disk and in HDFS")
 	MergeSmall = Int("hive.merge.smallfiles.avgsize", 16_000_000, 0, Unbounded,
 		"CONCATENATE merges the files that have fewer bytes than this")
 	MergeTarget = Int("hive.merge.size.per.task", 256_000_000, 0, Unbounded,

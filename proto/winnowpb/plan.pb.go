@@ -9,11 +9,12 @@
 package winnowpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -2173,12 +2174,15 @@ func (x *PartitionValue) GetNull() bool {
 
 // Split has the byte ranges of files that one task reads for one Scan.
 type Split struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	ScanId        uint32                 `protobuf:"varint,1,opt,name=scan_id,json=scanId,proto3" json:"scan_id,omitempty"`
-	Files         []*FileRange           `protobuf:"bytes,2,rep,name=files,proto3" json:"files,omitempty"`
-	Caching       *Caching               `protobuf:"bytes,3,opt,name=caching,proto3" json:"caching,omitempty"`                          // unset: the scan uses no cache
-	Merged        *MergedName            `protobuf:"bytes,4,opt,name=merged,proto3" json:"merged,omitempty"`                            // set for Write.concatenate; the files are whole, and in one folder
-	OddHeaders    []*Warning             `protobuf:"bytes,65,rep,name=odd_headers,json=oddHeaders,proto3" json:"odd_headers,omitempty"` // for the last task of FileJob.FAULTS: the files that differ from the others
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	ScanId  uint32                 `protobuf:"varint,1,opt,name=scan_id,json=scanId,proto3" json:"scan_id,omitempty"`
+	Files   []*FileRange           `protobuf:"bytes,2,rep,name=files,proto3" json:"files,omitempty"`
+	Caching *Caching               `protobuf:"bytes,3,opt,name=caching,proto3" json:"caching,omitempty"` // unset: the scan uses no cache
+	Merged  *MergedName            `protobuf:"bytes,4,opt,name=merged,proto3" json:"merged,omitempty"`   // set for Write.concatenate; the files are whole, and in one folder
+	// deleted is set for Write.cut. It has the positions of the rows that leave the split's one file, in ascending order,
+	// each as a varint of its distance from the one before; see Scan.for_delete.
+	Deleted       []byte     `protobuf:"bytes,5,opt,name=deleted,proto3" json:"deleted,omitempty"`
+	OddHeaders    []*Warning `protobuf:"bytes,65,rep,name=odd_headers,json=oddHeaders,proto3" json:"odd_headers,omitempty"` // for the last task of FileJob.FAULTS: the files that differ from the others
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2237,6 +2241,13 @@ func (x *Split) GetCaching() *Caching {
 func (x *Split) GetMerged() *MergedName {
 	if x != nil {
 		return x.Merged
+	}
+	return nil
+}
+
+func (x *Split) GetDeleted() []byte {
+	if x != nil {
+		return x.Deleted
 	}
 	return nil
 }
@@ -4129,9 +4140,12 @@ type Scan struct {
 	Named   bool        `protobuf:"varint,14,opt,name=named,proto3" json:"named,omitempty"`     // the query has no *, so keys and header names that are no columns do not matter, even if it reads all columns
 	// field_ids has an entry for each data column if the metadata of the table lists its files. Each file then has its own format, and `format` is not
 	// the name of a SerDe, so that a worker that does not know this field fails.
-	FieldIds      []*FieldID    `protobuf:"bytes,15,rep,name=field_ids,json=fieldIds,proto3" json:"field_ids,omitempty"`
-	NameMapping   []*MappedName `protobuf:"bytes,16,rep,name=name_mapping,json=nameMapping,proto3" json:"name_mapping,omitempty"`
-	ForJob        bool          `protobuf:"varint,65,opt,name=for_job,json=forJob,proto3" json:"for_job,omitempty"` // it is the input of a FileJob, so its files are not divided
+	FieldIds    []*FieldID    `protobuf:"bytes,15,rep,name=field_ids,json=fieldIds,proto3" json:"field_ids,omitempty"`
+	NameMapping []*MappedName `protobuf:"bytes,16,rep,name=name_mapping,json=nameMapping,proto3" json:"name_mapping,omitempty"`
+	ForJob      bool          `protobuf:"varint,65,opt,name=for_job,json=forJob,proto3" json:"for_job,omitempty"` // it is the input of a FileJob, so its files are not divided
+	// for_delete is set if DELETE removes the rows that pass. Bad records are left out and counted in Stats.spared_rows,
+	// and BLOCK_OFFSET is the position of a row: in a columnar file, its number.
+	ForDelete     bool `protobuf:"varint,66,opt,name=for_delete,json=forDelete,proto3" json:"for_delete,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4281,6 +4295,13 @@ func (x *Scan) GetNameMapping() []*MappedName {
 func (x *Scan) GetForJob() bool {
 	if x != nil {
 		return x.ForJob
+	}
+	return false
+}
+
+func (x *Scan) GetForDelete() bool {
+	if x != nil {
+		return x.ForDelete
 	}
 	return false
 }
@@ -6133,8 +6154,10 @@ type Write struct {
 	Concatenate bool `protobuf:"varint,21,opt,name=concatenate,proto3" json:"concatenate,omitempty"`
 	// keep_protection is set with concatenate, so that a worker which would drop KMS keys and modes refuses the task.
 	KeepProtection bool `protobuf:"varint,22,opt,name=keep_protection,json=keepProtection,proto3" json:"keep_protection,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// cut is set with concatenate to copy one file without the rows of Split.deleted. See package concat for the output.
+	Cut           bool `protobuf:"varint,23,opt,name=cut,proto3" json:"cut,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Write) Reset() {
@@ -6279,6 +6302,13 @@ func (x *Write) GetKeepProtection() bool {
 	return false
 }
 
+func (x *Write) GetCut() bool {
+	if x != nil {
+		return x.Cut
+	}
+	return false
+}
+
 // Run identifies an INSERT that can be repeated; see connectors.Run.
 type Run struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -6372,6 +6402,7 @@ type Stats struct {
 	FilesRuledOut map[string]int64       `protobuf:"bytes,27,rep,name=files_ruled_out,json=filesRuledOut,proto3" json:"files_ruled_out,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // unused; nodes of version 0.2.0 send it
 	CodedWarnings []*Warning             `protobuf:"bytes,28,rep,name=coded_warnings,json=codedWarnings,proto3" json:"coded_warnings,omitempty"`
 	Headers       []*Header              `protobuf:"bytes,29,rep,name=headers,proto3" json:"headers,omitempty"`                          // the distinct ones, for the coordinator to compare; clients do not get them
+	SparedRows    int64                  `protobuf:"varint,73,opt,name=spared_rows,json=sparedRows,proto3" json:"spared_rows,omitempty"` // see Scan.for_delete
 	FilesGrown    int64                  `protobuf:"varint,72,opt,name=files_grown,json=filesGrown,proto3" json:"files_grown,omitempty"` // read in a newer version than the listed one, so the output must not be cached
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -6608,6 +6639,13 @@ func (x *Stats) GetHeaders() []*Header {
 		return x.Headers
 	}
 	return nil
+}
+
+func (x *Stats) GetSparedRows() int64 {
+	if x != nil {
+		return x.SparedRows
+	}
+	return 0
 }
 
 func (x *Stats) GetFilesGrown() int64 {
@@ -7462,12 +7500,13 @@ const file_plan_proto_rawDesc = "" +
 	"\aFOLDERS\x10\x02\"8\n" +
 	"\x0ePartitionValue\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x12\n" +
-	"\x04null\x18\x02 \x01(\bR\x04null\"\xde\x01\n" +
+	"\x04null\x18\x02 \x01(\bR\x04null\"\xf8\x01\n" +
 	"\x05Split\x12\x17\n" +
 	"\ascan_id\x18\x01 \x01(\rR\x06scanId\x12*\n" +
 	"\x05files\x18\x02 \x03(\v2\x14.winnow.v1.FileRangeR\x05files\x12,\n" +
 	"\acaching\x18\x03 \x01(\v2\x12.winnow.v1.CachingR\acaching\x12-\n" +
-	"\x06merged\x18\x04 \x01(\v2\x15.winnow.v1.MergedNameR\x06merged\x123\n" +
+	"\x06merged\x18\x04 \x01(\v2\x15.winnow.v1.MergedNameR\x06merged\x12\x18\n" +
+	"\adeleted\x18\x05 \x01(\fR\adeleted\x123\n" +
 	"\vodd_headers\x18A \x03(\v2\x12.winnow.v1.WarningR\n" +
 	"oddHeaders\"4\n" +
 	"\n" +
@@ -7634,7 +7673,7 @@ const file_plan_proto_rawDesc = "" +
 	"\x12enforce_single_row\x18\x15 \x01(\v2\x1b.winnow.v1.EnforceSingleRowH\x00R\x10enforceSingleRow\x12+\n" +
 	"\x06sample\x18\x16 \x01(\v2\x11.winnow.v1.SampleH\x00R\x06sample\x12/\n" +
 	"\bfile_job\x18A \x01(\v2\x12.winnow.v1.FileJobH\x00R\afileJobB\x04\n" +
-	"\x02op\"\xbe\x05\n" +
+	"\x02op\"\xdd\x05\n" +
 	"\x04Scan\x12\x17\n" +
 	"\ascan_id\x18\x01 \x01(\rR\x06scanId\x12\x16\n" +
 	"\x06format\x18\x02 \x01(\tR\x06format\x12?\n" +
@@ -7655,7 +7694,9 @@ const file_plan_proto_rawDesc = "" +
 	"\x05named\x18\x0e \x01(\bR\x05named\x12/\n" +
 	"\tfield_ids\x18\x0f \x03(\v2\x12.winnow.v1.FieldIDR\bfieldIds\x128\n" +
 	"\fname_mapping\x18\x10 \x03(\v2\x15.winnow.v1.MappedNameR\vnameMapping\x12\x17\n" +
-	"\afor_job\x18A \x01(\bR\x06forJob\x1a=\n" +
+	"\afor_job\x18A \x01(\bR\x06forJob\x12\x1d\n" +
+	"\n" +
+	"for_delete\x18B \x01(\bR\tforDelete\x1a=\n" +
 	"\x0fPropertiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xff\x01\n" +
@@ -7918,7 +7959,7 @@ const file_plan_proto_rawDesc = "" +
 	"\bExchange\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\rR\x05stage\x12-\n" +
 	"\bmerge_by\x18\x02 \x03(\v2\x12.winnow.v1.SortKeyR\amergeBy\x12\x16\n" +
-	"\x06hashed\x18\x03 \x01(\bR\x06hashed\"\xdf\x05\n" +
+	"\x06hashed\x18\x03 \x01(\bR\x06hashed\"\xf1\x05\n" +
 	"\x05Write\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\tR\x06format\x12@\n" +
 	"\n" +
@@ -7938,7 +7979,8 @@ const file_plan_proto_rawDesc = "" +
 	"\areplace\x18\r \x01(\bR\areplace\x12\x12\n" +
 	"\x04file\x18\x14 \x01(\bR\x04file\x12 \n" +
 	"\vconcatenate\x18\x15 \x01(\bR\vconcatenate\x12'\n" +
-	"\x0fkeep_protection\x18\x16 \x01(\bR\x0ekeepProtection\x1a=\n" +
+	"\x0fkeep_protection\x18\x16 \x01(\bR\x0ekeepProtection\x12\x10\n" +
+	"\x03cut\x18\x17 \x01(\bR\x03cut\x1a=\n" +
 	"\x0fPropertiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1aD\n" +
@@ -7948,7 +7990,8 @@ const file_plan_proto_rawDesc = "" +
 	"\x03Run\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04open\x18\x02 \x03(\tR\x04open\x12\x12\n" +
-	"\x04time\x18\x03 \x01(\tR\x04time\"\xe3\t\n" +
+	"\x04time\x18\x03 \x01(\tR\x04time\"\x84\n" +
+	"\n" +
 	"\x05Stats\x12\x14\n" +
 	"\x05files\x18\x01 \x01(\x03R\x05files\x12\x1d\n" +
 	"\n" +
@@ -7984,6 +8027,8 @@ const file_plan_proto_rawDesc = "" +
 	"\x0ffiles_ruled_out\x18\x1b \x03(\v2#.winnow.v1.Stats.FilesRuledOutEntryR\rfilesRuledOut\x129\n" +
 	"\x0ecoded_warnings\x18\x1c \x03(\v2\x12.winnow.v1.WarningR\rcodedWarnings\x12+\n" +
 	"\aheaders\x18\x1d \x03(\v2\x11.winnow.v1.HeaderR\aheaders\x12\x1f\n" +
+	"\vspared_rows\x18I \x01(\x03R\n" +
+	"sparedRows\x12\x1f\n" +
 	"\vfiles_grown\x18H \x01(\x03R\n" +
 	"filesGrown\x1a;\n" +
 	"\rBadTextsEntry\x12\x10\n" +

@@ -1,19 +1,16 @@
 package follow
 
 import (
-	"path"
-	"strings"
-
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// skipMerged marks the new files of CONCATENATE as old, unless their records may not have been emitted.
+// skipMerged marks the new files of CONCATENATE and DELETE as old, unless their records may not have been emitted.
 func (t *Table) skipMerged() {
 	var caughtUp map[string]bool
 	for _, f := range t.files {
-		if t.versions[f.version()] != nil || !isMerged(f.Path) {
+		if t.versions[f.version()] != nil || !catalog.IsMerged(f.Path) {
 			continue
 		}
 		if caughtUp == nil {
@@ -23,11 +20,6 @@ func (t *Table) skipMerged() {
 			t.note(f, &stream{cold: true, file: f})
 		}
 	}
-}
-
-func isMerged(file string) bool {
-	start, write, _ := catalog.SplitName(file)
-	return write != "" && strings.HasPrefix(path.Base(file), start+catalog.MergedMark)
 }
 
 // caughtUp returns the folders that have lost files since the last Poll, and whether all those had been read.

@@ -335,7 +335,8 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 		return nil, Skipped{}, err
 	}
 	defer z.close()
-	out, caching := &winnowpb.Split{ScanId: split.ScanId, Merged: split.Merged}, &winnowpb.Caching{Analyze: s.analyze}
+	out := &winnowpb.Split{ScanId: split.ScanId, Merged: split.Merged, Deleted: split.Deleted}
+	caching := &winnowpb.Caching{Analyze: s.analyze}
 	out.Files = make([]*winnowpb.FileRange, 0, len(z.files))
 	for i, f := range z.files {
 		if counted[i] { // the shared index has its times too

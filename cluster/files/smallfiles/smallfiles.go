@@ -23,6 +23,7 @@ import (
 const (
 	mostFiles     = 200_000 // in a group, whose task is one message
 	longestStart  = 140     // file systems allow 255 bytes for a name
+	longestName   = 170     // likewise, for the copy of one file
 	longestFormat = 8       // with its dot; a longer extension is taken for an ID
 
 	// exampleMiddle has the form of what a task puts between the start and the end of a name.
@@ -38,9 +39,7 @@ type Group struct {
 // Groups divides files into groups of at least two files, and of at most about mostBytes. It also returns the files for
 // which there is no suitable name.
 func Groups(files []connectors.Object, readers *Readers, mostBytes int64) (groups []Group, nameless []connectors.Object) {
-	meaning := func(file string) string {
-		return fmt.Sprintln(connectors.Parent(file), extension(file), dateOf(ownName(file)), readers.meaning(file))
-	}
+	meaning := readers.meaningOfName
 	var all []Group
 	last, bytes := map[string]int{}, map[string]int64{} // of the newest group with a meaning
 	for _, o := range files {
@@ -64,6 +63,22 @@ func Groups(files []connectors.Object, readers *Readers, mostBytes int64) (group
 		}
 	}
 	return groups, nameless
+}
+
+func (all *Readers) meaningOfName(file string) string {
+	return fmt.Sprintln(connectors.Parent(file), extension(file), dateOf(ownName(file)), all.meaning(file))
+}
+
+// Alone returns the Group for a copy of one file, which keeps the whole name if it can. ok is false if no name suits.
+func Alone(o connectors.Object, readers *Readers) (g Group, ok bool) {
+	g = Group{Files: []connectors.Object{o}, End: extension(o.Path)}
+	g.Start = strings.TrimSuffix(strings.TrimSuffix(ownName(o.Path), g.End), "-") + "-"
+	whole := connectors.Parent(o.Path) + "/" + g.Start + exampleMiddle + g.End
+	if len(g.Start+g.End) <= longestName && readers.meaningOfName(whole) == readers.meaningOfName(o.Path) {
+		return g, true
+	}
+	ok = g.findName(readers.meaningOfName)
+	return g, ok
 }
 
 // findName prefers what the names have in common, since the rest of a name is true of only some rows.

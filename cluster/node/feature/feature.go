@@ -34,7 +34,7 @@ const Newest = 13
 
 // Revision counts the changes of the messages and features, so that two builds with the same Newest can tell which is
 // older.
-const Revision = 13
+const Revision = 14
 
 // Next is the protocol of the features that were added while Newest could not be raised. Only workers with this
 // Revision have them; see member.Release.Has.

@@ -126,6 +126,10 @@ func (s *statement) validateDelete(ctx context.Context, st *ast.Delete) error {
 	if err != nil {
 		return err
 	}
+	if t.InFiles() && bind.DeletesRows(env.Bind, st, t) {
+		_, err = bind.DeleteRows(env.Bind, st)
+		return err
+	}
 	_, _, err = env.Deleted(ctx, t, st)
 	return err
 }

@@ -96,6 +96,9 @@ func (s *Statement) complete(ctx context.Context, out *Output, each func(arrow.R
 // StrayFiles reports whether repeated tasks of the last plan of Execute may have left files that it has not listed.
 func (s *Statement) StrayFiles() bool { return s.strayFiles }
 
+// SparedRows returns the number of bad records that the scans of DELETE have left out so far.
+func (s *Statement) SparedRows() int64 { return s.Stats.GetSparedRows() }
+
 // forOnePlan is for statements that have many plans. release frees what planning and listing have charged to the context.
 func forOnePlan(ctx context.Context) (_ context.Context, release func()) {
 	part := budget.FromContext(ctx).Part(0)

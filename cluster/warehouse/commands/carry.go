@@ -147,5 +147,5 @@ func (s *Statement) digest(ctx context.Context, o connectors.Object) (string, er
 	}
 	sum := sha256.New()
 	_, err = io.Copy(sum, r)
-	return string(sum.Sum(nil)), errors.Join(err, r.Close())
+	return fmt.Sprintf("%x", sum.Sum(nil)), errors.Join(err, r.Close())
 }

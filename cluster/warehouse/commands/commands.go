@@ -59,6 +59,8 @@ type Host interface {
 	HasIndex(t *catalog.Table) bool
 	// MayRestart reports whether the statement starts again if it returns err before it has had an effect.
 	MayRestart(err error) bool
+	// SparedRows returns the number of bad records that the scans of DELETE have left out so far.
+	SparedRows() int64
 	// StrayFiles reports whether repeated tasks of the last plan of Execute may have left files that it has not listed.
 	StrayFiles() bool
 	// Quietly calls f, and drops the warnings that it causes.
@@ -96,6 +98,8 @@ type Statement struct {
 	saved []saved   // rows of a scheduled run that the commit delivers
 	added []written // the new files of all its transactions
 
+	searched []*logical.Scan // the scans in which DELETE has sought rows, with their partitions
+
 	onlyRows    bool // Rows counts all that it does; see Empty
 	sharesFiles bool // workers may check and copy its files
 
@@ -126,7 +130,7 @@ func (s *Statement) Run(ctx context.Context, st ast.Statement) (out Outcome, err
 			}
 		}
 	}
-	s.saved, s.added, s.lost = nil, nil, nil
+	s.saved, s.added, s.lost, s.searched = nil, nil, nil, nil
 	defer func() {
 		if err != nil && ctx.Err() == nil {
 			err = cmp.Or(s.lost, err)

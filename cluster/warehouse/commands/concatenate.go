@@ -63,7 +63,7 @@ func (s *Statement) concatenate(ctx context.Context, st *ast.AlterTable) (Outcom
 		if len(parts) > 1 {
 			plan.location = visibility.Root(t, p.folder)
 		}
-		if plan.foreign, err = s.mergesForeign(ctx, t, p); err != nil {
+		if plan.foreign, err = s.mergesForeign(ctx, "concatenate", t, p); err != nil {
 			return Outcome{}, err
 		}
 		plans[plan] = append(plans[plan], p)
@@ -95,8 +95,8 @@ func (s *Statement) concatenate(ctx context.Context, st *ast.AlterTable) (Outcom
 }
 
 // mergesForeign reports whether the files of p include some of other programs or users. It refuses them where an
-// overwrite would.
-func (s *Statement) mergesForeign(ctx context.Context, t *catalog.Table, p *mergedPartition) (bool, error) {
+// overwrite would, with an error that says what the statement cannot do.
+func (s *Statement) mergesForeign(ctx context.Context, action string, t *catalog.Table, p *mergedPartition) (bool, error) {
 	if s.managedOutside(t) && owns(t, p.folder) {
 		_, found, err := s.splitOwn(ctx, t, p.files)
 		return len(found) > 0, err
@@ -119,9 +119,9 @@ func (s *Statement) mergesForeign(ctx context.Context, t *catalog.Table, p *merg
 		return false, err
 	}
 	if !own && !s.force() {
-		return false, diag.Errorf(diag.Denied, "cannot concatenate %s: %s contains files that this warehouse did not write",
-			t.FullName(), p.folder).WithReason(diag.ForeignFiles).
-			WithHint("set winnow.force.overwrite=true to merge them, and to move the originals to the trash")
+		return false, diag.Errorf(diag.Denied, "cannot %s %s: %s contains files that this warehouse did not write",
+			action, t.FullName(), p.folder).WithReason(diag.ForeignFiles).
+			WithHint("set winnow.force.overwrite=true to rewrite them, and to move the originals to the trash")
 	}
 	return !own || exported, s.checkWriter(p.folder, files, false)
 }
@@ -130,20 +130,9 @@ func (s *Statement) mergesForeign(ctx context.Context, t *catalog.Table, p *merg
 func (s *Statement) merge(
 	ctx context.Context, tx *transaction, plan mergePlan, parts []*mergedPartition, sources map[string]bool,
 ) error {
-	t := parts[0].table
-	staging, name, err := tx.into(ctx, t, plan.location)
+	node, err := tx.copyNode(ctx, parts[0].table, plan.location, plan.foreign)
 	if err != nil {
 		return err
-	}
-	node := &logical.Write{
-		Concatenate: true, Input: &logical.Scan{Table: t, Pruned: &logical.Pruned{}}, Table: t, Location: plan.location,
-		Staging: staging, Name: catalog.MergedMark + strings.TrimPrefix(name, catalog.FilePrefix),
-	}
-	if plan.foreign {
-		node.Name += ownership.ForeignMark
-	}
-	for i, column := range []string{"path", "final", "sources"} {
-		node.Out = append(node.Out, logical.Field{ID: uint32(writeIDs + i), Name: column, T: datatype.String})
 	}
 	var files []written
 	err = s.ExecuteSplits(ctx, node, splitsOf(parts), func(rec arrow.Record) {
@@ -161,6 +150,27 @@ func (s *Statement) merge(
 	}
 	tx.add(files)
 	return s.removeLostAttempts(ctx, node, files)
+}
+
+// copyNode returns the plan of package concat for files of table at or below location.
+func (t *transaction) copyNode(
+	ctx context.Context, table *catalog.Table, location string, foreign bool,
+) (*logical.Write, error) {
+	staging, name, err := t.into(ctx, table, location)
+	if err != nil {
+		return nil, err
+	}
+	node := &logical.Write{
+		Concatenate: true, Input: &logical.Scan{Table: table, Pruned: &logical.Pruned{}}, Table: table, Location: location,
+		Staging: staging, Name: catalog.MergedMark + strings.TrimPrefix(name, catalog.FilePrefix),
+	}
+	if foreign {
+		node.Name += ownership.ForeignMark
+	}
+	for i, column := range []string{"path", "final", "sources"} {
+		node.Out = append(node.Out, logical.Field{ID: uint32(writeIDs + i), Name: column, T: datatype.String})
+	}
+	return node, nil
 }
 
 func splitsOf(parts []*mergedPartition) (splits []*winnowpb.Split) {
@@ -187,7 +197,7 @@ func (s *Statement) replaceMerged(
 	isExternal := !owns(t, p.folder) || t.Catalog != ""
 	tx.overwritten[p.folder] = true
 	tx.notePartitions(p.PartitionSpec)
-	return tx.replace(ctx, t, catalog.Folder{Path: p.folder, Files: files, Copy: isExternal && !foreign})
+	return tx.replace(ctx, t, catalog.Folder{Path: p.folder, Files: files, Gone: p.gone, Copy: isExternal && !foreign})
 }
 
 // checkMerged makes the statement start again if one of the merged files has changed.

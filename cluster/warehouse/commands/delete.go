@@ -13,13 +13,14 @@ import (
 	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/connectors/stores/listing"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// delete runs DELETE, which removes whole partitions or all rows of a table. The files are moved to the trash without being read, so the deleted rows
-// are not counted.
+// delete runs DELETE. Unless that removes single rows (deleterows.go), the files of whole partitions or of the table are
+// moved to the trash without being read, so the deleted rows are not counted.
 func (s *Statement) delete(ctx context.Context, st *ast.Delete) (Outcome, error) {
 	t, err := s.env.DataTable(st.Table)
 	if err != nil {
@@ -28,6 +29,9 @@ func (s *Statement) delete(ctx context.Context, st *ast.Delete) (Outcome, error)
 	if t.Handler != "" {
 		return Outcome{}, diag.At(st.Table.Span(), diag.Unsupported, "DELETE works by removing files, but the rows of %s are stored by the handler %s", t.FullName(), t.Handler).
 			WithHint("%s", removalHint(t))
+	}
+	if bind.DeletesRows(s.env.Bind, st, t) {
+		return s.deleteRows(ctx, t, st)
 	}
 	if why, _, err := readOnly(t); err != nil {
 		return Outcome{}, diag.Place(err, st.Table.Span())

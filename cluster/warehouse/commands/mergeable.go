@@ -37,6 +37,7 @@ type mergedPartition struct {
 	folder string
 	files  []connectors.Object
 	groups []smallfiles.Group
+	gone   bool // see catalog.Folder.Gone
 }
 
 // mergeable returns the partitions of st that have files to merge.
@@ -161,10 +162,8 @@ func (s *Statement) listTogether(ctx context.Context, parts []*mergedPartition, 
 func (s *Statement) listSmall(
 	ctx context.Context, store connectors.Store, filter *visibility.Filter, p *mergedPartition, names map[any]int,
 ) error {
-	request := filesource.Request{Table: p.table, Recursive: bind.Recursive(s.env.Bind, p.table)}
-	source := filesource.New(s.Set, nil, request, s.Warn)
-	selector, ofTable := source.Selector(p.Location), discover.Selector(p.table)
-	c, err := s.contentsIn(ctx, store, filter, outputOf(p.table), p.folder, source.Recursive || selector.HasPattern())
+	reads, deep := s.readerOf(p)
+	c, err := s.contentsIn(ctx, store, filter, outputOf(p.table), p.folder, deep)
 	if err != nil {
 		return err
 	}
@@ -173,7 +172,7 @@ func (s *Statement) listSmall(
 	age := settings.MergeAge.Get(set)
 	for _, o := range c.visible {
 		names[s.identity(o)]++
-		isRead := selector.Match(o.Path) && !ofTable.Excludes(o.Path) && o.Archive == connectors.Readable
+		isRead := reads(o) && o.Archive == connectors.Readable
 		isSmall := o.Size > 0 && o.Size < large
 		isOld := age == 0 || time.Since(o.ModTime) >= age
 		if isRead && isSmall && isOld && s.checkClosed([]connectors.Object{o}) == nil {
@@ -184,6 +183,15 @@ func (s *Statement) listSmall(
 	rotating := smallfiles.Rotating(c.visible)
 	s.leave(p, "it belongs to a log that is being rotated", func(o connectors.Object) bool { return rotating[o.Path] })
 	return nil
+}
+
+// readerOf returns the test for the files that p reads, and whether they can be in subfolders.
+func (s *Statement) readerOf(p *mergedPartition) (reads func(connectors.Object) bool, deep bool) {
+	request := filesource.Request{Table: p.table, Recursive: bind.Recursive(s.env.Bind, p.table)}
+	source := filesource.New(s.Set, nil, request, s.Warn)
+	selector, ofTable := source.Selector(p.Location), discover.Selector(p.table)
+	reads = func(o connectors.Object) bool { return selector.Match(o.Path) && !ofTable.Excludes(o.Path) }
+	return reads, source.Recursive || selector.HasPattern()
 }
 
 // identity is equal for all names of a listed file.

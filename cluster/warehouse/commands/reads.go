@@ -12,6 +12,9 @@ const maxRead = 64
 // NoteRead adds the folders of a scan to the read set that a write declares at its commit. The table's folder represents all partitions in it, including
 // new ones.
 func (s *Statement) NoteRead(scan *logical.Scan) {
+	if scan.ForDelete {
+		s.searched = append(s.searched, scan)
+	}
 	if scan.Table.Location == "" {
 		return
 	}

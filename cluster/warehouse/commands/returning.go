@@ -23,9 +23,10 @@ import (
 type removedPartition struct {
 	ddl.Returned
 	former catalog.Folder // where its files were
+	rest   catalog.Rest
 
 	copies   []carriedFile       // the files that its folder lacks
-	tails    []connectors.Object // files with the lines that were appended to its files while they left
+	excess   []connectors.Object // files whose rows come back with its own: copies, and lines appended during the move
 	found    int                 // the number of its files in the trash or in place
 	missing  int                 // the number of those that have been deleted
 	refilled bool                // the partition has files that the entry does not have
@@ -42,7 +43,7 @@ func (s *Statement) returnable(
 	var all []*removedPartition
 	folders := visibility.Folders{}
 	for _, to := range destinations {
-		p := &removedPartition{Returned: to}
+		p := &removedPartition{Returned: to, rest: d.Removal.Partitions[to.Index].Rest}
 		if i := d.Removal.Partitions[to.Index].Folder; i >= 0 {
 			p.former = d.Folders[i]
 		}
@@ -129,7 +130,7 @@ func (s *Statement) planCopies(
 		p.found++
 		to := folder + "/" + was.Name
 		if tail, continued := visible[trash.Continuation(d, to)]; continued {
-			p.tails = append(p.tails, tail)
+			p.excess = append(p.excess, tail)
 			delete(visible, tail.Path)
 		}
 		own, err := s.isOwnFile(t, p.former.Path+"/"+was.Name)
@@ -154,7 +155,39 @@ func (s *Statement) planCopies(
 		}
 		p.copies = append(p.copies, carriedFile{from: o, name: was.Name, renamed: own || taken, foreign: !own})
 	}
-	p.refilled = len(visible) > 0
+	if len(p.rest.Copies) > 0 {
+		return s.findCopies(ctx, p, visible)
+	}
+	_, hasOther := visible[folder+"/"+p.rest.Other]
+	p.refilled = len(visible) > 0 && !hasOther
+	return nil
+}
+
+// findCopies adds the copies that a DELETE of single rows has written to p.excess. If one has changed or gone, its rows
+// may be in other files.
+func (s *Statement) findCopies(ctx context.Context, p *removedPartition, visible map[string]connectors.Object) error {
+	sizes, wanted := map[int64]bool{}, map[string]int{}
+	for _, c := range p.rest.Copies {
+		sizes[c.Size] = true
+		wanted[c.SHA256]++
+	}
+	missing := len(p.rest.Copies)
+	for _, path := range slices.Sorted(maps.Keys(visible)) {
+		o := visible[path]
+		if !sizes[o.Size] || !catalog.IsMerged(path) {
+			continue
+		}
+		sum, err := s.digest(ctx, o)
+		if err != nil {
+			return err
+		}
+		if wanted[sum] > 0 {
+			wanted[sum]--
+			missing--
+			p.excess = append(p.excess, o)
+		}
+	}
+	p.refilled = missing > 0
 	return nil
 }
 
@@ -189,7 +222,7 @@ func (t *transaction) putBack(ctx context.Context, table *catalog.Table, d *cata
 		if err := t.restoreFolders(ctx, folder, d.Removal.Partitions[p.Index].Protections); err != nil {
 			return err
 		}
-		if err := t.replaceTails(ctx, table, p); err != nil {
+		if err := t.replaceExcess(ctx, table, p); err != nil {
 			return err
 		}
 	}
@@ -202,14 +235,13 @@ func (t *transaction) putBack(ctx context.Context, table *catalog.Table, d *cata
 	return t.takeOutOf(ctx, d, parts)
 }
 
-// replaceTails removes the tails of p, because its files come back with those lines.
-func (t *transaction) replaceTails(ctx context.Context, table *catalog.Table, p *removedPartition) error {
+func (t *transaction) replaceExcess(ctx context.Context, table *catalog.Table, p *removedPartition) error {
 	folder := folderOf(p.PartitionSpec)
-	tails, err := t.s.records(ctx, folder, p.tails)
-	if len(tails) == 0 || err != nil {
+	excess, err := t.s.records(ctx, folder, p.excess)
+	if len(excess) == 0 || err != nil {
 		return err
 	}
-	return t.replace(ctx, table, catalog.Folder{Path: folder, Files: tails})
+	return t.replace(ctx, table, catalog.Folder{Path: folder, Files: excess})
 }
 
 func (t *transaction) registerReturned(table *catalog.Table, parts []*removedPartition) {

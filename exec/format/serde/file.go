@@ -23,7 +23,19 @@ type Input struct {
 	*textfile.Input
 	Odd     bool     // the table's definition does not seem to fit the file; a warning said so
 	Unknown []string // names in its header that are no columns, if the table matches them by name
+	Origin  Origin
 }
+
+// Origin says how the text of an Input derives from the decompressed text of its file.
+type Origin int
+
+// Values of Origin.
+const (
+	AsStored   Origin = iota
+	FromLines         // each line is made of a stored line, or of several if a container runtime has divided it
+	FromValues        // each line is a stored JSON value
+	Unwrapped         // the records are taken out of documents or batches
+)
 
 // OpenInput returns the text of a file; see textfile.Opener. raw must read the file from its first byte, and path is used in errors and warnings. The
 // caller must close each Input before opening the next. A table with winnow.detect adapts to the layout of the file; see Forms.
@@ -49,20 +61,24 @@ func (t *Table) OpenInput(path string, raw io.Reader, warn warning.Func) (*Input
 		}
 	case t.Format.unwrap != nil:
 		in.Reader, in.Verbatim = t.Format.unwrap(t.spec.props, path, in.Reader), false
+		in.Origin = Unwrapped
 	case t.Envelope.Rewrites():
 		if t.events == nil {
 			t.events = t.Envelope.NewReader(t.MaxLine)
 		}
 		t.events.ChargeTo(t.files.Memory)
 		t.events.Reset(path, in.Reader, warn)
-		in.Reader, in.Verbatim = t.events, false
+		in.Reader, in.Verbatim, in.Origin = t.events, false, FromLines
+		if t.Envelope.HasBatches() {
+			in.Origin = Unwrapped
+		}
 	case t.Format.reorders(t.spec.props):
 		if t.reorderer == nil {
 			t.reorderer = logfields.NewReorderer(t.fieldOrder())
 		}
-		in.Reader, in.Verbatim = t.reorderer.Reader(path, in.Reader, warn), false
+		in.Reader, in.Verbatim, in.Origin = t.reorderer.Reader(path, in.Reader, warn), false, FromLines
 	case t.needsLines(text.Head):
-		in.Reader, in.Undivided, in.Verbatim = t.asLines(in.Reader), true, false
+		in.Reader, in.Undivided, in.Verbatim, in.Origin = t.asLines(in.Reader), true, false, FromValues
 	}
 	if t.matched != nil {
 		in.Unknown, in.Undivided = t.matched.unknown, in.Undivided || t.needsWholeFile()

@@ -1,6 +1,7 @@
-// Package concat implements the operator of ALTER TABLE … CONCATENATE, which merges the files of a split.
+// Package concat implements the operators that copy records as they are stored: that of ALTER TABLE … CONCATENATE,
+// which merges the files of a split, and that of DELETE, which copies a file without some rows (cut.go).
 //
-// It fetches each file once, and appends it to the output for its kind: its protection, and its codec and header or its
+// A merge fetches each file once, and appends it to the output for its kind: its protection, and its codec and header or its
 // schema. It knows little about formats. Instead, the ordinary scan reads each source and each stored output, and an
 // output counts only if it has the same rows as its sources. A file that cannot be merged stays, with a warning.
 //
@@ -55,6 +56,7 @@ type concat struct {
 	open    []*output // the most recently used is last
 	done    []*output
 	created int
+	month   string // ends the name of the next output, to date its times; see yearless.monthFor
 	started bool
 }
 
@@ -81,6 +83,9 @@ func New(env *op.Env, n *winnowpb.Node, input op.Operator, newScan NewScan) (op.
 		}
 	}
 	c.store, err = env.Set.Store(c.spec.Location)
+	if c.spec.Cut {
+		return cutter{c}, err
+	}
 	return c, err
 }
 
@@ -112,9 +117,7 @@ func (c *concat) Next(ctx context.Context) (arrow.Record, error) {
 func (c *concat) merge(ctx context.Context) (err error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	if c.memory = budget.NewBuffers(ctx, budget.Fetching); c.memory != nil {
-		c.memory.Idle = c.Env.Slot.Without
-	}
+	c.openMemory(ctx)
 	defer c.memory.Release()
 	for some := range slices.Chunk(c.split.Files, filesAhead) {
 		if err = c.addAll(ctx, some); err != nil {
@@ -130,11 +133,20 @@ func (c *concat) merge(ctx context.Context) (err error) {
 	return err
 }
 
+func (c *concat) openMemory(ctx context.Context) {
+	if c.memory = budget.NewBuffers(ctx, budget.Fetching); c.memory != nil {
+		c.memory.Idle = c.Env.Slot.Without
+	}
+}
+
+func objectOf(f *winnowpb.FileRange) connectors.Object {
+	return connectors.Object{Path: f.Path, Size: f.Size, ETag: f.Etag, ModTime: time.Unix(0, f.ModTimeUnixNanos)}
+}
+
 func (c *concat) addAll(ctx context.Context, ranges []*winnowpb.FileRange) (err error) {
 	files := make([]connectors.Range, len(ranges))
 	for i, f := range ranges {
-		o := connectors.Object{Path: f.Path, Size: f.Size, ETag: f.Etag, ModTime: time.Unix(0, f.ModTimeUnixNanos)}
-		files[i] = connectors.Range{Object: o, Len: o.Size}
+		files[i] = connectors.Range{Object: objectOf(f), Len: f.Size}
 	}
 	if store, ok := c.store.(protection.Observer); ok {
 		ctx = store.ObserveProtection(ctx)
@@ -255,5 +267,5 @@ func (c *concat) leave(file, why string) {
 func (c *concat) finalPath() string {
 	_, attempt, _ := strings.Cut(c.Env.Task.GetAttemptId(), "-")
 	folder, name := connectors.Parent(c.split.Files[0].Path), c.split.Merged
-	return fmt.Sprintf("%s/%s%s-%s-%05d%s", folder, name.Start, c.spec.Name, attempt, c.created, name.End)
+	return fmt.Sprintf("%s/%s%s-%s-%05d%s%s", folder, name.Start, c.spec.Name, attempt, c.created, c.month, name.End)
 }

@@ -38,6 +38,8 @@ type reader struct {
 
 	// searchFrom is the first column in which a time counts amid other text. Usually that is the raw record.
 	searchFrom int
+	// hasOffsets says that the last column has the offsets of the records, and is no part of a digest.
+	hasOffsets bool
 }
 
 func newReader(env *op.Env, of *winnowpb.Scan, newScan NewScan) *reader {
@@ -68,9 +70,24 @@ func newReader(env *op.Env, of *winnowpb.Scan, newScan NewScan) *reader {
 	return r
 }
 
+// addOffsets makes the positions in digestOf those of a text, as in winnowpb.Scan.ForDelete.
+func (r *reader) addOffsets() {
+	spec := r.node.GetScan()
+	spec.Columns = append(spec.Columns, &winnowpb.ScanColumn{Source: winnowpb.ScanColumn_BLOCK_OFFSET})
+	r.node.Schema = append(r.node.Schema, &winnowpb.Field{Name: "$offset", Type: "bigint"})
+	r.hasOffsets = true
+}
+
 // digest reads o. It adds the times in its rows to found, unless that is nil.
 func (r *reader) digest(
 	ctx context.Context, store connectors.Store, o connectors.Object, found yearless,
+) (digest, error) {
+	return r.digestOf(ctx, store, o, found, func(int64) bool { return true })
+}
+
+// digestOf is like digest for the rows whose positions are wanted. It asks for each row, in the order of the file.
+func (r *reader) digestOf(
+	ctx context.Context, store connectors.Store, o connectors.Object, found yearless, wanted func(position int64) bool,
 ) (d digest, _ error) {
 	whole := &winnowpb.FileRange{
 		Path: o.Path, Size: o.Size, Length: o.Size, Etag: o.ETag, ModTimeUnixNanos: o.ModTime.UnixNano(),
@@ -84,10 +101,20 @@ func (r *reader) digest(
 	if err != nil {
 		return d, err
 	}
+	position := int64(-1)
 	err = op.Drain(ctx, rows, func(rec arrow.Record) error {
 		columns := rec.Columns()
+		var offsets []int64
+		if last := len(columns) - 1; r.hasOffsets {
+			columns, offsets = columns[:last], columns[last].(*array.Int64).Int64Values()
+		}
 		for i := range int(rec.NumRows()) {
-			d = d.plus(digest{1, r.hash(columns, i, found)})
+			if position++; offsets != nil {
+				position = offsets[i]
+			}
+			if wanted(position) {
+				d = d.plus(digest{1, r.hash(columns, i, found)})
+			}
 		}
 		return nil
 	})
@@ -108,28 +135,6 @@ func (r *reader) hash(columns []arrow.Array, row int, found yearless) uint64 {
 		}
 	}
 	return xxh3.Hash(r.key)
-}
-
-// yearless holds the hours of times that get their year from their file. Any column and the first time of a record
-// count, since other tables may read the file too.
-type yearless map[int64]bool
-
-func (y yearless) add(text []byte) {
-	if stamp, ok := logtime.Parse(text); ok && stamp.NoYear {
-		y[stamp.Sec-stamp.Sec%3600] = true
-	}
-}
-
-// differIn reports whether a time has different years in two files.
-func (y yearless) differIn(a, b connectors.Object) bool {
-	for hour := range y {
-		inA, _ := logtime.FileOf([]byte(a.Path), a.ModTime.Unix()).Date(hour)
-		inB, _ := logtime.FileOf([]byte(b.Path), b.ModTime.Unix()).Date(hour)
-		if inA != inB {
-			return true
-		}
-	}
-	return false
 }
 
 // oneFile is a store for a scan, which only calls OpenRange. open reads the file from an offset.

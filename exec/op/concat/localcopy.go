@@ -8,8 +8,8 @@ import (
 	"github.com/winnowdb/winnow/exec/op"
 )
 
-// localCopy keeps the bytes of an output whose upload is held, and so cannot be read back. The checksums of the upload
-// ensure that the store has the same bytes.
+// localCopy keeps the bytes of a remote file, such as an output whose upload is held, and so cannot be read back. The
+// checksums of an upload ensure that the store has the same bytes.
 type localCopy struct {
 	file sys.File
 	data []byte // if there is no file
@@ -23,13 +23,14 @@ func newLocalCopy(m *sys.Machine) *localCopy {
 	return &localCopy{file: file}
 }
 
-func (c *localCopy) add(p []byte) error {
+// Write implements io.Writer.
+func (c *localCopy) Write(p []byte) (int, error) {
 	if c.file == nil {
 		c.data = append(c.data, p...)
-	} else if _, err := c.file.Write(p); err != nil {
-		return op.SpillError(err)
+	} else if n, err := c.file.Write(p); err != nil {
+		return n, op.SpillError(err)
 	}
-	return nil
+	return len(p), nil
 }
 
 func (c *localCopy) store() oneFile {

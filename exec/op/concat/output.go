@@ -28,7 +28,7 @@ type output struct {
 	path, final string // where it is written, and where it belongs
 	slot        *slots.Slot
 	file        io.WriteCloser
-	local       *localCopy // nil unless the upload is held
+	local       *localCopy // nil: the file is read back from its store
 	joiner      columnar.Joiner
 	bytes       int64
 	full        bool
@@ -42,7 +42,7 @@ func (o *output) Write(p []byte) (n int, err error) {
 	o.slot.Without(func() { n, err = o.file.Write(p) })
 	o.bytes += int64(n)
 	if err == nil && o.local != nil {
-		err = o.local.add(p)
+		_, err = o.local.Write(p)
 	}
 	return n, err
 }
@@ -91,6 +91,14 @@ func (c *concat) outputFor(ctx context.Context, kind outputKind) (*output, error
 
 // begin creates the file of out, for pieces like the given one.
 func (c *concat) begin(ctx context.Context, out *output, piece columnar.Piece) (err error) {
+	if err := c.createFile(ctx, out); err != nil {
+		return err
+	}
+	out.joiner, err = piece.NewJoiner(out)
+	return err
+}
+
+func (c *concat) createFile(ctx context.Context, out *output) (err error) {
 	out.slot.Without(func() { out.file, err = c.create(ctx, out) })
 	if err != nil {
 		return fmt.Errorf("create %s: %w", out.path, err)
@@ -98,8 +106,7 @@ func (c *concat) begin(ctx context.Context, out *output, piece columnar.Piece) (
 	if connectors.UploadReporter(ctx) != nil {
 		out.local = newLocalCopy(c.Env.Machine)
 	}
-	out.joiner, err = piece.NewJoiner(out)
-	return err
+	return nil
 }
 
 // finish stores and verifies an output, unless it would only be a copy of one file.
@@ -156,7 +163,7 @@ func (c *concat) storeAndVerify(ctx context.Context, out *output) (same bool, _ 
 
 // verifyAndStore is like storeAndVerify, for an output with a local copy.
 func (c *concat) verifyAndStore(ctx context.Context, out *output) (same bool, _ error) {
-	file := connectors.Object{Path: out.path, Size: out.bytes, ModTime: c.Env.Machine.Now()}
+	file := connectors.Object{Path: out.final, Size: out.bytes, ModTime: c.Env.Machine.Now()}
 	rows, err := c.reader.digest(ctx, out.local.store(), file, nil)
 	if err != nil || rows != out.rows {
 		return false, errors.Join(err, out.abort())
@@ -172,10 +179,23 @@ func (c *concat) readBack(ctx context.Context, out *output) (digest, error) {
 		return digest{}, err
 	}
 	if stored != nil {
-		return c.reader.digest(ctx, c.store, *stored, nil)
+		final := *stored
+		final.Path = out.final // its folder can date the times
+		return c.reader.digest(ctx, staged{c.store, *stored}, final, nil)
 	}
 	return digest{}, diag.Errorf(diag.Conflict, "the merged file %s was removed before its commit", out.path).
 		WithHint("nothing was changed: run the statement again")
+}
+
+// staged is a store for a scan that reads one file under the path that it is going to have.
+type staged struct {
+	connectors.Store
+	file connectors.Object
+}
+
+// OpenRange implements connectors.Store.
+func (s staged) OpenRange(ctx context.Context, _ connectors.Object, off, n int64) (io.ReadCloser, error) {
+	return s.Store.OpenRange(ctx, s.file, off, n)
 }
 
 // find is like connectors.Find, but saves an object store the request for a folder of that name.

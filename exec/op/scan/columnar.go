@@ -56,7 +56,9 @@ type columnarRange struct {
 	groups []int         // that have not been begun
 	group  int           // that is being read
 	rows   columnar.Reader
-	batch  int // the rows of its batch
+	batch  int     // the rows of its batch
+	starts []int64 // see groupStarts; only for DELETE
+	first  int64   // the number of the batch's first row in the file; only for DELETE
 	stats  *winnowpb.Stats
 
 	deleted        *deletedRows // nil: none
@@ -79,7 +81,8 @@ func newColumnarScan(s *scan, kind *columnar.Format) (op.Operator, error) {
 		props[strings.ToLower(k)] = v
 	}
 	s.bad = newBadData(s.spec, props)
-	if s.records != nil {
+	needsText := slices.ContainsFunc(s.spec.Columns, isLine)
+	if s.records != nil && (needsText || !s.spec.ForDelete) {
 		title := "columnar"
 		if kind != nil {
 			title = kind.Title
@@ -196,6 +199,9 @@ func (p *columnarScan) nextBatch(ctx context.Context) (arrow.Record, error) {
 	}
 	if r.batch = r.rows.Next(); r.batch == 0 {
 		return nil, p.nextGroup(ctx)
+	}
+	if r.starts != nil {
+		r.first = r.starts[r.group+1] - r.rows.Left() - int64(r.batch)
 	}
 	if len(p.all) == 0 {
 		r.stats.RowsRead += int64(r.batch)
@@ -334,6 +340,9 @@ func (p *columnarScan) arrays(columns []int, rows []int32) ([]arrow.Array, error
 
 func (p *columnarScan) array(i int, rows []int32) (arrow.Array, error) {
 	c, from := p.spec.Columns[i], p.columns.from[i]
+	if c.Source == winnowpb.ScanColumn_BLOCK_OFFSET {
+		return p.rowNumbers(rows), nil
+	}
 	if from.decoded < 0 {
 		p.runs = append(p.runs[:0], fileRun{p.open.rng, len(rows)})
 		return p.column(i, c, nil, len(rows))
@@ -453,6 +462,9 @@ func (p *columnarScan) openRange(ctx context.Context, r *columnarRange) error {
 		return err
 	}
 	r.deleted, r.rows, r.stats = deleted, rows, stats
+	if p.spec.ForDelete {
+		r.starts = groupStarts(f)
+	}
 	p.open = r
 	if p.top.filter != nil {
 		p.top.filter.Borrow(rows.IsLossless() && !p.bad.strict && !slices.ContainsFunc(p.written, expr.MayComplain))
@@ -519,6 +531,10 @@ func (p *columnarScan) unfit(w warning.Warning) error {
 	if p.bad.strict {
 		return diag.Errorf(diag.BadValue, "%s", w.Text).WithReason(diag.Reason(w.Code)).
 			WithHint("without %s such values are NULL", p.bad.cause())
+	}
+	if p.spec.ForDelete { // the reader does not tell in which row the value is
+		return diag.Errorf(diag.BadValue, "nothing was deleted: %s", w.Text).WithReason(diag.Reason(w.Code)).
+			WithHint("give the column a type that holds all its values")
 	}
 	w.Text += "; such values are NULL"
 	p.warn(w)

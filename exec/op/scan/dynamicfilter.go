@@ -38,7 +38,7 @@ func (s *scan) addRowFilter(column int, keys *colbuf.KeySet) error {
 		return nil
 	}
 	p := colbuf.Predicate{Column: data, Op: colbuf.InKeySet, Keys: keys}
-	if s.bad.isError() || !s.table.Pushes(p) || s.prunesBy(data) {
+	if s.checksEveryValue() || !s.table.Pushes(p) || s.prunesBy(data) {
 		return nil
 	}
 	where := s.columns.need.Where

@@ -12,10 +12,9 @@ import (
 	"github.com/winnowdb/winnow/exec/values/datatype"
 )
 
-// pushFilters pushes down to the decoder the filters that it can evaluate. If bad values are errors, no filter is pushed down, because every value must
-// be checked.
+// pushFilters pushes down to the decoder the filters that it can evaluate. If every value must be checked, no filter is pushed down.
 func (s *scan) pushFilters() error {
-	if s.bad.isError() {
+	if s.checksEveryValue() {
 		return nil
 	}
 	var stay []expr.Expr

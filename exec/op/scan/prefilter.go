@@ -58,7 +58,7 @@ func (s *scan) newPrefilter(conditions []expr.Expr) *prefilter {
 	if s.mayWidenBesides() {
 		conditions = s.beforeTypes(conditions)
 	}
-	countsAll := s.bad.isError() || !settings.Cache.Get(s.env.Task.GetSession().GetSettings())
+	countsAll := s.checksEveryValue() || !settings.Cache.Get(s.env.Task.GetSession().GetSettings())
 	if len(conditions) == 0 || countsAll || s.env.Plain || s.mayGainKeys() {
 		return nil
 	}

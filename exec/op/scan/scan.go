@@ -122,7 +122,9 @@ func New(env *op.Env, n *winnowpb.Node) (op.Operator, error) {
 		}
 	}
 	env.Counters.Add(stats)
-	s.caching = cachingOf(env.Task, s.spec.ScanId)
+	if !s.spec.ForDelete { // the cache does not know which records were bad
+		s.caching = cachingOf(env.Task, s.spec.ScanId)
+	}
 	if isListed(s.spec) {
 		return newColumnarScan(s, nil)
 	}
@@ -481,6 +483,9 @@ func (s *scan) decode(c textfile.Chunk) error {
 		before := s.cols.Rows()
 		s.cols.AddBadRow()
 		s.cols.Counts.LongLines++
+		if s.spec.ForDelete {
+			s.spare(before)
+		}
 		s.noteRecord(before, c.Offset, c.Data)
 		return nil
 	case c.Single:
@@ -504,7 +509,12 @@ func (s *scan) decodeAll(c textfile.Chunk) error {
 // decodeRecord decodes a single record.
 func (s *scan) decodeRecord(off int64, rec []byte) error {
 	before := s.cols.Rows()
-	err := s.decoder.Decode(rec, s.cols)
+	var err error
+	if s.sparesBad() {
+		err = s.decodeUnlessBad(rec)
+	} else {
+		err = s.decoder.Decode(rec, s.cols)
+	}
 	s.noteRecord(before, off, rec)
 	return err
 }

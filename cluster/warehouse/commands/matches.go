@@ -1,0 +1,247 @@
+package commands
+
+import (
+	"cmp"
+	"context"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/files/smallfiles"
+	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/op/concat"
+	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/budget"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
+	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/warning"
+)
+
+// This file finds the files from which DELETE removes single rows, and refuses those that a copy cannot replace.
+
+// matches are the rows that meet the condition of a DELETE.
+type matches struct {
+	files []*matchedFile // sorted by path
+	rows  int64
+}
+
+// matchedFile is a file with a match.
+type matchedFile struct {
+	path      string
+	positions concat.Positions
+	last      int64 // of the positions
+	repeated  bool  // the query has read it twice
+
+	name    smallfiles.Group // of its copy
+	foreign bool
+}
+
+// cutPartition is a partition with matches. The files of its mergedPartition are those of matched.
+type cutPartition struct {
+	mergedPartition
+	matched []*matchedFile
+	others  []connectors.Object // the other files that it reads
+	rest    catalog.Rest
+}
+
+// findMatches runs the plan of bind.DeleteRows.
+func (s *Statement) findMatches(ctx context.Context, plan logical.Node) (*matches, error) {
+	found := &matches{}
+	var lacksMemory error
+	err := s.Execute(ctx, plan, func(rec arrow.Record) {
+		const bytesPerMatch = 4 // a position has one to three, in a buffer that grows
+		if lacksMemory = cmp.Or(lacksMemory, budget.FromContext(ctx).Take(bytesPerMatch*rec.NumRows())); lacksMemory == nil {
+			found.add(rec.Column(0).(*array.String), rec.Column(1).(*array.Int64).Int64Values())
+		}
+	})
+	if err := cmp.Or(lacksMemory, err); err != nil {
+		return nil, err
+	}
+	for _, w := range s.VisibleWarnings() {
+		if w.Code == warning.ArchivedFiles || w.Code == warning.DamagedFile {
+			return nil, diag.Errorf(diag.BadFile, "nothing was deleted, because not all files could be searched: %s", w.Text).
+				WithHint("restore or repair the files, or leave out their partitions in the condition")
+		}
+	}
+	return found, nil
+}
+
+func (m *matches) add(paths *array.String, positions []int64) {
+	for i, position := range positions {
+		if len(m.files) == 0 || m.files[len(m.files)-1].path != paths.Value(i) {
+			m.files = append(m.files, &matchedFile{path: strings.Clone(paths.Value(i))})
+		}
+		f := m.files[len(m.files)-1]
+		f.repeated = f.repeated || (f.positions != nil && position == f.last)
+		f.positions, f.last = f.positions.Append(position-f.last), position
+	}
+	m.rows += int64(len(positions))
+}
+
+// partitionsToCut returns the partitions of the matched files. It fails if one of those cannot be replaced.
+func (s *Statement) partitionsToCut(
+	ctx context.Context, tx *transaction, t *catalog.Table, found *matches,
+) ([]*cutPartition, error) {
+	parts, err := s.partitionsWith(found.files)
+	if err != nil || len(parts) == 0 {
+		return nil, err
+	}
+	var folders []string
+	for _, p := range parts {
+		if why := smallfiles.WhyNotMergeable(p.table); why != "" {
+			return nil, errNoSingleRows("partition "+t.PartitionName(p.Values)+" of "+t.FullName(), why)
+		}
+		s.pins.Target(p.folder)
+		folders = append(folders, p.folder)
+	}
+	if err := s.pins.Missed(); err != nil {
+		return nil, err
+	}
+	readers, err := smallfiles.FindReaders(ctx, s.Source, t, folders, bind.Recursive(s.env.Bind, &catalog.Table{}))
+	if err != nil {
+		return nil, err
+	}
+	names := map[any]int{} // how often each file was listed
+	for _, p := range parts {
+		if err := s.listMatched(ctx, p, names); err != nil {
+			return nil, err
+		}
+	}
+	for _, p := range parts {
+		if err := s.checkMatched(ctx, t, p, readers, names); err != nil {
+			return nil, err
+		}
+	}
+	if err := tx.open(ctx); err != nil {
+		return nil, err
+	}
+	for _, p := range parts {
+		if err := tx.pend(ctx, t, p.folder); err != nil {
+			return nil, err
+		}
+	}
+	return parts, nil
+}
+
+// partitionsWith divides files among the partitions that the query has searched.
+func (s *Statement) partitionsWith(files []*matchedFile) (parts []*cutPartition, _ error) {
+	byFolder := map[string]*cutPartition{}
+	for _, scan := range s.searched {
+		for _, read := range scan.Pruned.Partitions {
+			p := &cutPartition{}
+			p.PartitionSpec = catalog.PartitionSpec{Values: read.Values, Location: read.Location, Own: read.Own}
+			folder, _ := connectors.Glob(read.Location)
+			p.table, p.folder = scan.Table, strings.TrimSuffix(folder, "/")
+			byFolder[p.folder] = p
+		}
+	}
+	for _, f := range files {
+		above := catalog.Upwards(connectors.Parent(f.path))
+		nearest := slices.IndexFunc(above, func(folder string) bool { return byFolder[folder] != nil })
+		if nearest < 0 {
+			return nil, concat.Refusal(f.path, "the location of its table names this very file").
+				WithHint("give the table a folder as its location, or a pattern that ends in *")
+		}
+		p := byFolder[above[nearest]]
+		if p.matched = append(p.matched, f); len(p.matched) == 1 {
+			parts = append(parts, p)
+		}
+	}
+	return parts, nil
+}
+
+// listMatched sets the files of p, in the versions that the query has read. It counts all listed files in names.
+func (s *Statement) listMatched(ctx context.Context, p *cutPartition, names map[any]int) error {
+	reads, deep := s.readerOf(&p.mergedPartition)
+	c, err := s.pinnedContents(ctx, outputOf(p.table), p.folder, deep)
+	if err != nil {
+		return err
+	}
+	listed := map[string]connectors.Object{}
+	for _, o := range c.visible {
+		names[s.identity(o)]++
+		listed[o.Path] = o
+	}
+	rotating := smallfiles.Rotating(c.visible)
+	for _, f := range p.matched {
+		o, isListed := listed[f.path]
+		if !isListed {
+			return changedError(f.path)
+		}
+		if rotating[f.path] {
+			return concat.Refusal(f.path, "it belongs to a log that is being rotated").
+				WithHint("move the finished files to a folder of their own, under names with their dates")
+		}
+		p.files = append(p.files, o)
+		delete(listed, f.path)
+	}
+	for _, o := range c.visible {
+		if _, isOther := listed[o.Path]; isOther && o.Size > 0 && reads(o) {
+			p.others = append(p.others, o)
+		}
+	}
+	return nil
+}
+
+// checkMatched refuses the files of p that a copy cannot replace, and decides how the other copies are named.
+func (s *Statement) checkMatched(
+	ctx context.Context, t *catalog.Table, p *cutPartition, readers *smallfiles.Readers, names map[any]int,
+) error {
+	hasForeign, err := s.mergesForeign(ctx, "delete from", t, &p.mergedPartition)
+	if err != nil {
+		return err
+	}
+	for i, f := range p.matched {
+		o := p.files[i]
+		if f.foreign = hasForeign; hasForeign && len(p.files) > 1 && ownership.ByWinnow(o.Path) {
+			alone := &mergedPartition{folder: p.folder, files: []connectors.Object{o}}
+			if f.foreign, err = s.mergesForeign(ctx, "delete from", t, alone); err != nil {
+				return err
+			}
+		}
+		if f.repeated || names[s.identity(o)] > 1 {
+			return concat.Refusal(o.Path, "it has several names or partitions")
+		}
+		if err := s.checkReplaceable(o); err != nil {
+			return err
+		}
+		var hasName bool
+		if f.name, hasName = smallfiles.Alone(o, readers); !hasName {
+			return concat.Refusal(o.Path, "the pattern or layout of a table would not fit a new name")
+		}
+		if other := readers.Harmed(p.table, f.name); other != nil {
+			return concat.Refusal(o.Path, s.ownerName(*other)+" reads it differently, so its rows could change").
+				WithHint("give both tables the same header lines and record format, or drop one of them")
+		}
+	}
+	return nil
+}
+
+// cloudTrailName matches the files of CloudTrail, whichever format a table declares for them.
+var cloudTrailName = lazyregexp.New(`^\d{12}_(o-\w+_)?CloudTrail(-\w+)?_`)
+
+// checkReplaceable refuses a file on which another program still depends.
+func (s *Statement) checkReplaceable(o connectors.Object) error {
+	var r catalog.Resolver
+	age := settings.MergeAge.Get(s.Session.Settings)
+	switch {
+	case cloudTrailName().MatchString(path.Base(o.Path)):
+		return concat.Refusal(o.Path, "CloudTrail has signed it, so a change would fail the validation of the trail")
+	case r.Literal(o.Path) != r.Literal(connectors.Parent(o.Path))+"/"+path.Base(o.Path):
+		return concat.Refusal(o.Path, "it is a link, whose target would keep the records")
+	case s.checkClosed([]connectors.Object{o}) != nil:
+		return concat.Refusal(o.Path, "it is open for writing in another program").WithHint("wait until the file is finished")
+	case age > 0 && s.mayGrow(o) && !ownership.ByWinnow(o.Path) && time.Since(o.ModTime) < age:
+		return concat.Refusal(o.Path, "it was modified within the last "+age.String()+", and may still be written to").
+			WithHint("wait, or if the file is finished, set %s=0s", settings.MergeAge.Key)
+	}
+	return nil
+}

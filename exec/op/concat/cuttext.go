@@ -1,0 +1,245 @@
+package concat
+
+import (
+	"bufio"
+	"bytes"
+	"io"
+	"iter"
+
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/format/columnar"
+	"github.com/winnowdb/winnow/exec/format/serde"
+	"github.com/winnowdb/winnow/exec/format/textfile"
+	"github.com/winnowdb/winnow/proto/budget"
+	"github.com/winnowdb/winnow/proto/warning"
+)
+
+// The copy of a text is the stored text without the deleted records and their terminators, compressed anew. The offsets
+// of those records are in the text that the table reads. Where that is derived from the stored text, its n-th line
+// stands for the n-th stored line or JSON value.
+
+const (
+	cutBuffer = 256 << 10
+	// packedAtOnce is the text that is collected before it is compressed, so that several cores can share the work.
+	packedAtOnce = 8 << 20
+)
+
+// cut writes the file o to w without the records at the given offsets.
+func (t *texts) cut(
+	o connectors.Object, src columnar.Source, offsets iter.Seq[int64], w io.Writer, memory *budget.Buffers,
+) error {
+	first, err := src.OpenRange(0, o.Size)
+	if err != nil {
+		return err
+	}
+	defer first.Close()
+	read, err := t.table.OpenInput(o.Path, first, warning.Discard) // the table adapts to the file
+	if err != nil {
+		return err
+	}
+	defer read.Close()
+	if why := whyNotCut(read); why != "" {
+		return refusal(why)
+	}
+	second, err := src.OpenRange(0, o.Size)
+	if err != nil {
+		return err
+	}
+	defer second.Close()
+	hasRest := false
+	stored, err := t.opener.Decompress(o.Path, second, func(w warning.Warning) {
+		hasRest = hasRest || w.Code == warning.TrailingBytes
+	})
+	if err != nil {
+		return err
+	}
+	defer stored.Close()
+	packing, err := textfile.NewPacking(read.Compression, t.slot)
+	if err != nil {
+		return refusal("winnow cannot write " + read.Compression)
+	}
+	packer := packing.NewPacker(w)
+	c := &copier{
+		in: bufio.NewReaderSize(stored, cutBuffer), out: bufio.NewWriterSize(blockWriter{packer}, cutBuffer),
+		memory: memory, maxRecord: t.table.MaxLine,
+	}
+	if err := c.copyWithout(offsets, read, t.table.Framing); err != nil {
+		return err
+	}
+	if hasRest {
+		return refusal("other bytes follow its compressed data")
+	}
+	return packer.Close()
+}
+
+func whyNotCut(in *serde.Input) string {
+	switch {
+	case in.Archive:
+		return "it is an archive"
+	case in.UTF16:
+		return "it is UTF-16"
+	case in.Origin == serde.Unwrapped:
+		return "its records are in batches"
+	case in.Origin == serde.FromValues && bytes.HasPrefix(bytes.TrimSpace(in.Head), []byte("[")):
+		return "it is a JSON array"
+	}
+	return ""
+}
+
+// blockWriter compresses the text while it arrives.
+type blockWriter struct{ *textfile.Packer }
+
+// Write implements io.Writer.
+func (w blockWriter) Write(text []byte) (int, error) {
+	n, err := w.Packer.Write(text)
+	if err == nil && w.Held() >= packedAtOnce {
+		err = w.WriteBlocks()
+	}
+	return n, err
+}
+
+// copier copies a stored text, or passes over its records.
+type copier struct {
+	in        *bufio.Reader
+	out       *bufio.Writer
+	memory    *budget.Buffers
+	maxRecord int
+}
+
+// nextRecord is textfile.Framing.Next.
+type nextRecord = func(b []byte, final bool) (rec []byte, advance int)
+
+// copyWithout copies all but the records at offsets of read, whose framing is given.
+func (c *copier) copyWithout(offsets iter.Seq[int64], read *serde.Input, framing textfile.Framing) (err error) {
+	switch read.Origin {
+	case serde.AsStored:
+		err = c.copyByOffsets(offsets, framing.Next)
+	case serde.FromValues:
+		err = c.copyByLines(offsets, read, nextValue)
+	default:
+		err = c.copyByLines(offsets, read, textfile.Newline{}.Next)
+	}
+	if err == io.EOF {
+		return refusal("its records are not where the table reads them")
+	}
+	if err != nil {
+		return err
+	}
+	if _, err := io.Copy(c.out, c.in); err != nil {
+		return err
+	}
+	return c.out.Flush()
+}
+
+func (c *copier) copyByOffsets(offsets iter.Seq[int64], next nextRecord) error {
+	var at int64
+	for offset := range offsets {
+		if err := pass(c.in, offset-at, c.out); err != nil {
+			return err
+		}
+		size, err := c.passRecord(next, io.Discard)
+		if err != nil {
+			return err
+		}
+		at = offset + size
+	}
+	return nil
+}
+
+func (c *copier) copyByLines(offsets iter.Seq[int64], read io.Reader, next nextRecord) error {
+	if start, _ := c.in.Peek(len(byteOrderMark)); string(start) == byteOrderMark { // the next read meets an error again
+		if err := pass(c.in, int64(len(start)), c.out); err != nil {
+			return err
+		}
+	}
+	derived := bufio.NewReaderSize(read, cutBuffer)
+	var lines lineCounter
+	var at int64
+	for offset := range offsets {
+		if err := pass(derived, offset-at, &lines); err != nil {
+			return err
+		}
+		for ; lines > 0; lines-- {
+			if _, err := c.passRecord(next, c.out); err != nil {
+				return err
+			}
+		}
+		if _, err := c.passRecord(next, io.Discard); err != nil {
+			return err
+		}
+		at, lines = offset, -1 // the end of the deleted line is still to be counted
+	}
+	return nil
+}
+
+// pass moves n bytes from in to w. Unlike io.CopyN, it allocates nothing.
+func pass(in *bufio.Reader, n int64, w io.Writer) error {
+	for n > 0 {
+		b, err := in.Peek(int(min(n, int64(max(1, in.Buffered())))))
+		if err != nil {
+			return err
+		}
+		if _, err := w.Write(b); err != nil {
+			return err
+		}
+		in.Discard(len(b)) // it has these bytes
+		n -= int64(len(b))
+	}
+	return nil
+}
+
+// passRecord moves the next record with its terminator to w, and returns its size.
+func (c *copier) passRecord(next nextRecord, w io.Writer) (int64, error) {
+	for want := max(1, c.in.Buffered()); ; want = max(2*want, cutBuffer) {
+		if want > c.in.Size() {
+			if want > 4*max(c.maxRecord, cutBuffer) {
+				return 0, refusal("one of its records does not end")
+			}
+			if err := c.memory.Need("record", 2*int64(want)); err != nil {
+				return 0, err
+			}
+			c.in = bufio.NewReaderSize(c.in, want)
+		}
+		b, err := c.in.Peek(want)
+		if err != nil && (err != io.EOF || len(b) == 0) {
+			return 0, err
+		}
+		if _, size := next(b, err == io.EOF); size > 0 {
+			return int64(size), pass(c.in, int64(size), w)
+		}
+	}
+}
+
+// lineCounter counts the line ends that are written to it.
+type lineCounter int
+
+// Write implements io.Writer.
+func (n *lineCounter) Write(b []byte) (int, error) {
+	*n += lineCounter(bytes.Count(b, []byte("\n")))
+	return len(b), nil
+}
+
+// nextValue is a nextRecord for JSON objects, each with the text up to the next one.
+func nextValue(b []byte, final bool) (_ []byte, advance int) {
+	depth, inString, hasEnded := 0, false, false
+	for i := 0; i < len(b); i++ {
+		switch c := b[i]; {
+		case inString && c == '\\':
+			i++
+		case c == '"':
+			inString = !inString
+		case inString:
+		case c == '{' && hasEnded:
+			return b[:i], i
+		case c == '{':
+			depth++
+		case c == '}':
+			depth--
+			hasEnded = depth <= 0
+		}
+	}
+	if final {
+		return b, len(b)
+	}
+	return nil, 0
+}

@@ -1,0 +1,112 @@
+package bind
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/meaning"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// DeletesRows reports whether the condition of a DELETE from t needs more than the partition columns. It is then bound
+// with DeleteRows, which also reports a name that the table lacks altogether.
+func DeletesRows(env *Env, st *ast.Delete, t *catalog.Table) bool {
+	if st.Where == nil {
+		return false
+	}
+	quiet := *env
+	quiet.Warn = nil
+	noPartitions := array.NewRecord(arrow.NewSchema(nil, nil), nil, 0)
+	_, err := Delete(&quiet, st, t, noPartitions)
+	return diag.KindOf(err) == diag.Unknown
+}
+
+// Delete binds the condition of a DELETE from t. keys has one row for each partition of t, with the typed values of the partition columns. The plan
+// returns, as bigint, the indexes of the rows of keys that satisfy the condition. It reads no file of t unless a subquery does.
+func Delete(env *Env, st *ast.Delete, t *catalog.Table, keys arrow.Record) (logical.Node, error) {
+	const index = "$index"
+	partitions := &logical.Values{Out: []logical.Field{{Name: index, T: datatype.BigInt}}}
+	typeOf := meaning.ColumnTypes(t)
+	for _, c := range t.Partition {
+		partitions.Out = append(partitions.Out, logical.Field{Name: c.Name, T: typeOf(c)})
+	}
+	for i := range keys.NumRows() {
+		row := []expr.Expr{expr.BigInt(i)}
+		for _, column := range keys.Columns() {
+			row = append(row, &expr.Literal{Value: array.NewSlice(column, i, i+1)})
+		}
+		partitions.Rows = append(partitions.Rows, row)
+	}
+	b := newBinder(env)
+	defer b.memory.Close()
+	b.noteTime(st)
+	b.meanings = true
+	source := b.virtual(partitions, cmp.Or(st.Alias.Name, t.Name))
+	for i := range source.cols {
+		source.cols[i].db = t.DatabaseThere()
+	}
+	return b.deleted(st, source, []ast.SelectItem{{Expr: columnName(index)}}, nil)
+}
+
+// DeleteRows binds the condition of a DELETE of single rows. The plan returns the path of the file and the position of
+// each row that goes, sorted by both.
+func DeleteRows(env *Env, st *ast.Delete) (logical.Node, error) {
+	b := newBinder(env)
+	defer b.memory.Close()
+	b.noteTime(st)
+	b.exact = true
+	source, err := b.table(&ast.Table{Pos: st.Table.Pos, Name: st.Table, Alias: st.Alias}, fromCtx{})
+	if err != nil {
+		return nil, err
+	}
+	leaf := source.node
+	for len(leaf.Inputs()) > 0 {
+		leaf = leaf.Inputs()[0]
+	}
+	scan := leaf.(*logical.Scan) // the caller has found a table of files under that name
+	scan.ForDelete = true
+	var items []ast.SelectItem
+	var order []ast.OrderItem
+	for _, wanted := range []logical.ColumnSource{logical.FileName, logical.BlockOffset} {
+		// A table can have a column of its own with one of the two names of a hidden column.
+		i := slices.IndexFunc(scan.Columns, func(c logical.ScanColumn) bool { return c.Source == wanted })
+		if i < 0 {
+			return nil, diag.At(st.Table.Span(), diag.Unsupported,
+				"DELETE finds rows by $path and $offset, which columns of %s hide", scan.Table.FullName())
+		}
+		items = append(items, ast.SelectItem{Expr: columnName(scan.Columns[i].Field.Name)})
+		order = append(order, ast.OrderItem{Expr: columnName(scan.Columns[i].Field.Name)})
+	}
+	return b.deleted(st, source, items, order)
+}
+
+func columnName(name string) *ast.Name { return &ast.Name{Parts: []ast.Ident{{Name: name}}} }
+
+// deleted returns the plan that selects items from the rows of source that meet the condition of st.
+func (b *binder) deleted(
+	st *ast.Delete, source relation, items []ast.SelectItem, order []ast.OrderItem,
+) (logical.Node, error) {
+	query := &ast.Query{Body: &ast.Select{Pos: st.Pos, Items: items, Where: st.Where}, OrderBy: order}
+	n, err := b.query(query, queryCtx{top: true, source: &source})
+	if err == nil {
+		n, err = b.finish(n)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for at := n; len(at.Inputs()) > 0; at = at.Inputs()[0] {
+		if f, ok := at.(*logical.Filter); ok && slices.ContainsFunc(f.Conds, expr.IsVolatile) {
+			return nil, diag.At(st.Where.Span(), diag.Unsupported, "the condition of DELETE gives other rows each time").
+				WithHint("to remove a share of the rows, choose them by a column, as in pmod(hash(id), 10) = 0")
+		}
+	}
+	return n, nil
+}
