@@ -56,7 +56,7 @@ random_tests() {
     VerdictsAgreeWithRows JSONCorrectsItself AbsorbEqualsAppending BlocksReturn CompactKeeps KeepOfTexts OpenChecksDamaged
     TypesRoundTrip DeclaredTraits BlocksKeep SelectionsOfCodes AvoidsNulls WarmColumns CSVChunksEqualRecords
     RegexChunksEqualRecords DamagedPagesGive JSONChunkOfRandomItems JSONKernelsOnRandomText SortMergeAndEncode
-    TextHasTheTerms MatchesHaveTheWords ReaderEqualsFullParsing MemosEqualCopiedRows)
+    TextHasTheTerms MatchesHaveTheWords ReaderEqualsFullParsing MemosEqualCopiedRows CutOfRandomFiles)
   local costly=(BackupsDuringWrites WriteLaw KindsInRandomTrees PlainOperators ValuesComeBack
     Aggregates CorrelatedSubqueries GuardedExpressions RowPatterns AggregateOverJoin ExactlyOnce ListingOrders
     FilesAreThoseThatThePatternNames PathPrefixesChangeNoResult ArchivesAreExact WordsChangeNoOtherRows DeclaredOrders

@@ -176,7 +176,11 @@ func (s *Statement) replaceCut(ctx context.Context, tx *transaction, t *catalog.
 		}
 		isForeign := func(f *matchedFile) bool { return f.foreign }
 		// A registered partition stays, so that it still shows the files that arrive later.
-		p.gone = t.PathPartitioned() && len(p.rest.Copies) == 0 && len(p.others) == 0
+		if p.gone = t.PathPartitioned() && len(p.rest.Copies) == 0 && len(p.others) == 0; p.gone {
+			if err := tx.move(ctx, t, p.folder); err != nil {
+				return err
+			}
+		}
 		if err := s.replaceMerged(ctx, tx, t, &p.mergedPartition, slices.ContainsFunc(p.matched, isForeign)); err != nil {
 			return err
 		}
