@@ -56,8 +56,8 @@ func Delete(env *Env, st *ast.Delete, t *catalog.Table, keys arrow.Record) (logi
 	return b.deleted(st, source, []ast.SelectItem{{Expr: columnName(index)}}, nil)
 }
 
-// DeleteRows binds the condition of a DELETE of single rows. The plan returns the path of the file and the position of
-// each row that goes, sorted by both.
+// DeleteRows binds the condition of a DELETE of single rows. The plan returns the version of the file and the
+// position of each row that goes, sorted by both.
 func DeleteRows(env *Env, st *ast.Delete) (logical.Node, error) {
 	b := newBinder(env)
 	defer b.memory.Close()
@@ -67,24 +67,23 @@ func DeleteRows(env *Env, st *ast.Delete) (logical.Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	leaf := source.node
-	for len(leaf.Inputs()) > 0 {
-		leaf = leaf.Inputs()[0]
+	scan, isScan := source.node.(*logical.Scan)
+	if !isScan { // the check of privileges has refused a row filter and a mask
+		return nil, diag.Errorf(diag.Internal, "DELETE from %T", source.node)
 	}
-	scan := leaf.(*logical.Scan) // the caller has found a table of files under that name
 	scan.ForDelete = true
 	var items []ast.SelectItem
 	var order []ast.OrderItem
-	for _, wanted := range []logical.ColumnSource{logical.FileName, logical.BlockOffset} {
-		// A table can have a column of its own with one of the two names of a hidden column.
-		i := slices.IndexFunc(scan.Columns, func(c logical.ScanColumn) bool { return c.Source == wanted })
-		if i < 0 {
-			return nil, diag.At(st.Table.Span(), diag.Unsupported,
-				"DELETE finds rows by $path and $offset, which columns of %s hide", scan.Table.FullName())
-		}
-		items = append(items, ast.SelectItem{Expr: columnName(scan.Columns[i].Field.Name)})
-		order = append(order, ast.OrderItem{Expr: columnName(scan.Columns[i].Field.Name)})
+	add := func(name string, t arrow.DataType, from logical.ColumnSource) {
+		f := b.field(scan.Alias, name, t)
+		f.Hidden = true
+		scan.Columns = append(scan.Columns, logical.ScanColumn{Field: f, Source: from})
+		source.cols = append(source.cols, column{Field: f})
+		items = append(items, ast.SelectItem{Expr: columnName(name)})
+		order = append(order, ast.OrderItem{Expr: columnName(name)})
 	}
+	add("$deleted_file", datatype.String, logical.FileVersion)
+	add("$deleted_position", datatype.BigInt, logical.BlockOffset)
 	return b.deleted(st, source, items, order)
 }
 

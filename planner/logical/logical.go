@@ -95,6 +95,7 @@ const (
 	PartitionName ColumnSource = 6
 	Line          ColumnSource = 7
 	OwnTime       ColumnSource = 8 // see serde.Table.AddOwnTime
+	FileVersion   ColumnSource = 9 // see scan.FileVersion
 
 	// The optimizer replaces these with ScanColumn.Value, so they are in no message.
 	EventTime    ColumnSource = 100 // $time

@@ -43,7 +43,7 @@ func (w Warning) ShownWhenQuiet() bool {
 	keptByDrop := w.Code == OldFiles && w.Table != ""
 	skippedByGuess := w.Code == PrunedByPath || (w.Code == OtherKinds && !w.Note)
 	earlierRows := w.Code == SharedFolder && w.Table != "" && w.File == ""
-	keepsOldRows := keptByDrop || earlierRows
+	keepsOldRows := keptByDrop || earlierRows || w.Code == NotDeleted
 	lacksRows := w.Code == ClosedFiles || w.Code == NotReturned
 	return keepsOldRows || skippedByGuess || lacksRows
 }

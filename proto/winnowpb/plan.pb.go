@@ -184,6 +184,7 @@ const (
 	ScanColumn_PARTITION_NAME ScanColumn_Source = 6
 	ScanColumn_LINE           ScanColumn_Source = 7 // raw record
 	ScanColumn_OWN_TIME       ScanColumn_Source = 8 // see serde.Table.AddOwnTime, which also explains its path
+	ScanColumn_FILE_VERSION   ScanColumn_Source = 9 // see scan.FileVersion
 )
 
 // Enum value maps for ScanColumn_Source.
@@ -198,6 +199,7 @@ var (
 		6: "PARTITION_NAME",
 		7: "LINE",
 		8: "OWN_TIME",
+		9: "FILE_VERSION",
 	}
 	ScanColumn_Source_value = map[string]int32{
 		"DATA":           0,
@@ -209,6 +211,7 @@ var (
 		"PARTITION_NAME": 6,
 		"LINE":           7,
 		"OWN_TIME":       8,
+		"FILE_VERSION":   9,
 	}
 )
 
@@ -7699,12 +7702,12 @@ const file_plan_proto_rawDesc = "" +
 	"for_delete\x18B \x01(\bR\tforDelete\x1a=\n" +
 	"\x0fPropertiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xff\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x91\x02\n" +
 	"\n" +
 	"ScanColumn\x124\n" +
 	"\x06source\x18\x01 \x01(\x0e2\x1c.winnow.v1.ScanColumn.SourceR\x06source\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\rR\x05index\x12\x12\n" +
-	"\x04path\x18\x03 \x03(\tR\x04path\"\x90\x01\n" +
+	"\x04path\x18\x03 \x03(\tR\x04path\"\xa2\x01\n" +
 	"\x06Source\x12\b\n" +
 	"\x04DATA\x10\x00\x12\r\n" +
 	"\tPARTITION\x10\x01\x12\r\n" +
@@ -7714,7 +7717,8 @@ const file_plan_proto_rawDesc = "" +
 	"\rFILE_MODIFIED\x10\x05\x12\x12\n" +
 	"\x0ePARTITION_NAME\x10\x06\x12\b\n" +
 	"\x04LINE\x10\a\x12\f\n" +
-	"\bOWN_TIME\x10\b\"\xaa\x01\n" +
+	"\bOWN_TIME\x10\b\x12\x10\n" +
+	"\fFILE_VERSION\x10\t\"\xaa\x01\n" +
 	"\aFileJob\x12+\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x17.winnow.v1.FileJob.KindR\x04kind\x12\x18\n" +
 	"\acolumns\x18\x02 \x03(\rR\acolumns\x12\x1f\n" +

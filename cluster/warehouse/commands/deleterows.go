@@ -35,10 +35,6 @@ func (s *Statement) deleteRows(ctx context.Context, t *catalog.Table, st *ast.De
 	if why := smallfiles.WhyNotMergeable(t); why != "" {
 		return Outcome{}, diag.Place(errNoSingleRows(t.FullName(), why), st.Table.Span())
 	}
-	if s.pins == nil { // the positions hold only for the versions that the query has listed
-		s.pins = s.PinFolders()
-	}
-	s.pins.Target(t.Location)
 	tx := s.begin()
 	defer tx.end()
 	if err := tx.join(ctx, t, tableFolder(t)); err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/op/concat"
+	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/budget"
@@ -36,6 +37,7 @@ type matches struct {
 // matchedFile is a file with a match.
 type matchedFile struct {
 	path      string
+	version   string // the scan.FileVersion that the query has read
 	positions concat.Positions
 	last      int64 // of the positions
 	repeated  bool  // the query has read it twice
@@ -74,10 +76,12 @@ func (s *Statement) findMatches(ctx context.Context, plan logical.Node) (*matche
 	return found, nil
 }
 
-func (m *matches) add(paths *array.String, positions []int64) {
+func (m *matches) add(versions *array.String, positions []int64) {
 	for i, position := range positions {
-		if len(m.files) == 0 || m.files[len(m.files)-1].path != paths.Value(i) {
-			m.files = append(m.files, &matchedFile{path: strings.Clone(paths.Value(i))})
+		if len(m.files) == 0 || m.files[len(m.files)-1].version != versions.Value(i) {
+			version := strings.Clone(versions.Value(i))
+			path, _, _ := strings.Cut(version, "\x00")
+			m.files = append(m.files, &matchedFile{path: path, version: version})
 		}
 		f := m.files[len(m.files)-1]
 		f.repeated = f.repeated || (f.positions != nil && position == f.last)
@@ -99,21 +103,18 @@ func (s *Statement) partitionsToCut(
 		if why := smallfiles.WhyNotMergeable(p.table); why != "" {
 			return nil, errNoSingleRows("partition "+t.PartitionName(p.Values)+" of "+t.FullName(), why)
 		}
-		s.pins.Target(p.folder)
 		folders = append(folders, p.folder)
-	}
-	if err := s.pins.Missed(); err != nil {
-		return nil, err
 	}
 	readers, err := smallfiles.FindReaders(ctx, s.Source, t, folders, bind.Recursive(s.env.Bind, &catalog.Table{}))
 	if err != nil {
 		return nil, err
 	}
 	names := map[any]int{} // how often each file was listed
-	for _, p := range parts {
-		if err := s.listMatched(ctx, p, names); err != nil {
-			return nil, err
-		}
+	err = s.listTogether(ctx, folders, func(ctx context.Context, i int, l lister) error {
+		return s.listMatched(ctx, l, parts[i], names)
+	})
+	if err != nil {
+		return nil, err
 	}
 	for _, p := range parts {
 		if err := s.checkMatched(ctx, t, p, readers, names); err != nil {
@@ -134,12 +135,12 @@ func (s *Statement) partitionsToCut(
 // partitionsWith divides files among the partitions that the query has searched.
 func (s *Statement) partitionsWith(files []*matchedFile) (parts []*cutPartition, _ error) {
 	byFolder := map[string]*cutPartition{}
-	for _, scan := range s.searched {
-		for _, read := range scan.Pruned.Partitions {
+	for _, searched := range s.searched {
+		for _, read := range searched.Pruned.Partitions {
 			p := &cutPartition{}
 			p.PartitionSpec = catalog.PartitionSpec{Values: read.Values, Location: read.Location, Own: read.Own}
 			folder, _ := connectors.Glob(read.Location)
-			p.table, p.folder = scan.Table, strings.TrimSuffix(folder, "/")
+			p.table, p.folder = searched.Table, strings.TrimSuffix(folder, "/")
 			byFolder[p.folder] = p
 		}
 	}
@@ -158,10 +159,10 @@ func (s *Statement) partitionsWith(files []*matchedFile) (parts []*cutPartition,
 	return parts, nil
 }
 
-// listMatched sets the files of p, in the versions that the query has read. It counts all listed files in names.
-func (s *Statement) listMatched(ctx context.Context, p *cutPartition, names map[any]int) error {
+// listMatched sets the files of p. It counts all listed files in names.
+func (s *Statement) listMatched(ctx context.Context, l lister, p *cutPartition, names map[any]int) error {
 	reads, deep := s.readerOf(&p.mergedPartition)
-	c, err := s.pinnedContents(ctx, outputOf(p.table), p.folder, deep)
+	c, err := s.contentsIn(ctx, l.store, l.filter, outputOf(p.table), p.folder, deep)
 	if err != nil {
 		return err
 	}
@@ -212,6 +213,9 @@ func (s *Statement) checkMatched(
 		}
 		if err := s.checkReplaceable(o); err != nil {
 			return err
+		}
+		if scan.FileVersion(o) != f.version {
+			return changedError(o.Path)
 		}
 		var hasName bool
 		if f.name, hasName = smallfiles.Alone(o, readers); !hasName {

@@ -64,10 +64,11 @@ func (s *Statement) mergeable(
 		}
 	}
 	names := map[any]int{} // how often each file was listed
-	for some := range slices.Chunk(parts, listedTogether) {
-		if err := s.listTogether(ctx, some, names); err != nil {
-			return nil, err
-		}
+	err = s.listTogether(ctx, folders, func(ctx context.Context, i int, l lister) error {
+		return s.listSmall(ctx, l, parts[i], names)
+	})
+	if err != nil {
+		return nil, err
 	}
 	readers, err := smallfiles.FindReaders(ctx, s.Source, t, folders, bind.Recursive(s.env.Bind, &catalog.Table{}))
 	if err != nil {
@@ -128,17 +129,36 @@ func checkMergeable(t *catalog.Table, name string) error {
 	return nil
 }
 
-// listTogether calls listSmall for partitions. In an object store, they share their requests.
-func (s *Statement) listTogether(ctx context.Context, parts []*mergedPartition, names map[any]int) error {
+// lister is what the listings of several folders share.
+type lister struct {
+	store  connectors.Store
+	filter *visibility.Filter
+}
+
+// listFunc lists the folder with the index i.
+type listFunc func(ctx context.Context, i int, l lister) error
+
+// listTogether calls list for each folder. In an object store, the listings share their requests.
+func (s *Statement) listTogether(ctx context.Context, folders []string, list listFunc) error {
+	for first := 0; first < len(folders); first += listedTogether {
+		if err := s.listSome(ctx, folders[first:min(len(folders), first+listedTogether)], first, list); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// listSome is listTogether for the folders from the index first on.
+func (s *Statement) listSome(ctx context.Context, folders []string, first int, list listFunc) error {
 	memory := budget.FromContext(ctx).Part(0)
 	defer memory.Close()
 	ctx, cancel := context.WithCancel(ctx) // ends the listings
 	defer cancel()
 	set := listing.Once(budget.NewContext(ctx, memory), s.Set)
 	byScheme := map[string][]string{}
-	for _, p := range parts {
-		scheme := connectors.Scheme(p.folder)
-		byScheme[scheme] = append(byScheme[scheme], p.folder)
+	for _, folder := range folders {
+		scheme := connectors.Scheme(folder)
+		byScheme[scheme] = append(byScheme[scheme], folder)
 	}
 	for scheme, folders := range byScheme {
 		if many, ok := set.Stores[scheme].(connectors.Gatherer); ok {
@@ -146,12 +166,12 @@ func (s *Statement) listTogether(ctx context.Context, parts []*mergedPartition, 
 		}
 	}
 	filter := &visibility.Filter{Snapshot: s.env.Bind.Snapshot}
-	for _, p := range parts {
-		store, err := set.Store(p.folder)
+	for i, folder := range folders {
+		store, err := set.Store(folder)
 		if err != nil {
 			return err
 		}
-		if err := s.listSmall(ctx, store, filter, p, names); err != nil {
+		if err := list(ctx, first+i, lister{store, filter}); err != nil {
 			return err
 		}
 	}
@@ -159,11 +179,9 @@ func (s *Statement) listTogether(ctx context.Context, parts []*mergedPartition, 
 }
 
 // listSmall sets the files of p to those that are small and finished. It counts all listed files in names.
-func (s *Statement) listSmall(
-	ctx context.Context, store connectors.Store, filter *visibility.Filter, p *mergedPartition, names map[any]int,
-) error {
+func (s *Statement) listSmall(ctx context.Context, l lister, p *mergedPartition, names map[any]int) error {
 	reads, deep := s.readerOf(p)
-	c, err := s.contentsIn(ctx, store, filter, outputOf(p.table), p.folder, deep)
+	c, err := s.contentsIn(ctx, l.store, l.filter, outputOf(p.table), p.folder, deep)
 	if err != nil {
 		return err
 	}

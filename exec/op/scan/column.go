@@ -138,6 +138,8 @@ func fileValue(c *winnowpb.ScanColumn, f *winnowpb.FileRange, t arrow.DataType) 
 		text = f.Values[c.Index].Text
 	case winnowpb.ScanColumn_FILE_NAME:
 		text = f.Path
+	case winnowpb.ScanColumn_FILE_VERSION:
+		text = FileVersion(object(f))
 	case winnowpb.ScanColumn_FILE_SIZE:
 		text = strconv.FormatInt(f.Size, 10)
 	case winnowpb.ScanColumn_FILE_MODIFIED:

@@ -1,14 +1,22 @@
 package scan
 
 import (
+	"fmt"
+
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // This file has what a scan does for DELETE; see winnowpb.Scan.ForDelete. The NULLs of a bad record could meet a
 // condition that its real values do not, so such a record must not reach the condition.
+
+// FileVersion returns the path of o, a NUL, and a text that identifies the version in which positions hold.
+func FileVersion(o connectors.Object) string {
+	return fmt.Sprintf("%s\x00%d %d %s", o.Path, o.Size, o.ModTime.UnixNano(), o.ETag)
+}
 
 // sparesBad reports whether bad records are left out. A condition on the text alone can judge them too.
 func (s *scan) sparesBad() bool { return s.spec.ForDelete && len(s.columns.need.Columns) > 0 }
