@@ -126,6 +126,7 @@ check dbt "$bin venv:dbt" 'integration dbt_project "$(venv dbt)/dbt"' 'a dbt pro
 check athena_api "$hosts venv:athena" 'use_venv athena; integration athena_api' "boto3, the AWS CLI, PyAthena, awswrangler and dbt-athena on Athena's API"
 check shared_folders "$bin venv:lake" 'use_venv lake; integration shared_folders' "pyarrow, DuckDB and Polars find winnow's rows after random writes"
 check retention "$bin venv:lake" 'use_venv lake; fault retention "$(amount 10 1)" "$(amount 2 24)"' 'the statements of docs/retention.md lose and double no row in 120 days'
+check erasure "$bin venv:lake program:curl server:seaweedfs" 'use_venv lake; integration erasure' 'after the steps of docs/erasure.md, an ID is only where that page says'
 check sqlfuzz "$bin venv:peers" 'use_venv peers; integration sqlfuzz --seconds "$(amount 20 60)"' 'random queries, compared with DuckDB and with their variants'
 check trino_clients "$java jars:trino-clients clients:trino" 'integration trino_clients' 'the clients of Trino and Presto'
 check trino_drivers "$bin" 'integration trino_drivers' "Trino's drivers for Go and Node"
