@@ -6,8 +6,9 @@ It knows no file format, so it also finds what a reader skips, such as unused en
 import re
 import zlib
 from collections.abc import Iterator
-from compression import zstd
 from functools import cache
+
+from compression import zstd
 
 GZIP_START, ZSTD_START = b"\x1f\x8b\x08", b"\x28\xb5\x2f\xfd"
 LONGEST_S2_BLOCK = 1 << 24
