@@ -53,11 +53,11 @@ func Delete(env *Env, st *ast.Delete, t *catalog.Table, keys arrow.Record) (logi
 	for i := range source.cols {
 		source.cols[i].db = t.DatabaseThere()
 	}
-	return b.deleted(st, source, []ast.SelectItem{{Expr: columnName(index)}}, nil)
+	return b.deleted(st, source, []ast.SelectItem{{Expr: columnName(index)}})
 }
 
 // DeleteRows binds the condition of a DELETE of single rows. The plan returns the version of the file and the
-// position of each row that goes, sorted by both.
+// position of each row that goes.
 func DeleteRows(env *Env, st *ast.Delete) (logical.Node, error) {
 	b := newBinder(env)
 	defer b.memory.Close()
@@ -73,27 +73,23 @@ func DeleteRows(env *Env, st *ast.Delete) (logical.Node, error) {
 	}
 	scan.ForDelete = true
 	var items []ast.SelectItem
-	var order []ast.OrderItem
 	add := func(name string, t arrow.DataType, from logical.ColumnSource) {
 		f := b.field(scan.Alias, name, t)
 		f.Hidden = true
 		scan.Columns = append(scan.Columns, logical.ScanColumn{Field: f, Source: from})
 		source.cols = append(source.cols, column{Field: f})
 		items = append(items, ast.SelectItem{Expr: columnName(name)})
-		order = append(order, ast.OrderItem{Expr: columnName(name)})
 	}
 	add("$deleted_file", datatype.String, logical.FileVersion)
 	add("$deleted_position", datatype.BigInt, logical.BlockOffset)
-	return b.deleted(st, source, items, order)
+	return b.deleted(st, source, items)
 }
 
 func columnName(name string) *ast.Name { return &ast.Name{Parts: []ast.Ident{{Name: name}}} }
 
 // deleted returns the plan that selects items from the rows of source that meet the condition of st.
-func (b *binder) deleted(
-	st *ast.Delete, source relation, items []ast.SelectItem, order []ast.OrderItem,
-) (logical.Node, error) {
-	query := &ast.Query{Body: &ast.Select{Pos: st.Pos, Items: items, Where: st.Where}, OrderBy: order}
+func (b *binder) deleted(st *ast.Delete, source relation, items []ast.SelectItem) (logical.Node, error) {
+	query := &ast.Query{Body: &ast.Select{Pos: st.Pos, Items: items, Where: st.Where}}
 	n, err := b.query(query, queryCtx{top: true, source: &source})
 	if err == nil {
 		n, err = b.finish(n)

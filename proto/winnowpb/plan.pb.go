@@ -2183,7 +2183,7 @@ type Split struct {
 	Caching *Caching               `protobuf:"bytes,3,opt,name=caching,proto3" json:"caching,omitempty"` // unset: the scan uses no cache
 	Merged  *MergedName            `protobuf:"bytes,4,opt,name=merged,proto3" json:"merged,omitempty"`   // set for Write.concatenate; the files are whole, and in one folder
 	// deleted is set for Write.cut. It has the positions of the rows that leave the split's one file, in ascending order,
-	// each as a varint of its distance from the one before; see Scan.for_delete.
+	// each as a signed varint of its distance from the one before; see Scan.for_delete.
 	Deleted       []byte     `protobuf:"bytes,5,opt,name=deleted,proto3" json:"deleted,omitempty"`
 	OddHeaders    []*Warning `protobuf:"bytes,65,rep,name=odd_headers,json=oddHeaders,proto3" json:"odd_headers,omitempty"` // for the last task of FileJob.FAULTS: the files that differ from the others
 	unknownFields protoimpl.UnknownFields

@@ -105,7 +105,7 @@ func (s *Statement) cutAll(ctx context.Context, tx *transaction, t *catalog.Tabl
 				order = append(order, plan)
 			}
 			name := &winnowpb.MergedName{Start: f.name.Start, End: f.name.End}
-			splits[plan] = append(splits[plan], &winnowpb.Split{Merged: name, Files: wholeFiles(f.name.Files), Deleted: f.positions})
+			splits[plan] = append(splits[plan], &winnowpb.Split{Merged: name, Files: wholeFiles(f.name.Files), Deleted: f.positions.Encoded})
 			partitionOf[f.path] = p
 		}
 	}

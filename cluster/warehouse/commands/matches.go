@@ -3,6 +3,7 @@ package commands
 import (
 	"cmp"
 	"context"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -30,7 +31,7 @@ import (
 
 // matches are the rows that meet the condition of a DELETE.
 type matches struct {
-	files []*matchedFile // sorted by path
+	files map[string]*matchedFile // by version
 	rows  int64
 }
 
@@ -39,8 +40,6 @@ type matchedFile struct {
 	path      string
 	version   string // the scan.FileVersion that the query has read
 	positions concat.Positions
-	last      int64 // of the positions
-	repeated  bool  // the query has read it twice
 
 	name    smallfiles.Group // of its copy
 	foreign bool
@@ -56,7 +55,7 @@ type cutPartition struct {
 
 // findMatches runs the plan of bind.DeleteRows.
 func (s *Statement) findMatches(ctx context.Context, plan logical.Node) (*matches, error) {
-	found := &matches{}
+	found := &matches{files: map[string]*matchedFile{}}
 	var lacksMemory error
 	err := s.Execute(ctx, plan, func(rec arrow.Record) {
 		const bytesPerMatch = 4 // a position has one to three, in a buffer that grows
@@ -77,24 +76,30 @@ func (s *Statement) findMatches(ctx context.Context, plan logical.Node) (*matche
 }
 
 func (m *matches) add(versions *array.String, positions []int64) {
+	var f *matchedFile
 	for i, position := range positions {
-		if len(m.files) == 0 || m.files[len(m.files)-1].version != versions.Value(i) {
-			version := strings.Clone(versions.Value(i))
-			path, _, _ := strings.Cut(version, "\x00")
-			m.files = append(m.files, &matchedFile{path: path, version: version})
+		if f == nil || f.version != versions.Value(i) {
+			f = m.fileOf(versions.Value(i))
 		}
-		f := m.files[len(m.files)-1]
-		f.repeated = f.repeated || (f.positions != nil && position == f.last)
-		f.positions, f.last = f.positions.Append(position-f.last), position
+		f.positions.Add(position)
 	}
 	m.rows += int64(len(positions))
+}
+
+func (m *matches) fileOf(version string) *matchedFile {
+	if m.files[version] == nil {
+		version = strings.Clone(version)
+		path, _, _ := strings.Cut(version, "\x00")
+		m.files[version] = &matchedFile{path: path, version: version}
+	}
+	return m.files[version]
 }
 
 // partitionsToCut returns the partitions of the matched files. It fails if one of those cannot be replaced.
 func (s *Statement) partitionsToCut(
 	ctx context.Context, tx *transaction, t *catalog.Table, found *matches,
 ) ([]*cutPartition, error) {
-	parts, err := s.partitionsWith(found.files)
+	parts, err := s.partitionsWith(found)
 	if err != nil || len(parts) == 0 {
 		return nil, err
 	}
@@ -132,8 +137,8 @@ func (s *Statement) partitionsToCut(
 	return parts, nil
 }
 
-// partitionsWith divides files among the partitions that the query has searched.
-func (s *Statement) partitionsWith(files []*matchedFile) (parts []*cutPartition, _ error) {
+// partitionsWith divides the matched files among the partitions that the query has searched.
+func (s *Statement) partitionsWith(found *matches) (parts []*cutPartition, _ error) {
 	byFolder := map[string]*cutPartition{}
 	for _, searched := range s.searched {
 		for _, read := range searched.Pruned.Partitions {
@@ -144,7 +149,8 @@ func (s *Statement) partitionsWith(files []*matchedFile) (parts []*cutPartition,
 			byFolder[p.folder] = p
 		}
 	}
-	for _, f := range files {
+	for _, version := range slices.Sorted(maps.Keys(found.files)) {
+		f := found.files[version]
 		above := catalog.Upwards(connectors.Parent(f.path))
 		nearest := slices.IndexFunc(above, func(folder string) bool { return byFolder[folder] != nil })
 		if nearest < 0 {
@@ -208,7 +214,11 @@ func (s *Statement) checkMatched(
 				return err
 			}
 		}
-		if f.repeated || names[s.identity(o)] > 1 {
+		distinct, err := f.positions.Sort(budget.FromContext(ctx))
+		if err != nil {
+			return err
+		}
+		if !distinct || names[s.identity(o)] > 1 {
 			return concat.Refusal(o.Path, "it has several names or partitions")
 		}
 		if err := s.checkReplaceable(o); err != nil {

@@ -143,7 +143,7 @@ func (c cutter) remaining(ctx context.Context, source connectors.Store, original
 	if c.texts != nil {
 		c.reader.addOffsets()
 	}
-	deleted, times := Positions(c.split.Deleted).cursor(), yearless{}
+	deleted, times := newCursor(c.split.Deleted), yearless{}
 	rows, err := c.reader.digestOf(ctx, source, original, times, func(position int64) bool {
 		return !deleted.take(position)
 	})
@@ -185,7 +185,7 @@ func (c cutter) createCopy(ctx context.Context, original connectors.Object) (out
 }
 
 func (c cutter) write(ctx context.Context, w io.Writer, source connectors.Store, original connectors.Object) (err error) {
-	src, deleted := columnar.Object(ctx, source, original), Positions(c.split.Deleted).all()
+	src, deleted := columnar.Object(ctx, source, original), decode(c.split.Deleted)
 	w = progress{ctx: ctx, memory: c.memory, w: w}
 	if c.texts != nil {
 		err = c.texts.cut(original, src, deleted, w, c.memory)
