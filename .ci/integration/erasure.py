@@ -248,12 +248,25 @@ def erase_again(site: Site, files: dict[str, list[str]]) -> None:
     check_others(site, files, ID, SECOND_ID)
 
 
+def clear_catalog(site: Site) -> None:
+    """The guide's remedy for a schedule whose run has quoted the ID."""
+    site.sql("drop scheduled query convert_days")
+    site.run(site.winnow, "vacuum", "--yes")
+    site.sql("create scheduled query again cron '0 3 * * *' as select 1")
+    site.run(site.winnow, "backup", f"s3://{BUCKET}/backups/wednesday")
+    for key in site.objects("backups/tuesday/"):
+        site.s3.delete_object(Bucket=BUCKET, Key=key)
+    site.expire_versions()
+    check_places(site, "without that schedule", {"audit log"})
+
+
 def main() -> None:
     with tempfile.TemporaryDirectory() as home, server("seaweedfs") as store:
         site, files = Site(os.path.abspath(sys.argv[1]), Path(home), store), deliveries()
         build_archive(site, files)
         erase(site, files)
         erase_again(site, files)
+        clear_catalog(site)
 
 
 if __name__ == "__main__":

@@ -94,6 +94,9 @@ func vacuum(cmd *cobra.Command, e *instance.Engine, f *engineflags.Flags, yes bo
 	}
 	if len(old) == 0 {
 		fmt.Fprintln(out, empty)
+		if yes {
+			wipeCatalog(cmd, e)
+		}
 		return failed
 	}
 	if !yes {
@@ -108,7 +111,15 @@ func vacuum(cmd *cobra.Command, e *instance.Engine, f *engineflags.Flags, yes bo
 		fmt.Fprintln(out, "nothing was deleted")
 		return failed
 	}
+	defer wipeCatalog(cmd, e)
 	return cmp.Or(deleteAll(cmd, e.Coord.Trash(), old), failed)
+}
+
+// wipeCatalog only warns of an error, since the trash can be emptied without it.
+func wipeCatalog(cmd *cobra.Command, e *instance.Engine) {
+	if err := e.Catalog.WipeFreePages(); err != nil {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning: the catalog file can still have dropped records:", redact.Text(err.Error()))
+	}
 }
 
 // deleteAll deletes as many of the entries as it can.

@@ -35,23 +35,19 @@ func (s *Statement) deleteRows(ctx context.Context, t *catalog.Table, st *ast.De
 	if why := smallfiles.WhyNotMergeable(t); why != "" {
 		return Outcome{}, diag.Place(errNoSingleRows(t.FullName(), why), st.Table.Span())
 	}
-	tx := s.begin()
-	defer tx.end()
-	if err := tx.join(ctx, t, tableFolder(t)); err != nil {
-		return Outcome{}, err
-	}
 	found, err := s.findMatches(ctx, plan)
 	if err != nil {
 		return Outcome{}, err
 	}
+	s.onlyRows = true
+	if found.rows == 0 {
+		return s.reportDeleted(t, 0, 0, 0), s.Apply(ctx) // a scheduled run is still recorded
+	}
+	tx := s.begin()
+	defer tx.end()
 	parts, err := s.partitionsToCut(ctx, tx, t, found)
 	if err != nil {
 		return Outcome{}, err
-	}
-	s.onlyRows = true
-	if len(parts) == 0 {
-		tx.end()
-		return s.reportDeleted(t, 0, 0, 0), s.Apply(ctx) // a scheduled run is still recorded
 	}
 	if err := s.cutAll(ctx, tx, t, parts); err != nil {
 		return Outcome{}, err

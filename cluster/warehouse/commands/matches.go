@@ -100,13 +100,19 @@ func (s *Statement) partitionsToCut(
 	ctx context.Context, tx *transaction, t *catalog.Table, found *matches,
 ) ([]*cutPartition, error) {
 	parts, err := s.partitionsWith(found)
-	if err != nil || len(parts) == 0 {
+	if err != nil {
+		return nil, err
+	}
+	if err := tx.open(ctx); err != nil {
 		return nil, err
 	}
 	var folders []string
 	for _, p := range parts {
 		if why := smallfiles.WhyNotMergeable(p.table); why != "" {
 			return nil, errNoSingleRows("partition "+t.PartitionName(p.Values)+" of "+t.FullName(), why)
+		}
+		if err := tx.pend(ctx, t, p.folder); err != nil {
+			return nil, err
 		}
 		folders = append(folders, p.folder)
 	}
@@ -123,14 +129,6 @@ func (s *Statement) partitionsToCut(
 	}
 	for _, p := range parts {
 		if err := s.checkMatched(ctx, t, p, readers, names); err != nil {
-			return nil, err
-		}
-	}
-	if err := tx.open(ctx); err != nil {
-		return nil, err
-	}
-	for _, p := range parts {
-		if err := tx.pend(ctx, t, p.folder); err != nil {
 			return nil, err
 		}
 	}
@@ -254,7 +252,7 @@ func (s *Statement) checkReplaceable(o connectors.Object) error {
 	case s.checkClosed([]connectors.Object{o}) != nil:
 		return concat.Refusal(o.Path, "it is open for writing in another program").WithHint("wait until the file is finished")
 	case age > 0 && s.mayGrow(o) && !ownership.ByWinnow(o.Path) && time.Since(o.ModTime) < age:
-		return concat.Refusal(o.Path, "it was modified within the last "+age.String()+", and may still be written to").
+		return concat.Refusal(o.Path, "it is younger than "+settings.MergeAge.Key+", and may still be written to").
 			WithHint("wait, or if the file is finished, set %s=0s", settings.MergeAge.Key)
 	}
 	return nil

@@ -6,6 +6,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/exec/text/textscan"
 )
 
@@ -183,6 +184,21 @@ func (j *joiner) flush(dst []byte) []byte {
 	dst = j.open[1].close(j.open[0].close(dst))
 	j.unfinished = len(dst) > n
 	return dst
+}
+
+// NextEvent is textfile.Framing.Next for the stored lines of one event, if no other stream comes between its parts. The
+// format must have parts.
+func (f *Format) NextEvent(b []byte, final bool) (lines []byte, advance int) {
+	for {
+		_, size := textfile.Newline{}.Next(b[advance:], final)
+		if size == 0 && !final {
+			return nil, 0
+		}
+		p, ok := f.part(b[advance : advance+size])
+		if advance += size; !ok || p.last {
+			return b[:advance], advance
+		}
+	}
 }
 
 // Unfinished separates the lines of events that lack their last part from the other lines of text. first is the

@@ -16,7 +16,7 @@ import (
 
 // The copy of a text is the stored text without the deleted records and their terminators, compressed anew. The offsets
 // of those records are in the text that the table reads. Where that is derived from the stored text, its n-th line
-// stands for the n-th stored line or JSON value.
+// stands for the n-th stored line, JSON value, or event of a container.
 
 const (
 	cutBuffer = 256 << 10
@@ -63,7 +63,7 @@ func (t *texts) cut(
 		in: bufio.NewReaderSize(stored, cutBuffer), out: bufio.NewWriterSize(blockWriter{packer}, cutBuffer),
 		memory: memory, maxRecord: t.table.MaxLine,
 	}
-	if err := c.copyWithout(offsets, read, t.table.Framing); err != nil {
+	if err := c.copyWithout(offsets, read, t.table); err != nil {
 		return err
 	}
 	if hasRest {
@@ -109,13 +109,15 @@ type copier struct {
 // nextRecord is textfile.Framing.Next.
 type nextRecord = func(b []byte, final bool) (rec []byte, advance int)
 
-// copyWithout copies all but the records at offsets of read, whose framing is given.
-func (c *copier) copyWithout(offsets iter.Seq[int64], read *serde.Input, framing textfile.Framing) (err error) {
-	switch read.Origin {
-	case serde.AsStored:
-		err = c.copyByOffsets(offsets, framing.Next)
-	case serde.FromValues:
+// copyWithout copies all but the records at offsets of read, which table has opened last.
+func (c *copier) copyWithout(offsets iter.Seq[int64], read *serde.Input, table *serde.Table) (err error) {
+	switch {
+	case read.Origin == serde.AsStored:
+		err = c.copyByOffsets(offsets, table.Framing.Next)
+	case read.Origin == serde.FromValues:
 		err = c.copyByLines(offsets, read, nextValue)
+	case table.Envelope.HasParts():
+		err = c.copyByLines(offsets, read, table.Envelope.NextEvent)
 	default:
 		err = c.copyByLines(offsets, read, textfile.Newline{}.Next)
 	}
