@@ -61,7 +61,7 @@ random_tests() {
     Aggregates CorrelatedSubqueries GuardedExpressions RowPatterns AggregateOverJoin ExactlyOnce ListingOrders
     FilesAreThoseThatThePatternNames PathPrefixesChangeNoResult ArchivesAreExact WordsChangeNoOtherRows DeclaredOrders
     ChangingArchives SharedIndexHistories WordFiltersKeepRows RequestOrders BlocksHaveTheRows JoinSearch RandomCounts
-    SupplementsKeepRows TermsKeepRows RandomUnions KeyRangeHistories)
+    SupplementsKeepRows TermsKeepRows RandomUnions KeyRangeHistories DeleteCutsRandomArchives)
   scaled "$(amount 4 75)" "${cheap[@]}"
   scaled "$(amount 4 15)" "${costly[@]}"
   [ -z "$WINNOW_LONG" ] || scaled 15 DamageIsReported
