@@ -343,7 +343,7 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 			continue
 		}
 		z.recordAgain(i)
-		if z.excluded[i] {
+		if countsBadRecords := s.spec.ForDelete && len(z.flaws[i]) > 0; z.excluded[i] && !countsBadRecords {
 			skipped.add(f)
 			skipped.Headers = op.AppendHeader(skipped.Headers, z.headers[i], s.spec, f.Path)
 			for _, known := range z.flaws[i] {

@@ -235,8 +235,9 @@ func jsonFormat(d dice, rowFormat string) *recordFormat {
 			}
 		}
 	case "pretty":
-		f.record = func(e *event) string { // the blank lines after an object go with it
-			return "{" + f.end + "  " + strings.Join(jsonMembers(d, e), ","+f.end+"  ") + f.end + "}" + d.pick("", "", f.end)
+		f.filler = d.rarely(f.end)
+		f.record = func(e *event) string {
+			return "{" + f.end + "  " + strings.Join(jsonMembers(d, e), ","+f.end+"  ") + f.end + "}"
 		}
 	case "together":
 		f.end = ""

@@ -129,7 +129,7 @@ func (r *archiveRun) deleteAndUndo(deletes int) {
 	analyzed := r.fillCaches(condition)
 
 	want, summary := r.delete(condition), r.run("delete from t where "+condition.sql)
-	// Files and blocks that their statistics exclude are not read, so their bad records are not counted.
+	// Files and blocks that lack the words of the condition are not read, so their bad records are not counted.
 	// A subquery of the table can record statistics within the same statement.
 	maySkip := r.hasStatistics || strings.Contains(condition.sql, " from t ")
 	if counted := int(summary.Stats.GetSparedRows()); maySkip && counted < want.spared {

@@ -104,6 +104,8 @@ type copier struct {
 	out       *bufio.Writer
 	memory    *budget.Buffers
 	maxRecord int
+	// betweenObjects says that a record begins with a brace. The text before that, such as a comment, is always copied.
+	betweenObjects bool
 }
 
 // nextRecord is textfile.Framing.Next.
@@ -115,7 +117,8 @@ func (c *copier) copyWithout(offsets iter.Seq[int64], read *serde.Input, table *
 	case read.Origin == serde.AsStored:
 		err = c.copyByOffsets(offsets, table.Framing.Next)
 	case read.Origin == serde.FromValues:
-		err = c.copyByLines(offsets, read, nextValue)
+		c.betweenObjects = true
+		err = c.copyByLines(offsets, read, nextObject)
 	case table.Envelope.HasParts():
 		err = c.copyByLines(offsets, read, table.Envelope.NextEvent)
 	default:
@@ -192,6 +195,11 @@ func pass(in *bufio.Reader, n int64, w io.Writer) error {
 
 // passRecord moves the next record with its terminator to w, and returns its size.
 func (c *copier) passRecord(next nextRecord, w io.Writer) (int64, error) {
+	if c.betweenObjects {
+		if err := c.copyUpToBrace(); err != nil {
+			return 0, err
+		}
+	}
 	for want := max(1, c.in.Buffered()); ; want = max(2*want, cutBuffer) {
 		if want > c.in.Size() {
 			if want > 4*max(c.maxRecord, cutBuffer) {
@@ -212,6 +220,19 @@ func (c *copier) passRecord(next nextRecord, w io.Writer) (int64, error) {
 	}
 }
 
+func (c *copier) copyUpToBrace() error {
+	for {
+		b, err := c.in.Peek(max(1, c.in.Buffered()))
+		if err != nil {
+			return err
+		}
+		before, _, found := bytes.Cut(b, []byte("{"))
+		if err := pass(c.in, int64(len(before)), c.out); err != nil || found {
+			return err
+		}
+	}
+}
+
 // lineCounter counts the line ends that are written to it.
 type lineCounter int
 
@@ -221,23 +242,26 @@ func (n *lineCounter) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// nextValue is a nextRecord for JSON objects, each with the text up to the next one.
-func nextValue(b []byte, final bool) (_ []byte, advance int) {
+// nextObject is a nextRecord for a JSON object, with the rest of its last line up to another object.
+func nextObject(b []byte, final bool) (_ []byte, advance int) {
 	depth, inString, hasEnded := 0, false, false
 	for i := 0; i < len(b); i++ {
 		switch c := b[i]; {
+		case hasEnded && c == '{':
+			return b[:i], i
+		case hasEnded && c == '\n':
+			return b[:i], i + 1
+		case hasEnded:
 		case inString && c == '\\':
 			i++
 		case c == '"':
 			inString = !inString
 		case inString:
-		case c == '{' && hasEnded:
-			return b[:i], i
 		case c == '{':
 			depth++
 		case c == '}':
 			depth--
-			hasEnded = depth <= 0
+			hasEnded = depth == 0
 		}
 	}
 	if final {
