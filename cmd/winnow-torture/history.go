@@ -69,7 +69,7 @@ func (t trial) random() (h *history, events []event, err error) {
 		}
 		e := event{step: steps.Draw(states, warehouse, nil), all: (len(events)+1)%(eventsPerHistory/2) == 0}
 		point := 1 + rnd.IntN(1+rnd.IntN(mostPoints))
-		if e.step.Killable && rnd.IntN(16) == 0 {
+		if e.step.Killable && rnd.IntN(stepsPerKill(e.step)) == 0 {
 			e.at, e.unseen = point, !e.all && rnd.IntN(2) == 0
 		} else if e.step.Concurrent && rnd.IntN(5) == 0 {
 			e.at, e.beside = point, steps.Draw(states, e.step.Warehouse, e.step)
@@ -78,6 +78,14 @@ func (t trial) random() (h *history, events []event, err error) {
 		return e, true
 	})
 	return h, events, err
+}
+
+// stepsPerKill returns how many steps like the given one run for each that is killed.
+func stepsPerKill(step *model.Step) int {
+	if step.Kind == model.DeleteRows { // it adds and removes files, so a torn one both loses and doubles rows
+		return 4
+	}
+	return 16
 }
 
 func replacesSecond(e event) bool {

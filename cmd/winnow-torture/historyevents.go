@@ -170,6 +170,9 @@ func (h *history) kill(e event) (err error) {
 	} else if !end.done {
 		refusal = fmt.Errorf("%w at fault point %d", errKilled, e.at)
 		h.counts["kill"]++
+		if e.step.Kind == model.DeleteRows {
+			h.counts["kill of "+model.DeleteRows]++
+		}
 	}
 	outcome, err := h.record(e.step, "", refusal)
 	h.states = h.states.After(e.step, outcome)

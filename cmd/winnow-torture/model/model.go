@@ -135,6 +135,7 @@ type effect struct {
 	killed         bool
 	exporter       string   // of the files that it writes from now on
 	output         string   // likewise
+	divided        bool     // likewise
 	written        []string // folders
 	choices, asked uint
 }

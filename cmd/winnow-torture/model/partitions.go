@@ -126,7 +126,7 @@ func (e *effect) handOver(from, to *table, p, q int) (v verdict) {
 	v = max(v, when(len(e.files(folder)) > 0, unspecified))
 	e.add(folder, part.format, nil)
 	for _, f := range e.files(part.folder) {
-		e.add(folder, f.format, f.rows)
+		e.addAgain(folder, f.format, f)
 	}
 	return max(v, e.release(from, p))
 }

@@ -108,7 +108,7 @@ func (e *effect) read(src source) (rows []row, v verdict) {
 		if !ok || !e.may(t, selecting) || e.stranded(t) || t.renamed != src.shape.renamed {
 			return nil, fails
 		}
-		rows = e.rows(src.table, t)
+		rows, e.divided = e.rows(src.table, t), true
 		v = max(when(len(rows) == 0, mayFail), when(t.partitioned != src.shape.partitioned, unspecified)) // its folder may be missing
 	}
 	rows = slices.DeleteFunc(rows, func(r row) bool { return src.even && r.id%2 != 0 })
@@ -127,10 +127,20 @@ func (e *effect) add(folder string, f format, rows []row) {
 	e.written = append(e.written, folder)
 	files := slices.Clip(e.files(folder))
 	if len(rows) > 0 {
-		files = append(files, file{rows, f, e.tag, e.number, e.exporter, e.output})
+		files = append(files, file{
+			rows: rows, format: f, tag: e.tag, write: e.number, exporter: e.exporter, output: e.output, divided: e.divided,
+		})
 		e.known[e.number] = true
 	}
 	e.setFiles(folder, files)
+}
+
+// addAgain is like add for the rows of a file that is loaded or moved. A copy from a DELETE can keep its protection.
+func (e *effect) addAgain(folder string, as format, f file) {
+	e.add(folder, as, f.rows)
+	files := e.files(folder)
+	added := &files[len(files)-1]
+	added.divided, added.protection = f.divided, min(f.protection, mayFail)
 }
 
 // ofEarlierRun reports whether another warehouse wrote f for the same output.
@@ -142,17 +152,28 @@ func (s scope) ofEarlierRun(f file, output string) bool {
 // does not own, files written by another catalog or program can be removed only if force is set.
 func (e *effect) clear(folder string, owned, force bool) (v verdict) {
 	for _, f := range e.files(folder) {
-		exported := e.exporter != "" || f.exporter != "" // no privileges protect exports, so users may be kept to their own
-		v = max(v, when(exported && e.user != Admin && !force && f.exporter != e.user, mayFail))
-		v = max(v, when(e.derived && !inWarehouse(folder) && !force, mayFail)) // a managed table of the original may have had the folder
-		if !owned && !force {
-			foreign := f.tag != e.tag && !e.known[f.write] && !e.ofEarlierRun(f, e.output)
-			v = max(v, when(foreign, fails), when(f.tag != e.tag || e.unknown(f), mayFail))
-		}
+		v = max(v, e.replaces(f, folder, owned, force))
 	}
 	if e.reading { // the files stay for a while, and an older catalog would read them
 		e.moveFiles()
 	}
 	e.setFiles(folder, nil)
 	return v
+}
+
+// replaces returns the required outcome of removing the file f from folder. See clear for the other arguments.
+func (e *effect) replaces(f file, folder string, owned, force bool) verdict {
+	if force {
+		return succeeds
+	}
+	exported := e.exporter != "" || f.exporter != "" // no privileges protect exports, so users may be kept to their own
+	v := when(exported && e.user != Admin && f.exporter != e.user, mayFail)
+	v = max(v, when(e.derived && !inWarehouse(folder), mayFail)) // a managed table of the original may have had the folder
+	return max(v, when(!owned, e.protection(f)))
+}
+
+// protection returns the required outcome of replacing f without force, in a folder that the table does not own.
+func (e *effect) protection(f file) verdict {
+	foreign := f.tag != e.tag && !e.known[f.write] && !e.ofEarlierRun(f, e.output)
+	return max(f.protection, when(foreign, fails), when(f.tag != e.tag || e.unknown(f), mayFail))
 }

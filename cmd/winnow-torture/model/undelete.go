@@ -18,6 +18,9 @@ type removal struct {
 	files [partitionCount][]file
 	// doubtful is set if a vacuum or another warehouse may have deleted any part of it.
 	doubtful bool
+
+	ofRows bool // a DELETE of single rows has made it, and files has only those with a match
+	rests  [partitionCount]rest
 }
 
 // undoable returns the change of a step that removes the partitions for which chosen is true. It records their files.
@@ -52,11 +55,13 @@ func (c *catalog) doubt(insideToo bool) {
 	}
 }
 
-func (d *draft) undelete() *Step {
-	if len(d.removals) == 0 {
+// undelete generates a step that undoes a removal of single rows, or else one of whole partitions.
+func (d *draft) undelete(ofRows bool) *Step {
+	removals := slices.DeleteFunc(slices.Clone(d.removals), func(r removal) bool { return r.ofRows != ofRows })
+	if len(removals) == 0 {
 		return nil
 	}
-	r := pick(d, d.removals...)
+	r := pick(d, removals...)
 	name, _ := d.table(func(t table) bool { return t.id == r.table.id || d.oneIn(8) })
 	d.drawUser(name)
 	force, clause := d.oneIn(3), ""
@@ -96,14 +101,16 @@ func (e *effect) undelete(name string, t *table, r *removal, force bool) (v verd
 			continue
 		}
 		to, fits := e.placeOf(t, r, p)
-		v = max(v, fits)
-		lacking, refilled := compareFiles(files, e.files(to.folder))
-		if refilled && !force {
+		lacking, strangers := compareFiles(files, e.files(to.folder))
+		staying, refilled, known := e.withoutCopies(r.rests[p], e.files(to.folder), strangers)
+		v = max(v, fits, known)
+		if refilled && len(files) > 0 && !force {
 			continue
 		}
 		if r.doubtful && e.either() {
 			continue
 		}
+		e.setFiles(to.folder, staying)
 		for _, f := range lacking {
 			own := e.isOwn(name, f)
 			v = max(v, when(e.reading && !own, mayFail), when(e.unknown(f), unspecified))
@@ -123,8 +130,8 @@ func (e *effect) undelete(name string, t *table, r *removal, force bool) (v verd
 func (e *effect) copyUncommitted(name string, t *table, r *removal, force bool) verdict {
 	for p, files := range r.files {
 		to, _ := e.placeOf(t, r, p)
-		lacking, refilled := compareFiles(files, e.files(to.folder))
-		if refilled && !force {
+		lacking, strangers := compareFiles(files, e.files(to.folder))
+		if _, refilled, _ := e.withoutCopies(r.rests[p], e.files(to.folder), strangers); refilled && !force {
 			continue
 		}
 		for _, f := range lacking {
@@ -151,8 +158,8 @@ func (e *effect) placeOf(t *table, r *removal, p int) (partition, verdict) {
 	return was, max(when(isShared && !t.external, mayFail), when(isUnclear, unspecified))
 }
 
-// compareFiles returns the removed files that a folder lacks, and whether the folder has any others.
-func compareFiles(removed, present []file) (lacking []file, refilled bool) {
+// compareFiles returns the removed files that a folder lacks, and the other files that it has.
+func compareFiles(removed, present []file) (lacking, strangers []file) {
 	present = slices.Clone(present)
 	for _, f := range removed {
 		isBack := func(other file) bool { return other.write == f.write && slices.Equal(other.rows, f.rows) }
@@ -162,5 +169,5 @@ func compareFiles(removed, present []file) (lacking []file, refilled bool) {
 			lacking = append(lacking, f)
 		}
 	}
-	return lacking, len(removed) > 0 && len(present) > 0
+	return lacking, present
 }

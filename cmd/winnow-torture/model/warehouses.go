@@ -58,7 +58,7 @@ func (s scope) managesOutside() bool {
 // belong to the original. A step that only removes or moves data may succeed or fail, but must change nothing in the original. The model does not track
 // the copy's tables in that database.
 func onBorrowed(step *Step) verdict {
-	removes := slices.Contains([]string{"drop", "rename", "truncate", "delete", "drop partition", "rename partition"}, step.Kind)
+	removes := slices.Contains([]string{"drop", "rename", "truncate", "delete", DeleteRows, "drop partition", "rename partition"}, step.Kind)
 	if removes && !slices.ContainsFunc(step.uses, func(name string) bool { return !inDatabase(name) }) {
 		return mayFail
 	}

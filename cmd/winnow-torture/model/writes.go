@@ -241,7 +241,7 @@ func (d *draft) load() *Step {
 		part := t.partitions[to.partition]
 		for _, f := range files {
 			v = max(v, when((f.format == columnar) != (part.format == columnar), fails))
-			e.add(part.folder, part.format, f.rows)
+			e.addAgain(part.folder, part.format, f)
 		}
 		e.tables[to.name] = t
 		return max(v, when(part.folder == from.folder, mayFail))
