@@ -124,6 +124,7 @@ var writeKinds = map[string]struct{ before, sql string }{
 	"sorted":      {"select 1", "create table w stored as textfile location $W as select n from t order by sha2(string(n), 512)"},
 	"directory":   {"select 1", "insert overwrite directory $W select n from t"},
 	"concatenate": {plainTarget + "; insert into w select n from t; set winnow.merge.min.age=0s", "alter table w concatenate"},
+	"delete rows": {plainTarget + "; insert into w select explode(array(n, -1 - n)) from t", "delete from w where n < 0"},
 }
 
 // A task is lost after it has written its files.
@@ -252,6 +253,55 @@ func TestFailedWriteAbortsUploads(t *testing.T) {
 		}
 		s.check(0)
 		s.checkClean()
+	}
+}
+
+func TestFailedDeleteOfRowsAbortsUploads(t *testing.T) {
+	s, write := newWriteSite(t, "s3", 1), writeKinds["delete rows"]
+	s.must(write.before)
+	for _, method := range []string{"PUT", "POST"} { // a part, or a completion
+		var requests atomic.Int64
+		s.bucket.Before(func(w http.ResponseWriter, r *http.Request) bool {
+			denied := r.Method == method && r.URL.Query().Has("uploadId") && requests.Add(1) >= 2
+			if denied {
+				s3test.Fail(w, http.StatusForbidden, "AccessDenied")
+			}
+			return denied
+		})
+		if err := s.do(write.sql); diag.KindOf(err) != diag.Denied {
+			t.Errorf("%s: %v", method, err)
+		}
+		s.check(2 * sourceRows)
+		s.checkClean()
+	}
+}
+
+// A worker dies when it has written a copy. The other worker writes it again.
+func TestDeleteOfRowsOutlivesWorker(t *testing.T) {
+	for _, store := range []string{"s3", "hdfs", "disk"} {
+		t.Run(store, func(t *testing.T) {
+			t.Parallel()
+			s, write := newWriteSite(t, store, 2), writeKinds["delete rows"]
+			s.must(write.before)
+			var writer atomic.Int64
+			var killed atomic.Bool
+			s.inject(func(node int, point string) error {
+				if point == "write.close" {
+					writer.CompareAndSwap(0, int64(node))
+				}
+				if point == "task.commit" && writer.Load() > 0 && !killed.Swap(true) {
+					s.workers[writer.Load()-1].kill()
+					return diag.Errorf(diag.Lost, "killed")
+				}
+				return nil
+			})
+			s.must(write.sql)
+			s.check(sourceRows)
+			s.checkClean()
+			if rows, err := s.ask(t.Context(), "select min(n) from w"); err != nil || rows[0] != "0" || !killed.Load() {
+				t.Errorf("the least row is %v, %v; a worker was killed: %t", rows, err, killed.Load())
+			}
+		})
 	}
 }
 

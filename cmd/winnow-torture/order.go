@@ -101,8 +101,7 @@ func (o order) carryOut(out *fence, fault func(point string) error) error {
 		return err
 	}
 	defer w.close()
-	_, err = w.ask(context.Background(), o.SQL)
-	return err
+	return withoutStatement(w.do(o.SQL))
 }
 
 // stores returns the S3 and HDFS stores that o specifies, by URL scheme. The local file store is not included.

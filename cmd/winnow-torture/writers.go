@@ -94,6 +94,7 @@ func (l lax) Apply(ctx context.Context, w *catalog.Write, changes ...catalog.Cha
 
 const (
 	rowsPerWrite  = 9 // in three partitions
+	rowsAfterCut  = 4 // of an insert, after a DELETE that removes one of its files and copies the two others
 	writersAtOnce = 3
 	slowRead      = 50 * time.Millisecond // before a file is opened
 )
@@ -107,6 +108,7 @@ type writing struct {
 	rnd    *rand.Rand
 	calls  map[string]int  // most fault points that a kind of statement has had
 	logged map[int]bool    // inserts by their number; true: acknowledged
+	cut    map[int]bool    // inserts that a DELETE has been run for; true: their rows must be gone
 	last   int             // generation of the table that is overwritten
 	tables map[string]bool // tables created by the writers: whether each must exist; an unlisted table must not exist
 	next   int
@@ -120,7 +122,7 @@ type writing struct {
 func newWriting(out *fence, dir, scheme string, seed uint64, off int) (*writing, error) {
 	w := &writing{
 		order: order{Warehouse: filepath.Join(dir, "wh"), Off: off}, rnd: rand.New(rand.NewPCG(seed, 38)),
-		calls: map[string]int{}, logged: map[int]bool{}, tables: map[string]bool{},
+		calls: map[string]int{}, logged: map[int]bool{}, cut: map[int]bool{}, tables: map[string]bool{},
 	}
 	location := ""
 	switch scheme {
@@ -185,11 +187,18 @@ func (w *writing) draw(busy map[string]bool) *attempt {
 		a.table = free[w.rnd.IntN(len(free))]
 		kinds = append(kinds, "drop", "rename")
 	}
+	target := w.insertToCut()
+	if target > 0 && w.Off != holdRule {
+		kinds = append(kinds, "delete", "delete")
+	}
 	switch a.kind = kinds[w.rnd.IntN(len(kinds))]; a.kind {
 	case "insert":
 		a.sql = "insert into d.log partition (k) " + rows
 	case "overwrite":
 		a.sql = "insert overwrite table d.gen partition (k) " + rows
+	case "delete":
+		a.id, a.table, w.cut[target] = target, "", false
+		a.sql = fmt.Sprintf("delete from d.log where id = %d and x in (1, 2, 3, 4, 7)", target)
 	case "create":
 		a.table = "c" + strconv.Itoa(a.id)
 		a.sql = "create table d." + a.table + " partitioned by (k) as " + strings.Replace(rows, ", x,", " as id, x,", 1)
@@ -203,6 +212,16 @@ func (w *writing) draw(busy map[string]bool) *attempt {
 		busy[a.table] = true
 	}
 	return a
+}
+
+// insertToCut returns the last acknowledged insert that no DELETE has been run for, or 0.
+func (w *writing) insertToCut() (last int) {
+	for id, acknowledged := range w.logged {
+		if _, isTaken := w.cut[id]; acknowledged && !isTaken {
+			last = max(last, id)
+		}
+	}
+	return last
 }
 
 // run runs the attempt's statement in a separate process. The argument kill is the number of the fault point at which the process is killed, if it gets
@@ -284,12 +303,15 @@ func (w *writing) readWhole() (inserts map[int]bool, generation int) {
 	inserts = map[int]bool{}
 	for _, row := range w.rows("select id, count(*), count(distinct x) from d.log group by id") {
 		id, n, _ := strings.Cut(row, "|")
-		if n != fmt.Sprintf("%d|%d", rowsPerWrite, rowsPerWrite) {
-			w.say("insert %s has %s rows", id, n)
-		}
 		i, err := strconv.Atoi(id)
 		if err != nil {
 			w.say("insert %s", id)
+		}
+		mustBeCut, mayBeCut := w.cut[i]
+		if mayBeCut && n == fmt.Sprintf("%d|%d", rowsAfterCut, rowsAfterCut) {
+			w.cut[i] = true // the rows must not come back
+		} else if mustBeCut || n != fmt.Sprintf("%d|%d", rowsPerWrite, rowsPerWrite) {
+			w.say("insert %s has %s rows", id, n)
 		}
 		inserts[i] = true
 	}
@@ -323,6 +345,13 @@ func (w *writing) look(all []*attempt) {
 				may[a.id] = true
 			}
 			must = must || a.done
+		case "delete":
+			if a.done && !w.cut[a.id] || a.refused && w.cut[a.id] {
+				w.say("delete from insert %d: acknowledged %t, rows gone %t", a.id, a.done, w.cut[a.id])
+			}
+			if !w.cut[a.id] {
+				delete(w.cut, a.id) // its rows must stay until the next DELETE
+			}
 		}
 	}
 	for id, told := range w.logged {
@@ -441,7 +470,7 @@ func killWriters(out *fence, dir, scheme string, seed uint64, kills, off int) (w
 // controlKills is the maximum number of writers that a control run kills in order to provoke an error while a commit rule is disabled.
 const controlKills = 200
 
-// killedWrites kills processes at each step of statements that insert, overwrite, create, drop and rename. It does so on local files, S3 and HDFS. It
+// killedWrites kills processes at each step of statements that insert, overwrite, delete rows, create, drop and rename. It does so on local files, S3 and HDFS. It
 // then disables each commit rule in turn, which must cause a failure.
 func killedWrites(out *fence, dir string, first, seeds uint64) (r result) {
 	for i, scheme := range []string{"", "s3", "hdfs"} {
