@@ -228,6 +228,13 @@ func TestPairsOfStatements(t *testing.T) {
 		{"insert into t select a + 10, p from t", "insert overwrite table t partition (p = 'new') values (2)", true, "2"},
 		{"insert into t select max(a) + 1, 'new' from t", "insert into t select max(a) + 1, 'new' from t", true, "1 2"},
 		{"insert into t values (2, 'new')", "insert into t values (3, 'new')", false, "1 2 3"},
+		{"delete from t where a = 1", "insert into t values (2, 'new')", false, "2"},
+		{"delete from t where a = 1", "insert into t select a + 1, p from t", true, "1 2"},
+		{"insert into t select a + 1, 'other' from t", "delete from t where a = 1", true, ""},
+		{"delete from t where a = 1", rename, true, "1"},
+		{rename, "delete from t where a = 1", true, ""},
+		{"delete from t where a = 1", "alter table u exchange partition (p = 'new') with table t", true, ""},
+		{"delete from t where a = 1", "truncate table t", true, ""},
 	} {
 		t.Run(c.slow+" and "+c.quick, func(t *testing.T) {
 			dir := t.TempDir()

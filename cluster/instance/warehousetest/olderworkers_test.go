@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
@@ -17,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/node/member"
 	"github.com/winnowdb/winnow/cluster/node/worker"
 	"github.com/winnowdb/winnow/cluster/statement/coord"
+	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -32,6 +34,8 @@ type failingWorker struct {
 	told atomic.Uint32   // the protocol that the last query stated
 	// toldToProtect is set once a stage had the field that workers of 0.3.0 refuse.
 	toldToProtect atomic.Bool
+	// toldToSearch and toldToCut are set once a stage had the fields of a DELETE of rows, which 0.4.0 refuses.
+	toldToSearch, toldToCut atomic.Bool
 }
 
 func (w *failingWorker) Work(stream servicepb.WorkerService_WorkServer) error {
@@ -43,6 +47,15 @@ func (w *failingWorker) Work(stream servicepb.WorkerService_WorkServer) error {
 		if req.GetStage().GetRoot().GetWrite().GetKeepProtection() {
 			w.toldToProtect.Store(true)
 		}
+		if req.GetStage().GetRoot().GetWrite().GetCut() {
+			w.toldToCut.Store(true)
+		}
+		wire.EachMessage(req.GetStage(), func(m proto.Message) bool {
+			if scan, ok := m.(*winnowpb.Scan); ok && scan.ForDelete {
+				w.toldToSearch.Store(true)
+			}
+			return true
+		})
 		if req.GetRun() != nil {
 			done := &winnowpb.Done{Fault: &winnowpb.Fault{Kind: string(w.kind), Message: "refused"}}
 			err = stream.Send(&winnowpb.WorkReply{Attempt: req.Run.Id, Done: done})
@@ -55,6 +68,11 @@ func (w *failingWorker) Work(stream servicepb.WorkerService_WorkServer) error {
 
 // connect returns a connection to a coordinator whose only worker is w, and the folder of its files.
 func (w *failingWorker) connect(t *testing.T, protocol int) (conn *coord.Conn, dir string) {
+	return w.connectAs(t, member.Release{Protocol: protocol, Features: protocol, Current: protocol == feature.Newest})
+}
+
+// connectAs is like connect for any release.
+func (w *failingWorker) connectAs(t *testing.T, release member.Release) (conn *coord.Conn, dir string) {
 	dir = t.TempDir()
 	files := txtar.Parse([]byte(`-- t/a --
 1.5
@@ -79,7 +97,6 @@ id,ms
 		peers.Close()
 		service.Stop()
 	})
-	release := member.Release{Protocol: protocol, Features: protocol, Current: protocol == feature.Newest}
 	only := member.Worker{Name: "w", Address: "w", Slots: 1, Release: release}
 	cluster := instance.Cluster{Remote: dispatch.NewRemote("c", peers), Members: member.Fixed{only}}
 	e := enginetest.Open(t, enginetest.Config(dir), cluster)
@@ -145,5 +162,23 @@ func TestOlderWorkerRefusesToMerge(t *testing.T) {
 	enginetest.SortedRows(t, conn, "set winnow.merge.min.age=0")
 	if _, _, err := enginetest.Rows(conn, "alter table t concatenate"); !w.toldToProtect.Load() {
 		t.Errorf("a worker that drops keys and modes would accept the task; the statement gave %v", err)
+	}
+}
+
+// A worker that can merge files but not cut them would copy the deleted rows too. It looks for unknown fields only if it
+// is told a higher protocol than its own.
+func TestOlderWorkerRefusesToDeleteRows(t *testing.T) {
+	w := &failingWorker{kind: diag.Protocol}
+	conn, dir := w.connectAs(t, member.Release{Protocol: worker.Protocol, Features: feature.Newest})
+	enginetest.Write(t, dir, txtar.File{Name: "t/b", Data: []byte("2\n3\n")})
+	for sql := range strings.SplitSeq(finishedFiles+"; delete from t where x = 2", ";") {
+		enginetest.SortedRows(t, conn, sql)
+	}
+	if told := w.told.Load(); told <= worker.Protocol || !w.toldToSearch.Load() || !w.toldToCut.Load() {
+		t.Errorf("the worker would accept a task: it was told protocol %d, to search: %t, to cut: %t",
+			told, w.toldToSearch.Load(), w.toldToCut.Load())
+	}
+	if got := enginetest.SortedRows(t, conn, "select x from t"); got != "1.5\n3.0\n" {
+		t.Errorf("the table has %q", got)
 	}
 }
