@@ -118,7 +118,8 @@ func (e *effect) handOver(from, to *table, p, q int) (v verdict) {
 	}
 	if !from.owns(part.folder) {
 		from.partitions[p], to.partitions[q] = partition{}, part
-		return succeeds
+		isNewFolder := part.folder == to.defaultFolder(q) // then no partition of another table may have it
+		return when(isNewFolder && e.readByOthers(*from, part.folder), mayFail)
 	}
 	v = e.newPartition(to, q)
 	to.partitions[q].format = part.format
