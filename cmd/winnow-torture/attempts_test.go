@@ -296,8 +296,7 @@ func TestDeleteOfRowsOutlivesWorker(t *testing.T) {
 				return nil
 			})
 			s.must(write.sql)
-			s.check(sourceRows)
-			s.checkClean()
+			s.check(sourceRows) // not checkClean: the tasks of the worker go on in this process, and may begin uploads
 			if rows, err := s.ask(t.Context(), "select min(n) from w"); err != nil || rows[0] != "0" || !killed.Load() {
 				t.Errorf("the least row is %v, %v; a worker was killed: %t", rows, err, killed.Load())
 			}

@@ -346,7 +346,7 @@ func (w *writing) look(all []*attempt) {
 			}
 			must = must || a.done
 		case "delete":
-			if a.done && !w.cut[a.id] || a.refused && w.cut[a.id] {
+			if wasAnswered := a.done || a.refused; wasAnswered && a.done != w.cut[a.id] {
 				w.say("delete from insert %d: acknowledged %t, rows gone %t", a.id, a.done, w.cut[a.id])
 			}
 			if !w.cut[a.id] {
@@ -470,8 +470,9 @@ func killWriters(out *fence, dir, scheme string, seed uint64, kills, off int) (w
 // controlKills is the maximum number of writers that a control run kills in order to provoke an error while a commit rule is disabled.
 const controlKills = 200
 
-// killedWrites kills processes at each step of statements that insert, overwrite, delete rows, create, drop and rename. It does so on local files, S3 and HDFS. It
-// then disables each commit rule in turn, which must cause a failure.
+// killedWrites kills processes at each step of statements that insert, overwrite, delete rows, create, drop and
+// rename. It does so on local files, S3 and HDFS.
+// It then disables each commit rule in turn, which must cause a failure.
 func killedWrites(out *fence, dir string, first, seeds uint64) (r result) {
 	for i, scheme := range []string{"", "s3", "hdfs"} {
 		kills := int(seeds)/3 + 1

@@ -13,7 +13,7 @@ type condition struct {
 	text      string
 	matches   func(row) bool
 	partition int  // dynamic: any
-	readsText bool // it names the text column
+	readsText bool // the condition names the text column
 }
 
 // condition draws a condition that usually matches some rows of t.
@@ -99,15 +99,15 @@ func (e *effect) copyOf(f file, rows []row) file {
 	}
 }
 
-// rest is what a DELETE of single rows has left in a partition.
-type rest struct {
+// remainder is what a DELETE of single rows has left in a partition.
+type remainder struct {
 	copies []file
 	others []file // had no match
 }
 
 // withoutCopies returns the files of a partition without the copies of left, and whether the rows that stayed may be in
 // other files by now. The argument strangers has those of present that UNDELETE does not return.
-func (e *effect) withoutCopies(left rest, present, strangers []file) (_ []file, refilled bool, v verdict) {
+func (e *effect) withoutCopies(left remainder, present, strangers []file) (_ []file, refilled bool, v verdict) {
 	present = slices.Clone(present)
 	for _, c := range left.copies {
 		hasRows := func(f file) bool {

@@ -35,9 +35,9 @@ type file struct {
 	exporter string // the user who wrote it by path; "": it was written to a table
 	output   string // the table or export for which the file was written, see outputOf; "": none
 
-	divided    bool    // its rows came from a table, so several tasks may each have written a file with some of them
+	divided    bool    // the rows came from a table, so several tasks may each have written a file of them
 	cutBy      int     // the DELETE of single rows that wrote it as a copy; 0: none
-	protection verdict // of the original of such a copy, see effect.protection
+	protection verdict // the protection of the original of such a copy, see effect.protection
 }
 
 // outputOf names a table, or an export if name is "". Each warehouse may replace the files that were written for it.

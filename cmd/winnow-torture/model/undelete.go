@@ -20,7 +20,7 @@ type removal struct {
 	doubtful bool
 
 	ofRows bool // a DELETE of single rows has made it, and files has only those with a match
-	rests  [partitionCount]rest
+	rests  [partitionCount]remainder
 }
 
 // undoable returns the change of a step that removes the partitions for which chosen is true. It records their files.
