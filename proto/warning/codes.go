@@ -95,7 +95,7 @@ var (
 	NoSummary        = advice("NO_SUMMARY", "the client could not fetch the warnings of the statement")
 	NotUpgraded      = advice("NOT_UPGRADED", "the workers have an earlier version")
 	NotMerged        = advice("NOT_MERGED", "CONCATENATE has left small files that it cannot merge without loss")
-	NotDeleted       = advice("NOT_DELETED", "DELETE has left records to which its condition cannot be applied")
+	NotDeleted       = advice("NOT_DELETED", "DELETE has left bad records, or a file that was uploaded again meanwhile")
 	NotReturned      = advice("NOT_RETURNED", "UNDELETE has left partitions in the trash")
 	OldFiles         = advice("OLD_FILES", "files or rows of an earlier write remain")
 	OverlappingLogs  = advice("OVERLAPPING_LOGS", "the statement reads several logs that have the same events")

@@ -170,8 +170,7 @@ func (p process) deleteBeside(producer process, c producerChange, folder, point 
 	if err != nil {
 		p.t.Logf("%s: %v", folder, err)
 	}
-	mayUploadLate := strings.HasPrefix(folder, "s3:") // a cancelled request can arrive after the clean-up of its attempt
-	if !isRight || lines != got && !mayUploadLate {
+	if !isRight || lines != got {
 		p.t.Errorf("%s: the table has %q and the folder %q after %v", folder, got, lines, err)
 	}
 }

@@ -110,7 +110,7 @@ func TestCloudsAreOnlyRead(t *testing.T) {
 			"load data inpath '$D/s.csv' into table t partition (p = 'x')",
 			"load data inpath '$B/t/p=y/f' into table m partition (p = 'x')",
 			"truncate table t", "truncate table m", "delete from t", "delete from m where p = 'x'",
-			"alter table t concatenate", "alter table m concatenate", "delete from t where a = 1",
+			"alter table t concatenate", "alter table m concatenate", "delete from t where a = 1", "delete from m where a = 1",
 			"alter table t set tblproperties ('EXTERNAL' = 'FALSE')",
 			"alter table m set location '$B/t'",
 			"create scheduled query q every hour as insert into sheet select 1",

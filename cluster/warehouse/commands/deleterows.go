@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/files/smallfiles"
 	"github.com/winnowdb/winnow/cluster/files/visibility"
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
@@ -60,7 +61,27 @@ func (s *Statement) deleteRows(ctx context.Context, t *catalog.Table, st *ast.De
 	if err := tx.commit(ctx); err != nil {
 		return Outcome{}, err
 	}
+	s.warnCleanUp(s.warnUploadedAgain(ctx, t, parts))
 	return out, nil
+}
+
+// warnUploadedAgain names the originals that another program has replaced after the last check. An object store cannot
+// prevent that, and the move to the trash spares the new version.
+func (s *Statement) warnUploadedAgain(ctx context.Context, t *catalog.Table, parts []*cutPartition) error {
+	folders, originals := visibility.Folders{}, map[string]connectors.Object{}
+	for _, p := range parts {
+		for _, o := range slices.DeleteFunc(slices.Clone(p.files), s.mayGrow) {
+			folders.Add(o.Path)
+			originals[o.Path] = o
+		}
+	}
+	return folders.List(ctx, s.Set, func(o connectors.Object) error {
+		if was, isOriginal := originals[o.Path]; isOriginal && !sameVersion(was, o) {
+			s.Warn(warning.NotDeleted.Newf("%s was uploaded again during the statement: it may have the deleted rows, "+
+				"and the rows of its copy a second time", o.Path).OnTable(t.FullName()).InFile(o.Path))
+		}
+		return nil
+	})
 }
 
 func errNoSingleRows(name, why string) error {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
-	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -23,9 +22,6 @@ import (
 
 // endedAtOnce is the number of uploads that are completed or aborted concurrently.
 const endedAtOnce = 64
-
-// idGrace is how long a cancelled writer waits for the ID of its upload, without which nobody could abort it.
-const idGrace = 5 * time.Second
 
 // receipt has all that completing an upload needs, because ListParts would need another permission.
 type receipt struct {
@@ -48,9 +44,8 @@ type heldUploader struct {
 func (u heldUploader) CreateMultipartUpload(
 	ctx context.Context, in *s3.CreateMultipartUploadInput, opts ...func(*s3.Options),
 ) (*s3.CreateMultipartUploadOutput, error) {
-	patient, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	defer cancel()
-	defer context.AfterFunc(ctx, func() { time.AfterFunc(idGrace, cancel) })()
+	patient, done := withGrace(ctx) // without the ID of the upload, nobody could abort it
+	defer done()
 	out, err := u.uploader.CreateMultipartUpload(patient, in, opts...)
 	if err == nil {
 		u.report(&winnowpb.Upload{Path: u.path, Id: *out.UploadId})

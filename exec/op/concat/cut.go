@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -68,6 +69,8 @@ func explainCut(file string, err error) error {
 		return Refusal(file, strings.TrimPrefix(why, file+": "))
 	case errors.Is(err, io.EOF): // of a dropped connection, which must not pass for the end of the rows
 		return diag.Errorf(diag.Unavailable, "copy %s: %v", file, err)
+	case errors.Is(err, fs.ErrNotExist): // the statement starts again
+		return fmt.Errorf("%s: %w", file, connectors.ErrChanged)
 	case errors.Is(err, protection.ErrGroup):
 		return Refusal(file, fmt.Sprint("a new file cannot be protected like it: ", err))
 	}
