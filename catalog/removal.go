@@ -42,7 +42,7 @@ type Rest struct {
 // Copy identifies a file by its contents, because UNDELETE and RENAME give files new names.
 type Copy struct {
 	Size   int64
-	SHA256 string // in hexadecimal
+	SHA256 string // the checksum of its bytes, in hexadecimal
 }
 
 // Protections are by what follows the location of a partition in the path of a folder, such as "" or "/host1".

@@ -213,7 +213,7 @@ type binder struct {
 	shapes      meaning.Shapes
 	macros      int  // number of macros that are being expanded
 	innerMacros int  // calls of macros by macros so far
-	exact       bool // see logical.Scan.Exact
+	exact       bool // the value of logical.Scan.Exact for all scans
 	closed      int  // tables read so far that the user may not read as they are stored
 	timed       bool // the statement names the event time, so tables get that column
 	meanings    bool // a column may have a meaning, which the plan must lose

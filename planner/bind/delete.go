@@ -29,8 +29,9 @@ func DeletesRows(env *Env, st *ast.Delete, t *catalog.Table) bool {
 	return diag.KindOf(err) == diag.Unknown
 }
 
-// Delete binds the condition of a DELETE from t. keys has one row for each partition of t, with the typed values of the partition columns. The plan
-// returns, as bigint, the indexes of the rows of keys that satisfy the condition. It reads no file of t unless a subquery does.
+// Delete binds the condition of a DELETE from t. keys has one row for each partition of t, with the typed values of the
+// partition columns. The plan returns, as bigint, the indexes of the rows of keys that satisfy the condition. It reads
+// no file of t unless a subquery does.
 func Delete(env *Env, st *ast.Delete, t *catalog.Table, keys arrow.Record) (logical.Node, error) {
 	const index = "$index"
 	partitions := &logical.Values{Out: []logical.Field{{Name: index, T: datatype.BigInt}}}

@@ -493,5 +493,5 @@ type Write struct {
 	Replace       bool          // replace the rows of that table
 	File          bool          // Location is the one file to write
 	Concatenate   bool          // Input is a Scan, whose files are merged as they are
-	Cut           bool          // with Concatenate: each file is copied alone, without the rows that its split names
+	Cut           bool          // Concatenate copies each file alone, without the rows that its split names
 }

@@ -34,7 +34,10 @@ func eventColumns(s *logical.Scan) []*timecolumn.Column {
 // the rows are wanted in its order. key is the expression of that order, or nil.
 func (k *keyFilter) inferTime(ctx context.Context, key expr.Expr) error {
 	filtered := len(k.stated().Own)+len(k.stated().Outer) > 0
-	if k.time != nil || k.scan.Exact || k.env.Files == nil || (key == nil && !filtered) {
+	if k.scan.Exact {
+		return nil
+	}
+	if k.time != nil || k.env.Files == nil || (key == nil && !filtered) {
 		return nil
 	}
 	k.byEventTime = slices.ContainsFunc(eventColumns(k.scan), func(c *timecolumn.Column) bool {

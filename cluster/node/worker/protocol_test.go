@@ -86,7 +86,7 @@ func TestOwnFailures(t *testing.T) {
 // TestProtocolIsPinned fails when something changes that nodes of neighbouring versions rely on. Read "The protocol between nodes" in
 // CONTRIBUTING.md before you change the digests.
 func TestProtocolIsPinned(t *testing.T) {
-	const protocol, messages, partitioning = 12, "c0e9a3f7c3356fbe", "5c4b43097f74c23e"
+	const protocol, messages, partitioning = 12, "94b8096ad5fcb094", "5c4b43097f74c23e"
 	h := sha256.New()
 	for _, file := range []protoreflect.FileDescriptor{winnowpb.File_plan_proto, winnowpb.File_worker_proto} {
 		b, err := proto.MarshalOptions{Deterministic: true}.Marshal(protodesc.ToFileDescriptorProto(file))

@@ -31,7 +31,7 @@ import (
 
 // matches are the rows that meet the condition of a DELETE.
 type matches struct {
-	files map[string]*matchedFile // by version
+	files map[string]*matchedFile // the key is their version
 	rows  int64
 }
 
@@ -41,7 +41,7 @@ type matchedFile struct {
 	version   string // the scan.FileVersion that the query has read
 	positions concat.Positions
 
-	name    smallfiles.Group // of its copy
+	name    smallfiles.Group // the start and the end of the name of its copy
 	foreign bool
 }
 
@@ -244,6 +244,7 @@ var cloudTrailName = lazyregexp.New(`^\d{12}_(o-\w+_)?CloudTrail(-\w+)?_`)
 func (s *Statement) checkReplaceable(o connectors.Object) error {
 	var r catalog.Resolver
 	age := settings.MergeAge.Get(s.Session.Settings)
+	isRecent := age > 0 && time.Since(o.ModTime) < age
 	switch {
 	case cloudTrailName().MatchString(path.Base(o.Path)):
 		return concat.Refusal(o.Path, "CloudTrail has signed it, so a change would fail the validation of the trail")
@@ -251,7 +252,7 @@ func (s *Statement) checkReplaceable(o connectors.Object) error {
 		return concat.Refusal(o.Path, "it is a link, whose target would keep the records")
 	case s.checkClosed([]connectors.Object{o}) != nil:
 		return concat.Refusal(o.Path, "it is open for writing in another program").WithHint("wait until the file is finished")
-	case age > 0 && s.mayGrow(o) && !ownership.ByWinnow(o.Path) && time.Since(o.ModTime) < age:
+	case isRecent && s.mayGrow(o) && !ownership.ByWinnow(o.Path):
 		return concat.Refusal(o.Path, "it is younger than "+settings.MergeAge.Key+", and may still be written to").
 			WithHint("wait, or if the file is finished, set %s=0s", settings.MergeAge.Key)
 	}

@@ -37,7 +37,7 @@ type mergedPartition struct {
 	folder string
 	files  []connectors.Object
 	groups []smallfiles.Group
-	gone   bool // see catalog.Folder.Gone
+	gone   bool // its folder is removed with its last file
 }
 
 // mergeable returns the partitions of st that have files to merge.

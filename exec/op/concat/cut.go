@@ -189,7 +189,7 @@ func (c cutter) createCopy(ctx context.Context, original connectors.Object) (out
 
 func (c cutter) write(ctx context.Context, w io.Writer, source connectors.Store, original connectors.Object) (err error) {
 	src, deleted := columnar.Object(ctx, source, original), decode(c.split.Deleted)
-	w = progress{ctx: ctx, memory: c.memory, w: w}
+	w = progressWriter{ctx: ctx, memory: c.memory, w: w}
 	if c.texts != nil {
 		err = c.texts.cut(original, src, deleted, w, c.memory)
 	} else {
@@ -201,15 +201,15 @@ func (c cutter) write(ctx context.Context, w io.Writer, source connectors.Store,
 	return c.Env.Machine.Fault("write.close")
 }
 
-// progress is a writer that ends with its context, and tells those who wait for memory that the copy goes on.
-type progress struct {
+// progressWriter is a writer that ends with its context, and tells those who wait for memory that the copy goes on.
+type progressWriter struct {
 	ctx    context.Context
 	memory *budget.Buffers
 	w      io.Writer
 }
 
 // Write implements io.Writer.
-func (p progress) Write(b []byte) (int, error) {
+func (p progressWriter) Write(b []byte) (int, error) {
 	if p.memory.Advance(); p.ctx.Err() != nil {
 		return 0, context.Cause(p.ctx)
 	}

@@ -181,20 +181,20 @@ func (c *concat) readBack(ctx context.Context, out *output) (digest, error) {
 	if stored != nil {
 		final := *stored
 		final.Path = out.final // its folder can date the times
-		return c.reader.digest(ctx, staged{c.store, *stored}, final, nil)
+		return c.reader.digest(ctx, stagedFile{c.store, *stored}, final, nil)
 	}
 	return digest{}, diag.Errorf(diag.Conflict, "the merged file %s was removed before its commit", out.path).
 		WithHint("nothing was changed: run the statement again")
 }
 
-// staged is a store for a scan that reads one file under the path that it is going to have.
-type staged struct {
+// stagedFile is a store for a scan that reads one file under the path that it is going to have.
+type stagedFile struct {
 	connectors.Store
 	file connectors.Object
 }
 
 // OpenRange implements connectors.Store.
-func (s staged) OpenRange(ctx context.Context, _ connectors.Object, off, n int64) (io.ReadCloser, error) {
+func (s stagedFile) OpenRange(ctx context.Context, _ connectors.Object, off, n int64) (io.ReadCloser, error) {
 	return s.Store.OpenRange(ctx, s.file, off, n)
 }
 

@@ -57,7 +57,7 @@ type columnarRange struct {
 	group  int           // that is being read
 	rows   columnar.Reader
 	batch  int     // the rows of its batch
-	starts []int64 // see groupStarts; only for DELETE
+	starts []int64 // the number of the first row of each row group; only for DELETE
 	first  int64   // the number of the batch's first row in the file; only for DELETE
 	stats  *winnowpb.Stats
 
