@@ -213,7 +213,6 @@ type binder struct {
 	shapes      meaning.Shapes
 	macros      int  // number of macros that are being expanded
 	innerMacros int  // calls of macros by macros so far
-	exact       bool // the value of logical.Scan.Exact for all scans
 	closed      int  // tables read so far that the user may not read as they are stored
 	timed       bool // the statement names the event time, so tables get that column
 	meanings    bool // a column may have a meaning, which the plan must lose
@@ -240,6 +239,9 @@ type binder struct {
 	levels
 	starOrigins
 	tracing
+
+	exact             bool // the value of logical.Scan.Exact for all scans
+	deletesPartitions bool // it binds the condition of a DELETE without the data columns
 }
 
 // lessons is the state that bindFitting passes from one binder of a statement to the next.

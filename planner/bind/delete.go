@@ -9,6 +9,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/values/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -29,12 +30,33 @@ func DeletesRows(env *Env, st *ast.Delete, t *catalog.Table) bool {
 	return diag.KindOf(err) == diag.Unknown
 }
 
+// partitionIndex is the column of Delete that numbers the partitions.
+const partitionIndex = "$index"
+
+// checkStarOfDelete fails if a star, as in hash(*), stands for the table of Delete, which lacks the data columns.
+func (b *binder) checkStarOfDelete(star *ast.Star, cols []starColumn) error {
+	if b.deletesPartitions && slices.ContainsFunc(cols, func(c starColumn) bool { return c.name == partitionIndex }) {
+		return diag.At(star.Span(), diag.Unknown, "a star needs the data columns")
+	}
+	return nil
+}
+
+// PartitionTerms returns a DELETE for each term of the condition of st that needs only the partition columns.
+func PartitionTerms(env *Env, st *ast.Delete, t *catalog.Table) (terms []*ast.Delete) {
+	for _, term := range splitAnd(st.Where, nil) {
+		alone := *st
+		if alone.Where = term; !DeletesRows(env, &alone, t) {
+			terms = append(terms, &alone)
+		}
+	}
+	return terms
+}
+
 // Delete binds the condition of a DELETE from t. keys has one row for each partition of t, with the typed values of the
 // partition columns. The plan returns, as bigint, the indexes of the rows of keys that satisfy the condition. It reads
 // no file of t unless a subquery does.
 func Delete(env *Env, st *ast.Delete, t *catalog.Table, keys arrow.Record) (logical.Node, error) {
-	const index = "$index"
-	partitions := &logical.Values{Out: []logical.Field{{Name: index, T: datatype.BigInt}}}
+	partitions := &logical.Values{Out: []logical.Field{{Name: partitionIndex, T: datatype.BigInt}}}
 	typeOf := meaning.ColumnTypes(t)
 	for _, c := range t.Partition {
 		partitions.Out = append(partitions.Out, logical.Field{Name: c.Name, T: typeOf(c)})
@@ -49,12 +71,12 @@ func Delete(env *Env, st *ast.Delete, t *catalog.Table, keys arrow.Record) (logi
 	b := newBinder(env)
 	defer b.memory.Close()
 	b.noteTime(st)
-	b.meanings = true
+	b.meanings, b.deletesPartitions = true, true
 	source := b.virtual(partitions, cmp.Or(st.Alias.Name, t.Name))
 	for i := range source.cols {
 		source.cols[i].db = t.DatabaseThere()
 	}
-	return b.deleted(st, source, []ast.SelectItem{{Expr: columnName(index)}})
+	return b.deleted(st, source, []ast.SelectItem{{Expr: columnName(partitionIndex)}})
 }
 
 // DeleteRows binds the condition of a DELETE of single rows. The plan returns the version of the file and the
@@ -73,6 +95,14 @@ func DeleteRows(env *Env, st *ast.Delete) (logical.Node, error) {
 		return nil, diag.Errorf(diag.Internal, "DELETE from %T", source.node)
 	}
 	scan.ForDelete = true
+	if !serde.HasRecords(scan.Table.Format.Reader()) { // as in a query, its rows have no offsets
+		isOffset := func(c column) bool {
+			return slices.ContainsFunc(scan.Columns, func(own logical.ScanColumn) bool {
+				return own.Field.ID == c.ID && own.Source == logical.BlockOffset
+			})
+		}
+		source.cols = slices.DeleteFunc(source.cols, isOffset)
+	}
 	var items []ast.SelectItem
 	add := func(name string, t arrow.DataType, from logical.ColumnSource) {
 		f := b.field(scan.Alias, name, t)

@@ -34,6 +34,9 @@ func (p *exprContext) expandStar(e *ast.Star) ([]starColumn, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := p.b.checkStarOfDelete(e, all); err != nil {
+		return nil, err
+	}
 	for i, c := range all {
 		if all[i].bound, err = p.b.restored(c.bound, e.Span()); err != nil {
 			return nil, err

@@ -13,6 +13,8 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/values/datatype"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
@@ -32,6 +34,30 @@ func (e *Env) CheckDeleted(
 		}
 	}
 	return e.checkCutoffs(ctx, t, removed, conds...)
+}
+
+// CheckDeletedRows is CheckDeleted for a DELETE of single rows, which has matches in the given partitions.
+func (e *Env) CheckDeletedRows(
+	ctx context.Context, t *catalog.Table, st *ast.Delete, matched []catalog.PartitionSpec,
+) error {
+	if !t.IsPartitioned() {
+		return nil
+	}
+	keys, err := e.typedKeys(ctx, t, matched)
+	if err != nil {
+		return err
+	}
+	defer keys.Release()
+	for _, term := range bind.PartitionTerms(e.Bind, st, t) {
+		plan, err := bind.Delete(e.Bind, term, t, keys)
+		if err != nil {
+			return err
+		}
+		if err := e.CheckDeleted(ctx, t, plan, matched); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkCutoffs checks conds, which have chosen the partitions in removed.

@@ -123,6 +123,10 @@ func TestScripts(t *testing.T) {
 			"add b 2\n", "want 2", "wait 1h", "add " + merged + " 1\n2\n", "move b .b", "want 1|2",
 		}},
 		"merged elsewhere": {steps: []string{"add a 1\n", "want 1", "add " + merged + " 2\n3\n", "want 2|3"}},
+		"a copy of a file that was never listed": {steps: []string{
+			"add a.log 1\n2\n", "want 1|2",
+			"add a-" + merged + ".log 1\n", "add ab-" + merged + ".log 3\n", "move a.log .a", "want 3",
+		}},
 		"holes": {steps: []string{
 			"add a \x00\x00\x00\x001\n", "skip", "add a 2\n", "want 2", "gzip a.1.gz \x00\x00\x00\x001\n2\n3\n", "empty a", "want 3",
 		}},

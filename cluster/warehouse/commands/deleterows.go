@@ -50,6 +50,14 @@ func (s *Statement) deleteRows(ctx context.Context, t *catalog.Table, st *ast.De
 	if err != nil {
 		return Outcome{}, err
 	}
+	var specs []catalog.PartitionSpec
+	for _, p := range parts {
+		specs = append(specs, p.PartitionSpec)
+	}
+	if err := s.env.CheckDeletedRows(ctx, t, st, specs); err != nil {
+		return Outcome{}, err
+	}
+	tx.undoable = &catalog.Undoable{Statement: "DELETE", Table: t, Partitions: specs, Rests: map[string]catalog.Rest{}}
 	if err := s.cutAll(ctx, tx, t, parts); err != nil {
 		return Outcome{}, err
 	}
@@ -174,9 +182,8 @@ func (s *Statement) cut(
 	return s.removeLostAttempts(ctx, node, files)
 }
 
-// replaceCut adds the removal of the originals to tx, with the record for UNDELETE.
+// replaceCut adds the removal of the originals to tx, and completes its record for UNDELETE.
 func (s *Statement) replaceCut(ctx context.Context, tx *transaction, t *catalog.Table, parts []*cutPartition) error {
-	tx.undoable = &catalog.Undoable{Statement: "DELETE", Table: t, Rests: map[string]catalog.Rest{}}
 	var merged []*mergedPartition
 	for _, p := range parts {
 		if len(p.rest.Copies) == 0 {
@@ -197,7 +204,6 @@ func (s *Statement) replaceCut(ctx context.Context, tx *transaction, t *catalog.
 		if err := s.replaceMerged(ctx, tx, t, &p.mergedPartition, slices.ContainsFunc(p.matched, isForeign)); err != nil {
 			return err
 		}
-		tx.undoable.Partitions = append(tx.undoable.Partitions, p.PartitionSpec)
 		tx.undoable.Rests[p.folder] = p.rest
 		merged = append(merged, &p.mergedPartition)
 	}

@@ -183,7 +183,7 @@ func (s *Statement) listMatched(ctx context.Context, l lister, p *cutPartition, 
 		}
 		if rotating[f.path] {
 			return concat.Refusal(f.path, "it belongs to a log that is being rotated").
-				WithHint("move the finished files to a folder of their own, under names with their dates")
+				WithHint("the program that rotates it knows it by its name: move the finished files away from the current log")
 		}
 		p.files = append(p.files, o)
 		delete(listed, f.path)
@@ -227,7 +227,8 @@ func (s *Statement) checkMatched(
 		}
 		var hasName bool
 		if f.name, hasName = smallfiles.Alone(o, readers); !hasName {
-			return concat.Refusal(o.Path, "the pattern or layout of a table would not fit a new name")
+			return concat.Refusal(o.Path, "the pattern or layout of a table would not fit a new name").
+				WithHint("check the locations, winnow.layout and winnow.exclude of all tables over its folder")
 		}
 		if other := readers.Harmed(p.table, f.name); other != nil {
 			return concat.Refusal(o.Path, s.ownerName(*other)+" reads it differently, so its rows could change").

@@ -267,8 +267,11 @@ func (t *transaction) checkReplaced(ctx context.Context) error {
 			}
 			if name := o.Table.FullName(); !warned[name] {
 				warned[name] = true
-				t.s.Warn(warning.SharedFolder.New(t.s.ownerName(o) + " also reads the files in " + c.Path +
-					", and loses the rows of the replaced files"))
+				lost := "the rows of the replaced files"
+				if deletesRows := t.undoable != nil && t.undoable.Rests != nil; deletesRows {
+					lost = "the deleted rows"
+				}
+				t.s.Warn(warning.SharedFolder.New(t.s.ownerName(o) + " also reads the files in " + c.Path + ", and loses " + lost))
 			}
 		}
 	}

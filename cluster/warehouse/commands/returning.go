@@ -11,10 +11,12 @@ import (
 	"github.com/winnowdb/winnow/cluster/warehouse/ownership"
 	"github.com/winnowdb/winnow/cluster/warehouse/trash"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/op/concat"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // This file compares an entry of the trash with its table as it is now, and puts its files back; see undelete.go.
@@ -30,6 +32,7 @@ type removedPartition struct {
 	found    int                 // the number of its files in the trash or in place
 	missing  int                 // the number of those that have been deleted
 	refilled bool                // the partition has files that the entry does not have
+	changed  bool                // a copy that a DELETE of single rows has written is no longer there
 }
 
 // returnable returns the partitions of d that st names.
@@ -68,7 +71,7 @@ func (s *Statement) returnable(
 			continue
 		}
 		if first := planned[p.former.Path]; first != nil { // partitions can share a folder
-			p.missing, p.refilled = first.missing, first.refilled
+			p.missing, p.refilled, p.changed = first.missing, first.refilled, first.changed
 			continue
 		}
 		planned[p.former.Path] = p
@@ -158,9 +161,17 @@ func (s *Statement) planCopies(
 	if len(p.rest.Copies) > 0 {
 		return s.findCopies(ctx, p, visible)
 	}
-	_, hasOther := visible[folder+"/"+p.rest.Other]
-	p.refilled = len(visible) > 0 && !hasOther
+	p.refilled = len(visible) > 0 && !hasRest(p, visible)
 	return nil
+}
+
+// hasRest reports whether the files that stayed after a DELETE of single rows are still there, or have been merged.
+func hasRest(p *removedPartition, visible map[string]connectors.Object) bool {
+	if p.rest.Other == "" {
+		return false
+	}
+	_, stayed := visible[folderOf(p.PartitionSpec)+"/"+p.rest.Other]
+	return stayed || slices.ContainsFunc(slices.Collect(maps.Keys(visible)), catalog.IsMerged)
 }
 
 // findCopies adds the copies that a DELETE of single rows has written to p.excess. If one has changed or gone, its rows
@@ -185,10 +196,19 @@ func (s *Statement) findCopies(ctx context.Context, p *removedPartition, visible
 			wanted[sum]--
 			missing--
 			p.excess = append(p.excess, o)
+			s.warnOfYear(o)
 		}
 	}
-	p.refilled = missing > 0
+	p.changed = missing > 0
 	return nil
+}
+
+// warnOfYear warns if the original of a copy had its year only from a modification time, which an object store resets.
+func (s *Statement) warnOfYear(copied connectors.Object) {
+	if month := concat.MonthOf(copied.Path); month != "" && !s.mayGrow(copied) {
+		s.Warn(warning.Partitions.Newf("the original of %s gets a new modification time, and its times without a year "+
+			"get a new year: add %s to its name", copied.Path, month).InFile(copied.Path))
+	}
 }
 
 // isOwnFile reports whether this warehouse wrote the file at p for t, so that a new name changes nothing for DROP and

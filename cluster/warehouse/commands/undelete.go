@@ -109,21 +109,27 @@ func (s *Statement) lockEntry(
 
 // chooseReturned returns the partitions that come back, and names the others. It fails if none does.
 func (s *Statement) chooseReturned(t *catalog.Table, st *ast.Undelete, asked []*removedPartition) ([]*removedPartition, error) {
-	var returned, refilled, incomplete []*removedPartition
+	var returned, refilled, changed, incomplete []*removedPartition
 	for _, p := range asked {
 		switch {
 		case p.missing > 0:
 			incomplete = append(incomplete, p)
 		case p.refilled:
 			refilled = append(refilled, p)
+		case p.changed:
+			changed = append(changed, p)
 		}
-		if st.Force || (p.missing == 0 && !p.refilled) {
+		if st.Force || (p.missing == 0 && !p.refilled && !p.changed) {
 			returned = append(returned, p)
 		}
 	}
 	var reasons []string
 	if len(refilled) > 0 {
 		reasons = append(reasons, "there are new files in "+s.nameAll(t, refilled)+", which may have the same rows")
+	}
+	if len(changed) > 0 {
+		reasons = append(reasons, "the files that the DELETE wrote in "+s.nameAll(t, changed)+
+			" have been rewritten, merged or removed, so their rows can count twice")
 	}
 	if len(incomplete) > 0 {
 		reasons = append(reasons, "the trash has lost files of "+s.nameAll(t, incomplete))
@@ -138,6 +144,9 @@ func (s *Statement) chooseReturned(t *catalog.Table, st *ast.Undelete, asked []*
 	}
 	remedy := "to add the files from the trash all the same, run " + undeleteCommand(t, st.Entry) +
 		ast.PrintPartition(st.Partition) + " FORCE"
+	if len(changed) > 0 {
+		remedy = "first undo any later DELETE, which SHOW TRASH lists; " + remedy
+	}
 	if len(returned) == 0 {
 		return nil, diag.Errorf(diag.Conflict, "nothing was returned: %s", why).WithHint("%s", remedy)
 	}

@@ -244,7 +244,7 @@ func (c *concat) examine(ctx context.Context, o connectors.Object) (columnar.Pie
 	return piece, rows, err
 }
 
-func refusal(why string) error { return diag.Errorf(diag.Unsupported, "%s", why) }
+func refusal(why string) *diag.Error { return diag.Errorf(diag.Unsupported, "%s", why) }
 
 // objection returns the message of an error that is about the contents of one file, and else "".
 func objection(err error) string {

@@ -66,7 +66,11 @@ func (c cutter) Next(ctx context.Context) (arrow.Record, error) {
 func explainCut(file string, err error) error {
 	switch why := objection(err); {
 	case why != "":
-		return Refusal(file, strings.TrimPrefix(why, file+": "))
+		refused := Refusal(file, strings.TrimPrefix(why, file+": "))
+		if d, ok := errors.AsType[*diag.Error](err); ok && d.Kind == diag.Unsupported { // damage must not be skipped
+			refused.Hint = d.Hint
+		}
+		return refused
 	case errors.Is(err, io.EOF): // of a dropped connection, which must not pass for the end of the rows
 		return diag.Errorf(diag.Unavailable, "copy %s: %v", file, err)
 	case errors.Is(err, fs.ErrNotExist): // the statement starts again
@@ -106,7 +110,7 @@ func (c cutter) cut(ctx context.Context, original connectors.Object) (_ *output,
 	}
 	same, err := store(ctx, out)
 	if err == nil && !same {
-		err = refusal("its other records would be read differently in a copy")
+		err = c.texts.misread()
 	}
 	return out, hash.Sum(nil), err
 }
@@ -154,7 +158,7 @@ func (c cutter) remaining(ctx context.Context, source connectors.Store, original
 		return rows, err
 	}
 	if !deleted.done() {
-		return rows, refusal("its records begin elsewhere if it is read as a whole")
+		return rows, c.texts.misread()
 	}
 	c.Env.Counters.Add(&winnowpb.Stats{BytesRead: original.Size})
 	month, ok := times.monthFor(original, func(month string) connectors.Object {
@@ -162,7 +166,8 @@ func (c cutter) remaining(ctx context.Context, source connectors.Store, original
 		return connectors.Object{Path: c.finalPath(), ModTime: c.Env.Machine.Now()}
 	})
 	if !ok {
-		return rows, refusal("its times have no year, and would get another one from a new file")
+		return rows, refusal("its times have no year, and would get another one from a new file").
+			WithHint("move it into a folder that is named after its year, such as 2021, or divide it by months")
 	}
 	c.month = month
 	return rows, nil

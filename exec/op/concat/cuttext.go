@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/format/serde"
 	"github.com/winnowdb/winnow/exec/format/textfile"
 	"github.com/winnowdb/winnow/proto/budget"
+	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -39,7 +40,7 @@ func (t *texts) cut(
 	}
 	defer read.Close()
 	if why := whyNotCut(read); why != "" {
-		return refusal(why)
+		return refusal(why).WithHint("replace it by a UTF-8 file with one record on each line, or edit it yourself")
 	}
 	second, err := src.OpenRange(0, o.Size)
 	if err != nil {
@@ -56,20 +57,37 @@ func (t *texts) cut(
 	defer stored.Close()
 	packing, err := textfile.NewPacking(read.Compression, t.slot)
 	if err != nil {
-		return refusal("winnow cannot write " + read.Compression)
+		return refusal("winnow cannot write " + read.Compression).WithHint("compress it with gzip or zstd first")
 	}
 	packer := packing.NewPacker(w)
 	c := &copier{
 		in: bufio.NewReaderSize(stored, cutBuffer), out: bufio.NewWriterSize(blockWriter{packer}, cutBuffer),
 		memory: memory, maxRecord: t.table.MaxLine,
 	}
-	if err := c.copyWithout(offsets, read, t.table); err != nil {
+	if err := c.copyWithout(offsets, read, t.table); err == io.EOF {
+		return t.misread()
+	} else if err != nil {
 		return err
 	}
 	if hasRest {
 		return refusal("other bytes follow its compressed data")
 	}
 	return packer.Close()
+}
+
+// misread returns the error for a file whose records depend on each other. t is nil for a columnar format.
+func (t *texts) misread() error {
+	err := refusal("its other records would be read differently in a copy")
+	switch {
+	case t == nil:
+	case t.table.Envelope.HasParts():
+		err.Hint = "if the parts of a long line have other lines between them, delete by a table of plain lines over the folder"
+	case t.table.Format.JSON:
+		err.Hint = "if each record is one line, set the table property '" + property.JSONRecords.Key + "'='lines'"
+	default:
+		err.Hint = "declare its header and delimiter in the table, so that they are not detected"
+	}
+	return err
 }
 
 func whyNotCut(in *serde.Input) string {
@@ -111,7 +129,8 @@ type copier struct {
 // nextRecord is textfile.Framing.Next.
 type nextRecord = func(b []byte, final bool) (rec []byte, advance int)
 
-// copyWithout copies all but the records at offsets of read, which table has opened last.
+// copyWithout copies all but the records at offsets of read, which table has opened last. The error is io.EOF if the
+// stored text has too few records.
 func (c *copier) copyWithout(offsets iter.Seq[int64], read *serde.Input, table *serde.Table) (err error) {
 	switch {
 	case read.Origin == serde.AsStored:
@@ -123,9 +142,6 @@ func (c *copier) copyWithout(offsets iter.Seq[int64], read *serde.Input, table *
 		err = c.copyByLines(offsets, read, table.Envelope.NextEvent)
 	default:
 		err = c.copyByLines(offsets, read, textfile.Newline{}.Next)
-	}
-	if err == io.EOF {
-		return refusal("its records are not where the table reads them")
 	}
 	if err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/text/logtime"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
 // yearless holds the hours of times that get their year from their file. Any column and the first time of a record
@@ -30,6 +31,17 @@ func (y yearless) differIn(a, b connectors.Object) bool {
 	return false
 }
 
+// monthInName matches the result of monthFor after the number of an output.
+var monthInName = lazyregexp.New(`-\d{5}(-\d{6})(\D[^/]*)?$`)
+
+// MonthOf returns the month that DELETE has added to the name of a copy to keep the year of its times, or "".
+func MonthOf(file string) string {
+	if match := monthInName().FindStringSubmatch(file); match != nil {
+		return match[1]
+	}
+	return ""
+}
+
 // monthFor returns a text such as -202403 for the name of a copy, with which its times keep their years. It is "" if
 // they do so anyway, and ok is false if no month serves. Layouts take a month without a day for part of an ID, so it
 // prunes no rows.
@@ -45,7 +57,7 @@ func (y yearless) monthFor(original connectors.Object, copyWith func(month strin
 	}
 	// A year is chosen within six months of the name, so the months around the middle are tried first.
 	middle := time.Unix((first+last)/2, 0).UTC()
-	for _, shift := range []time.Month{0, -1, 1, -2, 2, -3, 3} {
+	for _, shift := range []time.Month{0, -1, 1, -2, 2, -3, 3, -4, 4, -5, 5} {
 		month := time.Date(middle.Year(), middle.Month()+shift, 1, 0, 0, 0, 0, time.UTC).Format("-200601")
 		if !y.differIn(original, copyWith(month)) {
 			return month, true
