@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
+	"github.com/winnowdb/winnow/proto/settings"
 )
 
 // A copy whose upload is under way when the statement starts again must not arrive after the clean-up.
@@ -64,5 +65,25 @@ func TestDeleteWarnsOfSecondUpload(t *testing.T) {
 	})
 	if got := p.warns(deleteEven); !strings.Contains(got, "s3://b/t/p=1/a was uploaded again") {
 		t.Errorf("the warnings are %q", got)
+	}
+}
+
+func TestDeleteKeepsKMSKeys(t *testing.T) {
+	const keyHeader = "X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id"
+	bucket, p := enginetest.StartBucket(t), processIn(t, t.TempDir())
+	for _, key := range []string{"first", "second"} {
+		ctx := settings.NewContext(t.Context(), map[string]string{
+			settings.Encryption.Key: "SSE-KMS", settings.EncryptionKey.Key: key,
+		})
+		p.check(p.Set.Put(ctx, "s3://b/t/"+key, strings.NewReader(key+"\nsecret\n")))
+	}
+	p.do("create external table t (a string) location 's3://b/t'; " + finishedFiles + "; delete from t where a = 'secret'")
+	var got []string
+	for row := range strings.FieldsSeq(enginetest.SortedRows(t, p.conn, "select concat(substr(`$path`, 8), ':', a) from t")) {
+		file, key, _ := strings.Cut(row, ":")
+		got = append(got, key+"="+bucket.Header(file, keyHeader))
+	}
+	if want := "first=first second=second"; strings.Join(got, " ") != want {
+		t.Errorf("the rows and keys of the files are %q, want %q", got, want)
 	}
 }
