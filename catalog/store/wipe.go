@@ -1,16 +1,63 @@
 package store
 
 import (
+	"cmp"
+	"context"
+	"encoding/binary"
 	"errors"
 	"io/fs"
 	"os"
+	"slices"
 
+	"github.com/winnowdb/winnow/catalog/schedule"
 	"go.etcd.io/bbolt"
 )
 
-// WipeFreePages overwrites what the catalog file still has of dropped and changed records, which can quote the rows of
-// tables. bbolt only marks their pages as free, and the copies of the file would keep them too.
-func (s *Store) WipeFreePages() error {
+// Wipe removes what the catalog file still has of dropped and changed definitions, which can quote the rows of tables.
+func (s *Store) Wipe(ctx context.Context) error {
+	var found [][]byte
+	find := func(state schedule.State) (err error) {
+		found, err = state.(scheduled).runsOfDropped()
+		return err
+	}
+	err := s.Schedules(ctx, find) // most catalogs need no change
+	if err == nil && len(found) > 0 {
+		err = s.ChangeSchedules(ctx, func(state schedule.State) error {
+			err := find(state)
+			for _, key := range found {
+				err = cmp.Or(err, state.(scheduled).changing(historyBucket).Delete(key))
+			}
+			return err
+		})
+	}
+	if err != nil {
+		return err
+	}
+	return s.wipeFreePages()
+}
+
+// runsOfDropped returns the keys in the history whose scheduled queries have been dropped.
+func (s scheduled) runsOfDropped() (keys [][]byte, _ error) {
+	queries, err := s.Queries()
+	history := s.bucket(historyBucket)
+	if err != nil || history == nil {
+		return nil, err
+	}
+	exists := map[uint64]bool{}
+	for _, q := range queries {
+		exists[q.ID] = true
+	}
+	err = history.ForEach(func(key, _ []byte) error {
+		if !exists[binary.BigEndian.Uint64(key)] {
+			keys = append(keys, slices.Clone(key))
+		}
+		return nil
+	})
+	return keys, err
+}
+
+// wipeFreePages overwrites the pages that bbolt has only marked as free, and that copies of the file would keep too.
+func (s *Store) wipeFreePages() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := s.present(); errors.Is(err, fs.ErrNotExist) {

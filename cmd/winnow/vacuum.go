@@ -117,7 +117,7 @@ func vacuum(cmd *cobra.Command, e *instance.Engine, f *engineflags.Flags, yes bo
 
 // wipeCatalog only warns of an error, since the trash can be emptied without it.
 func wipeCatalog(cmd *cobra.Command, e *instance.Engine) {
-	if err := e.Catalog.WipeFreePages(); err != nil {
+	if err := e.Catalog.Wipe(cmd.Context()); err != nil {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning: the catalog file can still have dropped records:", redact.Text(err.Error()))
 	}
 }

@@ -72,7 +72,9 @@ func (all *Readers) meaningOfName(file string) string {
 // Alone returns the Group for a copy of one file, which keeps the whole name if it can. ok is false if no name suits.
 func Alone(o connectors.Object, readers *Readers) (g Group, ok bool) {
 	g = Group{Files: []connectors.Object{o}, End: extension(o.Path)}
-	g.Start = strings.TrimSuffix(strings.TrimSuffix(ownName(o.Path), g.End), "-") + "-"
+	if g.Start = ownName(o.Path); !catalog.IsMerged(o.Path) {
+		g.Start = strings.TrimSuffix(strings.TrimSuffix(g.Start, g.End), "-") + "-"
+	}
 	whole := connectors.Parent(o.Path) + "/" + g.Start + exampleMiddle + g.End
 	if len(g.Start+g.End) <= longestName && readers.meaningOfName(whole) == readers.meaningOfName(o.Path) {
 		return g, true

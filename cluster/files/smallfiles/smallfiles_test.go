@@ -42,3 +42,25 @@ func TestGroups(t *testing.T) {
 		}
 	}
 }
+
+func TestAlone(t *testing.T) {
+	const folder, middle = "s3://b/t", "merged-tag-w000000100000002-0-0-0-0-00000"
+	for _, c := range []struct{ pattern, name, want string }{
+		{"", "a.json.gz", "a-*.json.gz"},
+		{"", "a-" + middle + ".json", "a-*.json"},
+		{"", "a_" + middle + ".json", "a_*.json"},
+		{"", middle + ".json", "*.json"},
+		{"/*-access.log", "a-access.log", "a-*-access.log"},
+		{"/?.log", "a.log", ""},
+	} {
+		table := &catalog.Table{Location: folder + c.pattern}
+		owners := catalog.At(folder).Filter(new(catalog.Resolver), table.Owners())
+		got := ""
+		if g, ok := Alone(connectors.Object{Path: folder + "/" + c.name}, newReaders(owners, false)); ok {
+			got = g.Start + "*" + g.End
+		}
+		if got != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}
