@@ -252,7 +252,7 @@ def clear_catalog(site: Site) -> None:
     """The guide's remedy for a schedule whose run has quoted the ID."""
     site.sql("drop scheduled query convert_days")
     site.run(site.winnow, "vacuum", "--yes")
-    site.sql("create scheduled query again cron '0 3 * * *' as select 1")
+    site.sql("create scheduled query again cron '0 3 * * *' as analyze table raw compute statistics")
     site.run(site.winnow, "backup", f"s3://{BUCKET}/backups/wednesday")
     for key in site.objects("backups/tuesday/"):
         site.s3.delete_object(Bucket=BUCKET, Key=key)
