@@ -127,6 +127,10 @@ func TestScripts(t *testing.T) {
 			"add a.log 1\n2\n", "want 1|2",
 			"add a-" + merged + ".log 1\n", "add ab-" + merged + ".log 3\n", "move a.log .a", "want 3",
 		}},
+		"copies of winnow's files": {steps: []string{
+			"add part-1 1\n2\n", "want 1|2",
+			"add part-" + merged + "-0 1\n", "add part-" + merged + "-1 3\n", "move part-1 .a", "want 3",
+		}},
 		"holes": {steps: []string{
 			"add a \x00\x00\x00\x001\n", "skip", "add a 2\n", "want 2", "gzip a.1.gz \x00\x00\x00\x001\n2\n3\n", "empty a", "want 3",
 		}},

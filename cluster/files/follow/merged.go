@@ -23,9 +23,10 @@ func (t *Table) skipMerged() {
 		}
 		folder := connectors.Parent(f.Path)
 		start, _, _ := catalog.SplitName(f.Path)
-		// DELETE can replace a file that no Poll has listed.
-		hadSource := slices.ContainsFunc(gone[folder], func(name string) bool { return mayBeSource(name, start) })
-		if caughtUp[folder] && hadSource {
+		// DELETE can replace a file that no Poll has listed, so each new file needs a source of its own.
+		source := slices.IndexFunc(gone[folder], func(name string) bool { return mayBeSource(name, start) })
+		if caughtUp[folder] && source >= 0 {
+			gone[folder] = slices.Delete(gone[folder], source, source+1)
 			t.note(f, &stream{cold: true, file: f})
 		}
 	}
