@@ -11,7 +11,7 @@ on three hosts db1, db2 and db3. They are network namespaces with copies of /etc
     ```crontab          commands that cron would run
     ```yaml /etc/x      a file, in any language, that exists from the start
 
-ELSEWHERE lists the commands that other checks run. deploy.py runs all those of docs/deploy.md.
+ELSEWHERE lists the commands that other checks run. deploy.py runs all those of docs/deploy.md, and erasure.py those of docs/erasure.md.
 cluster_security.py runs those of docs/security.md.
 """
 
@@ -46,6 +46,7 @@ ELSEWHERE = {
     "winnow serve --kerberos-keytab": "kerberos",
     ".ci/bench/": "",
 }
+PAGES_ELSEWHERE = {"deploy", "erasure"}  # checks of these names run them
 # The reader's tables, which pages query without creating them.
 TABLES = """
 create external table if not exists logs (status int) partitioned by (day string) location 'logs' tblproperties ('winnow.partitions'='path');
@@ -215,7 +216,8 @@ def main() -> int:
     if len(sys.argv) < 2 or not os.access(sys.argv[1], os.X_OK):
         sys.exit("usage: manual.py WINNOW [PAGE…]")
     isolate()
-    pages = [p for p in [ROOT / "README.md", *sorted(ROOT.glob("docs/*.md"))] if p.stem != "deploy" and p.stem in (sys.argv[2:] or [p.stem])]
+    pages = [p for p in [ROOT / "README.md", *sorted(ROOT.glob("docs/*.md"))] if p.stem not in PAGES_ELSEWHERE]
+    pages = [p for p in pages if p.stem in (sys.argv[2:] or [p.stem])]
     total, failed = 0, stale()
     with tempfile.TemporaryDirectory() as text:
         machines = Machines(os.path.abspath(sys.argv[1]), Path(text))
