@@ -91,17 +91,26 @@ func (s *Store) Warehouse() string { return s.warehouse }
 // view calls f with the current catalog. No other process changes the catalog during the call. The error is fs.ErrNotExist if there is no catalog.
 // The caller holds s.mu.
 func (s *Store) view(f func(*bbolt.Tx) error) error {
+	return s.withLocked(true, func(db *bbolt.DB) error { return db.View(f) })
+}
+
+// withLocked is like with for an existing catalog, which no other process changes during the call.
+func (s *Store) withLocked(readOnly bool, f func(*bbolt.DB) error) error {
 	if err := s.present(); err != nil {
 		return err
 	}
-	locked, err := s.locks.wait(changeByte, s.locks.share)
+	lock := s.locks.take
+	if readOnly {
+		lock = s.locks.share
+	}
+	locked, err := s.locks.wait(changeByte, lock)
 	if err != nil {
 		return err
 	}
 	if locked {
 		defer s.locks.drop(changeByte)
 	}
-	return s.with(true, func(db *bbolt.DB) error { return db.View(f) })
+	return s.with(readOnly, f)
 }
 
 // update calls f to change the catalog, and commits its changes if f returns no error. The caller holds s.mu.

@@ -9,8 +9,9 @@ import (
 	"os"
 	"slices"
 
-	"github.com/winnowdb/winnow/catalog/schedule"
 	"go.etcd.io/bbolt"
+
+	"github.com/winnowdb/winnow/catalog/schedule"
 )
 
 // Wipe removes what the catalog file still has of dropped and changed definitions, which can quote the rows of tables.
@@ -60,20 +61,8 @@ func (s scheduled) runsOfDropped() (keys [][]byte, _ error) {
 func (s *Store) wipeFreePages() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if err := s.present(); errors.Is(err, fs.ErrNotExist) {
-		return nil
-	} else if err != nil {
-		return err
-	}
-	locked, err := s.locks.wait(changeByte, s.locks.take)
-	if err != nil {
-		return err
-	}
-	if locked {
-		defer s.locks.drop(changeByte)
-	}
 	// No other process has the file open while it is open for writing, so no reader can need a free page.
-	return s.with(false, func(db *bbolt.DB) error {
+	err := s.withLocked(false, func(db *bbolt.DB) error {
 		file, err := os.OpenFile(s.path, os.O_WRONLY, 0)
 		if err != nil {
 			return err
@@ -81,6 +70,10 @@ func (s *Store) wipeFreePages() error {
 		err = db.View(func(tx *bbolt.Tx) error { return wipe(tx, file) })
 		return errors.Join(err, file.Sync(), file.Close())
 	})
+	if errors.Is(err, fs.ErrNotExist) { // the warehouse has no catalog
+		return nil
+	}
+	return err
 }
 
 func wipe(tx *bbolt.Tx, file *os.File) error {

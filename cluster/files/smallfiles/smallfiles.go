@@ -123,7 +123,7 @@ func ownName(file string) string {
 	switch {
 	case write == "":
 		return rest
-	case strings.HasPrefix(path.Base(file), start+catalog.MergedMark):
+	case catalog.IsMerged(file):
 		return start
 	}
 	_, rest, _ = strings.Cut(rest, "-") // the target, with its stamp

@@ -11,7 +11,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -21,9 +20,6 @@ import (
 )
 
 const requestsAtOnce = 16
-
-// copyGrace is how long a failed or cancelled statement waits for the copies that have begun.
-const copyGrace = 5 * time.Second
 
 // carriedMark begins the number that copyAll puts into the name of a file.
 const carriedMark = "moved"
@@ -72,10 +68,8 @@ func (t *transaction) copyAll(ctx context.Context, table *catalog.Table, folder 
 	made := make([]written, len(copies))
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(requestsAtOnce)
-	// A server completes a copy whose request is cancelled, possibly after the transaction has removed its files.
-	copying, stop := context.WithCancel(context.WithoutCancel(ctx))
-	defer stop()
-	defer context.AfterFunc(ctx, func() { time.AfterFunc(copyGrace, stop) })()
+	copying, done := connectors.WithGrace(ctx) // or a copy could arrive after the transaction has removed its files
+	defer done()
 	for i, c := range copies {
 		name := c.name
 		if c.renamed {

@@ -44,7 +44,7 @@ type heldUploader struct {
 func (u heldUploader) CreateMultipartUpload(
 	ctx context.Context, in *s3.CreateMultipartUploadInput, opts ...func(*s3.Options),
 ) (*s3.CreateMultipartUploadOutput, error) {
-	patient, done := withGrace(ctx) // without the ID of the upload, nobody could abort it
+	patient, done := connectors.WithGrace(ctx) // without the ID of the upload, nobody could abort it
 	defer done()
 	out, err := u.uploader.CreateMultipartUpload(patient, in, opts...)
 	if err == nil {

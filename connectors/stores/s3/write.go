@@ -205,23 +205,12 @@ func rewind(body io.Reader) (err error) {
 	return err
 }
 
-// grace is how long a cancelled writer waits for the response to a request that creates something.
-const grace = 5 * time.Second
-
-// withGrace returns a context that ends with done, or that long after ctx.
-func withGrace(ctx context.Context) (_ context.Context, done func()) {
-	patient, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	stop := context.AfterFunc(ctx, func() { time.AfterFunc(grace, cancel) })
-	return patient, func() { stop(); cancel() }
-}
-
 // PutObject sends a small object in one request. Its output is unused.
 func (u *uploader) PutObject(ctx context.Context, in *s3.PutObjectInput, opts ...func(*s3.Options)) (*s3.PutObjectOutput, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	// A server completes a request that is cancelled, possibly after the statement has removed its files.
-	ctx, done := withGrace(ctx)
+	ctx, done := connectors.WithGrace(ctx) // or the object could arrive after the statement has removed its files
 	defer done()
 	return &s3.PutObjectOutput{}, u.send(ctx, in.Body, func(ctx context.Context, region func(*s3.Options)) error {
 		return u.commit(ctx, region, func(only condition) error {

@@ -17,7 +17,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -56,7 +55,6 @@ type concat struct {
 	open    []*output // the most recently used is last
 	done    []*output
 	created int
-	month   string // ends the name of the next output, to date its times; see yearless.monthFor
 	started bool
 }
 
@@ -139,14 +137,10 @@ func (c *concat) openMemory(ctx context.Context) {
 	}
 }
 
-func objectOf(f *winnowpb.FileRange) connectors.Object {
-	return connectors.Object{Path: f.Path, Size: f.Size, ETag: f.Etag, ModTime: time.Unix(0, f.ModTimeUnixNanos)}
-}
-
 func (c *concat) addAll(ctx context.Context, ranges []*winnowpb.FileRange) (err error) {
 	files := make([]connectors.Range, len(ranges))
 	for i, f := range ranges {
-		files[i] = connectors.Range{Object: objectOf(f), Len: f.Size}
+		files[i] = connectors.Range{Object: op.ObjectOf(f), Len: f.Size}
 	}
 	if store, ok := c.store.(protection.Observer); ok {
 		ctx = store.ObserveProtection(ctx)
@@ -224,7 +218,7 @@ func (c *concat) examine(ctx context.Context, o connectors.Object) (columnar.Pie
 	if err != nil {
 		return nil, rows, err
 	}
-	if times.differIn(o, connectors.Object{Path: c.finalPath(), ModTime: c.Env.Machine.Now()}) {
+	if times.differIn(o, connectors.Object{Path: c.finalPath(""), ModTime: c.Env.Machine.Now()}) {
 		return nil, rows, refusal("its times have no year, and would get another one from a new file")
 	}
 	if c.texts == nil {
@@ -264,8 +258,9 @@ func (c *concat) leave(file, why string) {
 }
 
 // finalPath returns where the next output belongs. As in package write, its name tells the attempts of a task apart.
-func (c *concat) finalPath() string {
+// month is "" or a result of yearless.monthFor.
+func (c *concat) finalPath(month string) string {
 	_, attempt, _ := strings.Cut(c.Env.Task.GetAttemptId(), "-")
 	folder, name := connectors.Parent(c.split.Files[0].Path), c.split.Merged
-	return fmt.Sprintf("%s/%s%s-%s-%05d%s%s", folder, name.Start, c.spec.Name, attempt, c.created, c.month, name.End)
+	return fmt.Sprintf("%s/%s%s-%s-%05d%s%s", folder, name.Start, c.spec.Name, attempt, c.created, month, name.End)
 }

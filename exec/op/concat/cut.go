@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/protection"
 	"github.com/winnowdb/winnow/exec/format/columnar"
 	"github.com/winnowdb/winnow/exec/format/serde"
+	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -46,7 +47,7 @@ func (c cutter) Next(ctx context.Context) (arrow.Record, error) {
 	if len(c.split.Files) != 1 || len(c.split.Deleted) == 0 {
 		return nil, diag.Errorf(diag.Internal, "plan: a task that deletes rows needs one file and their positions")
 	}
-	original := objectOf(c.split.Files[0])
+	original := op.ObjectOf(c.split.Files[0])
 	out, sum, err := c.cut(ctx, original)
 	if err != nil {
 		return nil, explainCut(original.Path, err)
@@ -91,11 +92,11 @@ func (c cutter) cut(ctx context.Context, original connectors.Object) (_ *output,
 		return nil, nil, err
 	}
 	defer release()
-	rows, err := c.remaining(ctx, source, original)
+	rows, times, err := c.remaining(ctx, source, original)
 	if err != nil || rows.count == 0 {
 		return &output{}, nil, err
 	}
-	out, err := c.createCopy(ctx, original)
+	out, err := c.createCopy(ctx, original, times)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -104,11 +105,7 @@ func (c cutter) cut(ctx context.Context, original connectors.Object) (_ *output,
 	if err := c.write(ctx, io.MultiWriter(out, hash), source, original); err != nil {
 		return nil, nil, errors.Join(err, out.abort())
 	}
-	store := c.storeAndVerify
-	if out.local != nil {
-		store = c.verifyAndStore
-	}
-	same, err := store(ctx, out)
+	same, err := c.storeIfSame(ctx, out)
 	if err == nil && !same {
 		err = c.texts.misread()
 	}
@@ -145,8 +142,10 @@ func (c cutter) localCopyFor(file string) *localCopy {
 	return nil
 }
 
-// remaining returns the digest of the rows that stay, and chooses the name under which their times keep their years.
-func (c cutter) remaining(ctx context.Context, source connectors.Store, original connectors.Object) (digest, error) {
+// remaining returns the digest of the rows that stay, and those of their times that have no year.
+func (c cutter) remaining(
+	ctx context.Context, source connectors.Store, original connectors.Object,
+) (digest, yearless, error) {
 	if c.texts != nil {
 		c.reader.addOffsets()
 	}
@@ -155,34 +154,30 @@ func (c cutter) remaining(ctx context.Context, source connectors.Store, original
 		return !deleted.take(position)
 	})
 	if err != nil {
-		return rows, err
+		return rows, nil, err
 	}
 	if !deleted.done() {
-		return rows, c.texts.misread()
+		return rows, nil, c.texts.misread()
 	}
 	c.Env.Counters.Add(&winnowpb.Stats{BytesRead: original.Size})
-	month, ok := times.monthFor(original, func(month string) connectors.Object {
-		c.month = month
-		return connectors.Object{Path: c.finalPath(), ModTime: c.Env.Machine.Now()}
-	})
-	if !ok {
-		return rows, refusal("its times have no year, and would get another one from a new file").
-			WithHint("move it into a folder that is named after its year, such as 2021, or divide it by months")
-	}
-	c.month = month
-	return rows, nil
+	return rows, times, nil
 }
 
-// createCopy begins an output with the protection of original.
-func (c cutter) createCopy(ctx context.Context, original connectors.Object) (out *output, err error) {
+// createCopy begins an output with the protection of original, and with a name under which times keep their years.
+func (c cutter) createCopy(ctx context.Context, original connectors.Object, times yearless) (_ *output, err error) {
+	month, ok := times.monthFor(original, func(month string) connectors.Object {
+		return connectors.Object{Path: c.finalPath(month), ModTime: c.Env.Machine.Now()}
+	})
+	if !ok {
+		return nil, refusal("its times have no year, and would get another one from a new file").
+			WithHint("move it into a folder that is named after its year, such as 2021, or divide it by months")
+	}
 	var kind outputKind
 	c.Env.Slot.Without(func() { kind.protection, err = c.protectionOf(ctx, original) })
 	if err != nil {
 		return nil, err
 	}
-	if out, err = c.outputFor(ctx, kind); err != nil {
-		return nil, err
-	}
+	out := c.newOutput(kind, month)
 	if err := c.createFile(ctx, out); err != nil {
 		return nil, err
 	}

@@ -79,14 +79,20 @@ func (c *concat) outputFor(ctx context.Context, kind outputKind) (*output, error
 			return nil, err
 		}
 	}
-	final := c.finalPath()
+	out := c.newOutput(kind, "")
+	c.open = append(c.open, out)
+	return out, nil
+}
+
+// newOutput returns the next output. month is as in finalPath.
+func (c *concat) newOutput(kind outputKind, month string) *output {
+	final := c.finalPath(month)
 	out := &output{kind: kind, path: final, final: final, slot: c.Env.Slot}
 	if c.spec.Staging != "" {
 		out.path = c.spec.Staging + "/" + path.Base(final)
 	}
 	c.created++
-	c.open = append(c.open, out)
-	return out, nil
+	return out
 }
 
 // begin creates the file of out, for pieces like the given one.
@@ -130,11 +136,7 @@ func (c *concat) finish(ctx context.Context, out *output) (err error) {
 		return c.leaveIfUnprotectable(out, fmt.Errorf("write %s: %w", out.path, err))
 	}
 	c.open = slices.DeleteFunc(c.open, isOut)
-	store := c.storeAndVerify
-	if out.local != nil {
-		store = c.verifyAndStore
-	}
-	same, err := store(ctx, out)
+	same, err := c.storeIfSame(ctx, out)
 	if err != nil {
 		return c.leaveIfUnprotectable(out, err)
 	}
@@ -146,7 +148,15 @@ func (c *concat) finish(ctx context.Context, out *output) (err error) {
 	return nil
 }
 
-// storeAndVerify keeps out in the store if it has the same rows as its sources.
+// storeIfSame keeps out in the store if it has the same rows as its sources.
+func (c *concat) storeIfSame(ctx context.Context, out *output) (same bool, _ error) {
+	if out.local != nil {
+		return c.verifyAndStore(ctx, out)
+	}
+	return c.storeAndVerify(ctx, out)
+}
+
+// storeAndVerify is storeIfSame for an output that can be read back.
 func (c *concat) storeAndVerify(ctx context.Context, out *output) (same bool, _ error) {
 	if err := out.close(); err != nil {
 		return false, err
@@ -161,7 +171,7 @@ func (c *concat) storeAndVerify(ctx context.Context, out *output) (same bool, _ 
 	return true, nil
 }
 
-// verifyAndStore is like storeAndVerify, for an output with a local copy.
+// verifyAndStore is storeIfSame for an output with a local copy.
 func (c *concat) verifyAndStore(ctx context.Context, out *output) (same bool, _ error) {
 	file := connectors.Object{Path: out.final, Size: out.bytes, ModTime: c.Env.Machine.Now()}
 	rows, err := c.reader.digest(ctx, out.local.store(), file, nil)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"strings"
-	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -51,7 +50,7 @@ func New(env *op.Env, n *winnowpb.Node) (func(context.Context, func(arrow.Record
 		}
 		j.odd = append(j.odd, split.OddHeaders...)
 		for _, f := range split.Files {
-			o := connectors.Object{Path: f.Path, Size: f.Size, ETag: f.Etag, ModTime: time.Unix(0, f.ModTimeUnixNanos)}
+			o := op.ObjectOf(f)
 			j.files, j.names = append(j.files, o), append(j.names, f.CopyName)
 		}
 	}
