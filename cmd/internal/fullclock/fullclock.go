@@ -5,10 +5,10 @@
 // The package must import nothing else. Go then initialises it before github.com/zeebo/xxh3, by the order of the paths.
 package fullclock
 
-import "github.com/klauspost/cpuid/v2"
+import "golang.org/x/sys/cpu"
 
 func init() {
-	if !cpuid.CPU.Has(cpuid.AVX512VBMI2) {
-		cpuid.CPU.Disable(cpuid.AVX512F)
+	if !cpu.X86.HasAVX512VBMI2 {
+		cpu.X86.HasAVX512F = false
 	}
 }

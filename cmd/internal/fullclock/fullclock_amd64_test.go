@@ -1,11 +1,13 @@
 package fullclock_test
 
 import (
+	"os"
+	"os/exec"
 	"testing"
 	_ "unsafe" // for go:linkname
 
-	"github.com/klauspost/cpuid/v2"
 	_ "github.com/zeebo/xxh3"
+	"golang.org/x/sys/cpu"
 
 	_ "github.com/winnowdb/winnow/cmd/internal/fullclock"
 )
@@ -14,7 +16,16 @@ import (
 var checksumsUseAVX512 bool
 
 func TestChecksumsUseOnlyFastAVX512(t *testing.T) {
-	if want := cpuid.CPU.Has(cpuid.AVX512VBMI2); checksumsUseAVX512 != want {
+	if want := cpu.X86.HasAVX512VBMI2; checksumsUseAVX512 != want {
 		t.Errorf("xxh3 uses AVX-512: got %t, want %t", checksumsUseAVX512, want)
+	}
+}
+
+// Without VBMI2, a newer processor passes for a Skylake, so it too shows a version of xxh3 that reads another flag.
+func TestChecksumsWithoutVBMI2(t *testing.T) {
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestChecksumsUseOnlyFastAVX512$")
+	cmd.Env = append(os.Environ(), "GODEBUG=cpu.avx512vbmi2=off")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("%v:\n%s", err, out)
 	}
 }
