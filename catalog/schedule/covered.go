@@ -3,8 +3,9 @@ package schedule
 import (
 	"math"
 	"slices"
-	"strings"
 	"time"
+
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
 // Span is a time range that is covered by successful runs of a scheduled query. Consecutive runs are merged into one span, so the spans take little
@@ -43,15 +44,17 @@ func (p Span) has(t Time, when *Schedule) (bool, error) {
 	return ran.Clock.Truncate(24*time.Hour).Equal(day) && p.contains(ran.At), nil
 }
 
-// readsRange reports whether the statement of q uses ${run.previous}, and therefore processes the whole time range since the previous run.
-func (q *Query) readsRange() bool {
-	return strings.Contains(strings.ToLower(q.Statement), "${run.previous")
-}
+// previousVariable matches the start of ${run.previous} in every spelling that the parser accepts.
+var previousVariable = lazyregexp.New(`\$\{run\.\s*(?i:previous)`)
+
+// ReadsRange reports whether the statement of q uses ${run.previous}, and therefore processes the whole time range
+// since the previous run.
+func (q *Query) ReadsRange() bool { return previousVariable().MatchString(q.Statement) }
 
 // spanOf returns the times that e covers if it succeeds.
 func spanOf(q *Query, when *Schedule, e *Execution) Span {
 	p := Span{After: e.Planned, Until: e.Planned}
-	if q.readsRange() {
+	if q.ReadsRange() {
 		if after := when.instant(e.Previous); after.Before(p.Until) {
 			p.After = after
 		}
@@ -149,9 +152,9 @@ type run struct{ previous, time Time }
 func missing(spans []Span, q *Query, when *Schedule, r run) ([]run, error) {
 	var ranges, others []Span
 	for _, p := range spans {
-		if q.readsRange() && p.When == "" && !p.single() {
+		if q.ReadsRange() && p.When == "" && !p.single() {
 			ranges = append(ranges, p)
-		} else if !q.readsRange() || !p.single() {
+		} else if !q.ReadsRange() || !p.single() {
 			others = append(others, p)
 		}
 	}

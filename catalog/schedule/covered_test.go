@@ -122,3 +122,18 @@ func TestRangesFit(t *testing.T) {
 		}
 	}
 }
+
+func TestReadsRangeInEverySpelling(t *testing.T) {
+	for statement, want := range map[string]bool{
+		"select '${run.previous}'":                true,
+		"select '${run.PREVIOUS - 5 minutes}'":    true,
+		"select '${run. previous | yyyyMMdd}'":    true,
+		"select '${run.time}', '${run.previous}'": true,
+		"select '${run.time}' previous":           false,
+		"select run.previous from run":            false,
+	} {
+		if got := (&Query{Statement: statement}).ReadsRange(); got != want {
+			t.Errorf("%s: ReadsRange() = %t, want %t", statement, got, want)
+		}
+	}
+}

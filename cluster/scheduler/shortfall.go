@@ -6,7 +6,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/winnowdb/winnow/catalog/schedule"
@@ -105,7 +104,7 @@ func earlierRuns(s schedule.State, when *schedule.Schedule, e *schedule.Executio
 
 // shortfalls returns the inputs of e that are far smaller than in comparable runs among the earlier ones.
 func shortfalls(q *schedule.Query, e *schedule.Execution, earlier []*schedule.Execution) (found []shortfall) {
-	isIncremental := strings.Contains(q.Statement, "${run.previous")
+	isIncremental := q.ReadsRange()
 	earlier = slices.DeleteFunc(slices.Clone(earlier), func(p *schedule.Execution) bool {
 		sameTables := slices.EqualFunc(p.Inputs, e.Inputs, func(a, b schedule.Input) bool { return a.Table == b.Table })
 		coversMore := isIncremental && isMuchLonger(p.Clock.Sub(p.Previous), e.Clock.Sub(e.Previous))
