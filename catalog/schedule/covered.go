@@ -44,7 +44,7 @@ func (p Span) has(t Time, when *Schedule) (bool, error) {
 	return ran.Clock.Truncate(24*time.Hour).Equal(day) && p.contains(ran.At), nil
 }
 
-// previousVariable matches the start of ${run.previous} in every spelling that the parser accepts.
+// previousVariable matches the start of ${run.previous}. The parser ignores the name's case and leading spaces.
 var previousVariable = lazyregexp.New(`\$\{run\.\s*(?i:previous)`)
 
 // ReadsRange reports whether the statement of q uses ${run.previous}, and therefore processes the whole time range
@@ -151,10 +151,11 @@ type run struct{ previous, time Time }
 // gap.
 func missing(spans []Span, q *Query, when *Schedule, r run) ([]run, error) {
 	var ranges, others []Span
+	readsRange := q.ReadsRange()
 	for _, p := range spans {
-		if q.ReadsRange() && p.When == "" && !p.single() {
+		if readsRange && p.When == "" && !p.single() {
 			ranges = append(ranges, p)
-		} else if !q.ReadsRange() || !p.single() {
+		} else if !readsRange || !p.single() {
 			others = append(others, p)
 		}
 	}
