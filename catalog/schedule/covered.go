@@ -4,8 +4,6 @@ import (
 	"math"
 	"slices"
 	"time"
-
-	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
 // Span is a time range that is covered by successful runs of a scheduled query. Consecutive runs are merged into one span, so the spans take little
@@ -43,13 +41,6 @@ func (p Span) has(t Time, when *Schedule) (bool, error) {
 	ran := then.Next(then.instant(day).Add(-time.Second))
 	return ran.Clock.Truncate(24*time.Hour).Equal(day) && p.contains(ran.At), nil
 }
-
-// previousVariable matches the start of ${run.previous}. The parser ignores the name's case and leading spaces.
-var previousVariable = lazyregexp.New(`\$\{run\.\s*(?i:previous)`)
-
-// ReadsRange reports whether the statement of q uses ${run.previous}, and therefore processes the whole time range
-// since the previous run.
-func (q *Query) ReadsRange() bool { return previousVariable().MatchString(q.Statement) }
 
 // spanOf returns the times that e covers if it succeeds.
 func spanOf(q *Query, when *Schedule, e *Execution) Span {

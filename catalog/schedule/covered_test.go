@@ -129,6 +129,9 @@ func TestReadsRangeInEverySpelling(t *testing.T) {
 		"select '${run.PREVIOUS - 5 minutes}'":    true,
 		"select '${run. previous | yyyyMMdd}'":    true,
 		"select '${run.time}', '${run.previous}'": true,
+		"select '${run.\u00a0previous-1 hour}'":   true,
+		"select '${run.previous|yyyyMMdd}'":       true,
+		"select '${run.previously}'":              false,
 		"select '${run.time}' previous":           false,
 		"select run.previous from run":            false,
 	} {

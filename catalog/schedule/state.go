@@ -245,6 +245,3 @@ type Run struct {
 	Time     time.Time // when it was planned
 	Previous time.Time // planned time of the last run before it that was not skipped
 }
-
-// HasVariables reports whether a statement contains ${run.…} variables.
-func HasVariables(sql string) bool { return strings.Contains(sql, "${run.") }

@@ -94,14 +94,10 @@ func expand(sql string, run schedule.Run) (text string, put []expanded, err erro
 
 // valueOf returns the value of the text between "${run." and "}".
 func valueOf(r schedule.Run, text string) (string, *diag.Error) {
-	term, pattern, formatted := strings.Cut(text, "|")
-	// "-" needs no surrounding spaces, because names cannot contain it.
-	words := strings.Fields(strings.NewReplacer("-", " - ", "+", " + ").Replace(term))
-	name := ""
-	if len(words) > 0 {
-		name = strings.ToLower(words[0])
-		words = words[1:]
-	}
+	name, rest := schedule.CutVariableName(text)
+	offsets, pattern, formatted := strings.Cut(rest, "|")
+	// A sign needs no surrounding spaces, because units cannot contain it.
+	words := strings.Fields(strings.NewReplacer("-", " - ", "+", " + ").Replace(offsets))
 	var t time.Time
 	layout := time.DateTime
 	switch name {
