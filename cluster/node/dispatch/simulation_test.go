@@ -85,6 +85,9 @@ func (s *simulatedStream) Send(req *winnowpb.WorkRequest) error {
 	return nil
 }
 
+// CloseSend is called if the query ends while the worker still has attempts.
+func (*simulatedStream) CloseSend() error { return nil }
+
 // simulatedDone is the end of a task of each stage, as it is sent. The tasks of the shuffle have no rows.
 var simulatedDone = func() (encoded [2][]byte) {
 	stats := &winnowpb.Stats{Files: 1, BytesRead: 64 << 20, BytesDecoded: 64 << 20, RowsRead: 1, CpuNanos: 1e8, PeakMemory: 1 << 24}
@@ -172,10 +175,10 @@ func TestSimulatedCluster(t *testing.T) {
 // BenchmarkDispatch reports what the coordinator needs for each task of a query, apart from listing and the network. docs/speed.md has its
 // measurements. Run it with -benchtime 1x.
 func BenchmarkDispatch(b *testing.B) {
-	for _, s := range []*simulation{{workers: 10}, {workers: 1000}, {workers: 1000, killed: 10}} {
-		s.slots, s.splits = 8, 1000*s.workers
-		s.taskTime = 200 * time.Millisecond
-		b.Run(fmt.Sprintf("workers=%d/splits=%d/killed=%d", s.workers, s.splits, s.killed), func(b *testing.B) {
+	for _, c := range []struct{ workers, killed int }{{10, 0}, {1000, 0}, {1000, 10}} {
+		splits := 1000 * c.workers
+		b.Run(fmt.Sprintf("workers=%d/splits=%d/killed=%d", c.workers, splits, c.killed), func(b *testing.B) {
+			s := &simulation{workers: c.workers, killed: c.killed, slots: 8, splits: splits, taskTime: 200 * time.Millisecond}
 			empty := liveBytes()
 			listing := s.listing()
 			listed, peak, measuring := liveBytes(), 0.0, 0.0
