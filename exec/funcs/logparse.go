@@ -41,7 +41,10 @@ const clfPattern = `^(?<client>\S+) (?<ident>\S+) (?<user>.*?) \[(?<time>[^\]]*)
 // alternative is for senders that do not close or escape their quotes.
 const syslogData = `(?:\[[^\s\]="]+(?: [^\s\]="]+="(?:[^"\\]|\\.)*")*\])+|\[.*?\]`
 
-const syslogPattern = `^(?:<(?<priority>\d{1,3})>)?(?:(?<version>\d) )?(?<time>[A-Z][a-z]{2} [ \d]\d \d\d:\d\d:\d\d|\d{4}-\d\d-\d\dT\S+|-) (?<host>\S+) (?<app>[^\s:\[]+)(?:\[(?<pid>\d+)\]: ?|: ?| (?<procid>\S+) (?<id>\S+) (?:-|(?<data>` + syslogData + `)) ?)(?<message>.*)$`
+const syslogPattern = `^(?:<(?<priority>\d{1,3})>)?(?:(?<version>\d) )?` +
+	`(?<time>[A-Z][a-z]{2} [ \d]\d \d\d:\d\d:\d\d|\d{4}-\d\d-\d\dT\S+|-) (?<host>\S+) (?<app>[^\s:\[]+)` +
+	`(?:\[(?<pid>\d+)\]: ?|: ?| (?<procid>\S+) (?<id>\S+) (?:-|(?<data>` + syslogData + `)) ?)` +
+	`(?<message>.*)$`
 
 // pairsKernel returns a kernel that parses key-value pairs into a map. If logfmt is set, the pairs are separated by spaces and values may be
 // double-quoted. Otherwise the second and third arguments give the delimiters. The last of duplicate keys wins, and a key without a value maps to the

@@ -12,8 +12,9 @@ type File struct {
 	modified int64
 }
 
-// LastYear begins at the modification time of a File whose path is a year that the user has stated. No file is that
-// new, so nothing contradicts the stated year. Plans carry the time, also between nodes of different releases.
+// LastYear marks a year that the user has stated. The planner passes the stated year as the path of a File, and the
+// start of LastYear as its modification time, which no real file has. Nodes of different releases exchange these plans,
+// so the value must not change.
 const LastYear = 9999
 
 // FileOf returns the File for a path and a modification time in seconds since 1970.
