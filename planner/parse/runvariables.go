@@ -146,6 +146,9 @@ func valueOf(r schedule.Run, text string) (string, *diag.Error) {
 		return t.Format(layout), nil
 	}
 	pattern = strings.TrimSpace(pattern)
+	if pattern == "" { // a condition on the empty string would select all rows or none
+		return "", diag.Errorf(diag.Syntax, "expected a format after | in ${run.%s}", text).WithHint("${run.date | yyyyMMdd}")
+	}
 	format, err := javatime.New(pattern)
 	if err != nil {
 		return "", diag.Errorf(diag.BadValue, "the format of ${run.%s}: %w", text, err)

@@ -29,6 +29,7 @@ func TestExpand(t *testing.T) {
 		"${run.date - 1 fortnight}":             "is not a unit of time",
 		"${run.date - day}":                     "expected + or -",
 		"${run.date | yyyy/MM}":                 "can contain only letters",
+		"${run.date | }":                        "expected a format after |",
 		"${run.id - 1 day}":                     "is a string",
 		"select ${run.date":                     "without }",
 		"a ${run.time | yyyy} b ${run.nothing}": "no variable ${run.nothing}",

@@ -9,8 +9,11 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
+// spaces includes those of Unicode, which come with text that is pasted from a document.
+const spaces = `[\s\pZ\x{85}]*`
+
 // reference matches what is meant as a variable, and not the text ${jndi:ldap://…} that someone looks for in a log.
-var reference = lazyregexp.New(`\$\{ *(run\.[^}]*|[\pL\w.:-]+) *\}`)
+var reference = lazyregexp.New(`\$\{` + spaces + `((?i:run)` + spaces + `\.[^}]*|[\pL\w.:-]+)` + spaces + `\}`)
 
 // Undefined returns the places of the variables that are left in the strings and quoted names of a statement after
 // Substitute. It passes over the ${name} of a location template, of a command, and of a group of a regular expression.

@@ -199,7 +199,7 @@ func (r Runner) checkStatement(ctx context.Context, session *sessions.Session, e
 		return diag.At(list[0].Span(), diag.Unsupported, "each result of a report must be a SELECT").
 			WithHint("give this statement a scheduled query of its own; the property 'after' sets their order")
 	}
-	if written && q.Verbatim { // otherwise every run would be refused
+	if written { // every run would be refused or warn; Missing passes over a reference with spaces
 		if err := r.Session.CheckVariables(sql, list[0], r.Host.Warn); err != nil {
 			return err
 		}
