@@ -33,7 +33,8 @@ func (g *groupTable) useDictionaries(keys keyRows) {
 		if !isPeriod && !mayRepeat(keys.cols[k], rows, g.env.BatchRows) {
 			continue
 		}
-		at := slices.IndexFunc(g.dictionaries, func(d *dictionary) bool { return sameList(keys.rows[d.columns[0]], rows) })
+		sharesRows := func(d *dictionary) bool { return !isPeriod && vec.SameList(keys.rows[d.columns[0]], rows) }
+		at := slices.IndexFunc(g.dictionaries, sharesRows)
 		if at < 0 {
 			at = len(g.dictionaries)
 			memory := acquireMemory(g.env, groupMemoryKey{dictionary: at + 1})

@@ -15,26 +15,18 @@ import (
 // keyRows holds the keys of some rows. Strings that a filter, a join or a dictionary has selected are not copied.
 type keyRows struct {
 	cols []arrow.Array
-	rows [][]int32      // for each column: its selected rows, or nil for all
-	pin  *vec.Selection // keeps those lists alive when other expressions read the same columns
+	rows [][]int32 // the selected rows of each column, or nil for all
 }
 
 // evalKeys returns the keys of rec, which the caller releases.
 func evalKeys(env *op.Env, common *expr.Common, keys []expr.Expr, rec arrow.Record) (keyRows, error) {
 	k := keyRows{cols: make([]arrow.Array, len(keys)), rows: make([][]int32, len(keys))}
+	// Selected strings are taken first, because computing another key may copy their columns.
 	for c, key := range keys {
-		from, column := expr.Locate(rec, key)
-		if from == nil {
-			continue
-		}
-		source, rows := vec.Selected(from, column)
+		source, rows := expr.Selected(rec, key)
 		if _, ok := source.(*array.String); !ok || len(rows) == 0 {
 			continue
 		}
-		if k.pin == nil {
-			k.pin = vec.NewSelection(env.Mem, rec.Schema(), len(rows))
-		}
-		k.pin.Add(from, []int{column}, nil)
 		source.Retain()
 		k.cols[c], k.rows[c] = source, rows
 	}
@@ -72,13 +64,11 @@ func (k keyRows) othersAreIntegers(except int) bool {
 
 // commonRows returns the rows that all columns select, or nil if they differ.
 func (k keyRows) commonRows() []int32 {
-	if slices.ContainsFunc(k.rows, func(rows []int32) bool { return !sameList(rows, k.rows[0]) }) {
+	if slices.ContainsFunc(k.rows, func(rows []int32) bool { return !vec.SameList(rows, k.rows[0]) }) {
 		return nil
 	}
 	return k.rows[0]
 }
-
-func sameList(a, b []int32) bool { return len(a) > 0 && len(b) > 0 && &a[0] == &b[0] }
 
 // pick returns some of the rows, whose columns it borrows from k. Their lists of rows are in buffer.
 func (k keyRows) pick(some []int32, buffer *[]int32) keyRows {
@@ -128,8 +118,5 @@ func (k keyRows) size() (n int64) {
 
 func (k *keyRows) release() {
 	vec.ReleaseAll(k.cols)
-	if k.pin != nil {
-		k.pin.Release()
-	}
 	*k = keyRows{}
 }

@@ -14,22 +14,25 @@ import (
 // Selection is a lazily materialized batch: each column is a list of row indexes into another Arrow array. A column is copied only when it is first
 // read. Filters and joins therefore pay only for the columns that they test; the other columns are copied once, for the rows that remain at the end.
 //
-// A Selection is used by one goroutine and keeps its source arrays alive. Gather converts it to an ordinary batch.
+// A Selection is used by one goroutine, and keeps all that it hands out alive until it is released. Its lists of rows never
+// change and belong to the garbage collector, so anyone may keep them. Gather converts it to an ordinary batch.
 type Selection struct {
 	mem    memory.Allocator
 	schema *arrow.Schema
 	n      int
 	refs   int
 	arrays []arrow.Array
-	rows   []*memory.Buffer // per column: the rows of its array, as int32; nil: all of them. Columns share these lists.
+	rows   [][]int32 // per column: the rows of its array; nil: all of them. Columns share these lists.
 	// fields has those of the struct columns that AddStruct has added, until they are read. Their arrays have only the NULLs.
 	fields map[int]*Selection
+	// replaced has the arrays and fields from which columns were copied. Callers of Selected and Fields may still use them.
+	replaced []interface{ Release() }
 }
 
 // NewSelection returns a Selection of n rows with no columns yet. The caller must append every column of schema with Add, AddRows or AddArray.
 func NewSelection(mem memory.Allocator, schema *arrow.Schema, n int) *Selection {
 	width := schema.NumFields()
-	return &Selection{mem: mem, schema: schema, n: n, refs: 1, arrays: make([]arrow.Array, 0, width), rows: make([]*memory.Buffer, 0, width)}
+	return &Selection{mem: mem, schema: schema, n: n, refs: 1, arrays: make([]arrow.Array, 0, width), rows: make([][]int32, 0, width)}
 }
 
 // Select returns the given rows of rec without copying them. The caller releases the result and remains responsible for releasing rec.
@@ -58,13 +61,16 @@ func Gather(rec arrow.Record) arrow.Record {
 }
 
 // Selected returns the source array of column i of rec and the rows selected from it, or nil if the column has been copied. Columns that select the same
-// rows share the list. Both results are valid until the column is read.
+// rows share the list, which the caller must not change.
 func Selected(rec arrow.Record, i int) (source arrow.Array, rows []int32) {
 	if s, ok := rec.(*Selection); ok && s.rows[i] != nil && s.fields[i] == nil {
-		return s.arrays[i], rowList(s.rows[i])
+		return s.arrays[i], s.rows[i]
 	}
 	return nil, nil
 }
+
+// SameList reports whether a and b are one list of rows, which columns share, or are both empty.
+func SameList(a, b []int32) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
 
 // Ascends reports whether each row is after the one before it, as in the result of a filter.
 func Ascends(rows []int32) bool {
@@ -82,10 +88,10 @@ func (s *Selection) Add(rec arrow.Record, columns []int, rows []int32) {
 		rows = nil
 	}
 	from, _ := rec.(*Selection)
-	var known, made []*memory.Buffer // made[i] has the rows of known[i]
+	var known, made [][]int32 // made[i] has the rows of known[i]
 	for _, c := range columns {
 		var a arrow.Array
-		var list *memory.Buffer
+		var list []int32
 		if from != nil {
 			a, list = from.arrays[c], from.rows[c]
 			if fields := from.fields[c]; fields != nil {
@@ -95,23 +101,15 @@ func (s *Selection) Add(rec arrow.Record, columns []int, rows []int32) {
 			a = rec.Column(c)
 		}
 		if rows != nil {
-			at := 0
-			for at < len(known) && known[at] != list {
-				at++
-			}
-			if at == len(known) {
-				known, made = append(known, list), append(made, s.compose(list, rows))
+			at := slices.IndexFunc(known, func(other []int32) bool { return SameList(other, list) })
+			if at < 0 {
+				at = len(known)
+				known, made = append(known, list), append(made, compose(list, rows))
 			}
 			list = made[at]
 		}
 		a.Retain()
-		if list != nil {
-			list.Retain()
-		}
 		s.arrays, s.rows = append(s.arrays, a), append(s.rows, list)
-	}
-	for _, list := range made {
-		list.Release()
 	}
 }
 
@@ -123,7 +121,7 @@ func (s *Selection) AddArray(a arrow.Array) {
 // AddRows appends a column that selects the given row indexes from the Arrow array a. The indexes must not be negative.
 func (s *Selection) AddRows(a arrow.Array, rows []int32) {
 	a.Retain()
-	s.arrays, s.rows = append(s.arrays, a), append(s.rows, s.compose(nil, rows))
+	s.arrays, s.rows = append(s.arrays, a), append(s.rows, compose(nil, rows))
 }
 
 // AddStruct appends a column of structs, and takes ownership of their fields. valid is the bitmap of the structs that
@@ -139,7 +137,7 @@ func (s *Selection) AddStruct(valid *memory.Buffer, fields *Selection) {
 	s.AddArray(array.MakeFromData(d))
 }
 
-// Fields returns the fields of column i if AddStruct has added it, and otherwise nil. They are valid until it is read.
+// Fields returns the fields of column i if AddStruct has added it and it has not been copied, and otherwise nil.
 func (s *Selection) Fields(i int) *Selection { return s.fields[i] }
 
 func (s *Selection) setFields(i int, fields *Selection) {
@@ -168,30 +166,30 @@ func (s *Selection) structs(t *arrow.StructType, nulls arrow.Array) arrow.Array 
 	return array.MakeFromData(d)
 }
 
-// compose returns a new buffer with the entries of list at the indexes in rows. If list is nil, the buffer holds a copy of rows.
-func (s *Selection) compose(list *memory.Buffer, rows []int32) *memory.Buffer {
-	out := newBuffer(s.mem, 4*len(rows))
+// compose returns a new list, never nil, with the entries of list at the indexes in rows. If list is nil, it is a copy of rows.
+func compose(list, rows []int32) []int32 {
+	if len(rows) == 0 {
+		return []int32{}
+	}
+	out := arrow.GetData[int32](UninitializedAllocator{}.Allocate(4 * len(rows)))
 	if list == nil {
-		copy(rowList(out), rows)
+		copy(out, rows)
 	} else {
-		pickInto(rowList(out), rowList(list), rows)
+		pickInto(out, list, rows)
 	}
 	return out
 }
 
-func rowList(b *memory.Buffer) []int32 { return arrow.GetData[int32](b.Bytes()) }
-
 // Column implements arrow.Record. It panics as Take does.
 func (s *Selection) Column(i int) arrow.Array {
 	if list := s.rows[i]; list != nil {
-		s.replace(i, Take(s.mem, s.arrays[i], rowList(list)))
+		s.replace(i, Take(s.mem, s.arrays[i], list))
 		s.rows[i] = nil
-		list.Release()
 	}
 	if fields := s.fields[i]; fields != nil {
 		s.replace(i, fields.structs(s.schema.Field(i).Type.(*arrow.StructType), s.arrays[i]))
 		delete(s.fields, i)
-		fields.Release()
+		s.replaced = append(s.replaced, fields)
 	}
 	// Types that are stored alike can have different names, such as varchar and string.
 	if have, want := s.arrays[i].DataType(), s.schema.Field(i).Type; have != want && !arrow.TypeEqual(have, want) {
@@ -201,7 +199,7 @@ func (s *Selection) Column(i int) arrow.Array {
 }
 
 func (s *Selection) replace(i int, a arrow.Array) {
-	s.arrays[i].Release()
+	s.replaced = append(s.replaced, s.arrays[i])
 	s.arrays[i] = a
 }
 
@@ -229,14 +227,8 @@ func (s *Selection) NewSlice(from, to int64) arrow.Record {
 			out.AddArray(array.NewSlice(a, from, to))
 			continue
 		}
-		if first := slices.Index(s.rows, list); first < i {
-			list = out.rows[first]
-			list.Retain()
-		} else {
-			list = memory.SliceBuffer(list, 4*int(from), 4*out.n)
-		}
 		a.Retain()
-		out.arrays, out.rows = append(out.arrays, a), append(out.rows, list)
+		out.arrays, out.rows = append(out.arrays, a), append(out.rows, list[from:to])
 	}
 	return out
 }
@@ -290,14 +282,12 @@ func (s *Selection) Release() {
 	if s.refs--; s.refs > 0 {
 		return
 	}
-	for i, a := range s.arrays {
-		a.Release()
-		if s.rows[i] != nil {
-			s.rows[i].Release()
-		}
-	}
+	ReleaseAll(s.arrays)
 	for _, fields := range s.fields {
 		fields.Release()
 	}
-	s.arrays, s.rows, s.fields = nil, nil, nil
+	for _, source := range s.replaced {
+		source.Release()
+	}
+	s.arrays, s.rows, s.fields, s.replaced = nil, nil, nil, nil
 }

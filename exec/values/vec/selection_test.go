@@ -2,6 +2,7 @@ package vec
 
 import (
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -36,6 +37,74 @@ func TestSelectionSlice(t *testing.T) {
 					t.Fatalf("column %d is %v, want %v", k, got, want)
 				}
 			}
+		}
+	})
+}
+
+// overwritingAllocator overwrites memory that is freed, as the next user of a pooled buffer would.
+type overwritingAllocator struct{ memory.Allocator }
+
+func (o overwritingAllocator) Free(b []byte) {
+	memory.Set(b, 0xa5)
+	o.Allocator.Free(b)
+}
+
+// TestSelectedOutlivesAReadColumn uses the source and the rows of a column, which only the selection holds, after it is read.
+func TestSelectedOutlivesAReadColumn(t *testing.T) {
+	forTypes(t, func(t *testing.T, r *rand.Rand, checked memory.Allocator, typ arrow.DataType) {
+		mem, given := overwritingAllocator{checked}, []int32{7, 2, 2, 29, 0}
+		a := random(r, mem, typ, 30)
+		s := NewSelection(mem, arrow.NewSchema([]arrow.Field{{Type: typ}}, nil), len(given))
+		s.AddRows(a, given)
+		a.Release()
+		source, rows := Selected(s, 0)
+		column := s.Column(0)
+		for i, row := range given {
+			if Compare(column, i, source, int(row)) != 0 {
+				t.Errorf("row %d of %v is not row %d of %v", i, column, row, source)
+			}
+		}
+		s.Release()
+		if !slices.Equal(rows, given) {
+			t.Errorf("the rows are %v after the release, want %v", rows, given)
+		}
+	})
+}
+
+// TestFieldsOutliveAReadStruct reads a field of a struct column after the whole column.
+func TestFieldsOutliveAReadStruct(t *testing.T) {
+	checked := memory.NewCheckedAllocator(memory.NewGoAllocator())
+	defer checked.AssertSize(t, 0)
+	mem, typ := overwritingAllocator{checked}, parse(t, "struct<a:string>").(*arrow.StructType)
+	given := NewSelection(mem, arrow.NewSchema(typ.Fields(), nil), 30)
+	given.AddArray(random(rand.New(rand.NewPCG(1, 2)), mem, typ.Field(0).Type, 30))
+	s := NewSelection(mem, arrow.NewSchema([]arrow.Field{{Type: typ}}, nil), 30)
+	defer s.Release()
+	s.AddStruct(nil, given)
+	fields := s.Fields(0)
+	want := s.Column(0).(*array.Struct).Field(0)
+	if got := fields.Column(0); !array.Equal(got, want) {
+		t.Errorf("the field is %v, want %v", got, want)
+	}
+}
+
+// TestSelectionOfNoRows checks that an empty list is not taken for the nil list, which selects all rows.
+func TestSelectionOfNoRows(t *testing.T) {
+	forTypes(t, func(t *testing.T, r *rand.Rand, mem memory.Allocator, typ arrow.DataType) {
+		a, schema := random(r, mem, typ, 30), arrow.NewSchema([]arrow.Field{{Type: typ}}, nil)
+		defer a.Release()
+		rec := array.NewRecord(schema, []arrow.Array{a}, 30)
+		defer rec.Release()
+		some, added := Select(mem, rec, []int32{3, 1}), NewSelection(mem, schema, 0)
+		defer some.Release()
+		added.AddRows(a, nil)
+		for name, none := range map[string]arrow.Record{
+			"added": added, "of a batch": Select(mem, rec, []int32{}), "of a selection": Select(mem, some, []int32{}), "sliced": some.NewSlice(1, 1),
+		} {
+			if n := none.Column(0).Len(); n != 0 {
+				t.Errorf("%s: the column has %d rows", name, n)
+			}
+			none.Release()
 		}
 	})
 }

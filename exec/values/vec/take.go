@@ -271,10 +271,12 @@ func bytesOf(d arrow.ArrayData, k int) []byte {
 	return nil
 }
 
+func int32sOf(b *memory.Buffer) []int32 { return arrow.GetData[int32](b.Bytes()) }
+
 // takeOffsets returns the offsets of the values at idx and their total length, and sets starts to their offsets in d.
 func takeOffsets(mem memory.Allocator, d arrow.ArrayData, idx, starts []int32) (*memory.Buffer, int) {
 	buf := newBuffer(mem, (len(idx)+1)*4)
-	offsets := rowList(buf)
+	offsets := int32sOf(buf)
 	offsets[0] = 0
 	total := sumLengths(offsets[1:], starts, offsetsOf(d), idx)
 	if total > math.MaxInt32 {
@@ -307,12 +309,12 @@ func takeBytes(mem memory.Allocator, d arrow.ArrayData, idx []int32) (offsets, d
 	if len(idx) > len(few) {
 		many := newBuffer(mem, 4*len(idx))
 		defer many.Release()
-		starts = rowList(many)
+		starts = int32sOf(many)
 	}
 	offsets, total := takeOffsets(mem, d, idx, starts)
 	data = newBuffer(mem, total)
 	if total > 0 {
-		simd.CopyRanges(data.Bytes(), rowList(offsets), bytesOf(d, 2), starts)
+		simd.CopyRanges(data.Bytes(), int32sOf(offsets), bytesOf(d, 2), starts)
 	}
 	return offsets, data
 }
@@ -320,11 +322,11 @@ func takeBytes(mem memory.Allocator, d arrow.ArrayData, idx []int32) (offsets, d
 func takeList(mem memory.Allocator, d arrow.ArrayData, idx []int32) (*memory.Buffer, arrow.ArrayData) {
 	starts := newBuffer(mem, 4*len(idx))
 	defer starts.Release()
-	offsets, total := takeOffsets(mem, d, idx, rowList(starts))
+	offsets, total := takeOffsets(mem, d, idx, int32sOf(starts))
 	places := newBuffer(mem, 4*total) // from mem, so that a Quota refuses it in time
 	defer places.Release()
-	inner, ends := rowList(places)[:0], rowList(offsets)[1:]
-	for k, element := range rowList(starts) {
+	inner, ends := int32sOf(places)[:0], int32sOf(offsets)[1:]
+	for k, element := range int32sOf(starts) {
 		for ; len(inner) < int(ends[k]); element++ {
 			inner = append(inner, element)
 		}
