@@ -138,6 +138,32 @@ func TestOlderWorkerChangesNoAnswer(t *testing.T) {
 	}
 }
 
+// A worker of 0.5.0 could put rows into wrong groups, which the caches of the coordinator would then keep.
+func TestOlderWorkerGetsNoComputedStringKey(t *testing.T) {
+	const revisionOf050 = 15
+	w := &failingWorker{kind: diag.Protocol}
+	release := member.Release{Protocol: worker.Protocol, Features: feature.Newest, Current: feature.Revision == revisionOf050}
+	conn, dir := w.connectAs(t, release)
+	enginetest.SortedRows(t, conn, "create external table texts (s string) location '"+dir+"/t'")
+	for _, c := range []struct {
+		sql, want string
+		isSent    bool
+	}{
+		{"select s, count(*) from texts group by 1", "1.5 | 1\n", true},
+		{"select length(s), count(*) from texts group by 1", "3 | 1\n", true},
+		{"select lower(s), count(*) from texts group by 1", "1.5 | 1\n", false},
+		{"select case when s > '1' then s else 'low' end, count(*) from texts group by 1", "1.5 | 1\n", false},
+		{"select count(distinct lower(s), upper(s)) from texts", "1\n", false},
+	} {
+		if got := enginetest.SortedRows(t, conn, c.sql); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.sql, got, c.want)
+		}
+		if isSent := w.told.Swap(0) != 0; isSent != c.isSent {
+			t.Errorf("%s: sent to the worker: %t, want %t", c.sql, isSent, c.isSent)
+		}
+	}
+}
+
 func TestTaskThatCrashesOlderWorkerRunsElsewhere(t *testing.T) {
 	conn, _ := (&failingWorker{kind: diag.Internal}).connect(t, feature.Newest-1)
 	if got := enginetest.SortedRows(t, conn, "select x from t"); got != "1.5\n" {

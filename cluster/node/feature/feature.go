@@ -35,7 +35,7 @@ const Newest = 13
 
 // Revision counts the changes of the messages and features, so that two builds with the same Newest can tell which is
 // older.
-const Revision = 15
+const Revision = 16
 
 // Next is the protocol of the features that were added while Newest could not be raised. Only workers with this
 // Revision have them; see member.Release.Has.
@@ -102,6 +102,7 @@ var all = []Feature{
 	{"paths into the arrays of JSON text", Next, readsIndexedItems},
 	{"a single address as a network", Next, mayHaveSingleAddress},
 	{"all elements of syslog's structured data", Next, calls("parse_syslog")},
+	{"groups by a computed string", Next, groupsByComputedString},
 	Clouds,
 	WholeFiles,
 }
@@ -186,6 +187,19 @@ func sendsDistinct(part proto.Message) bool {
 	return isPartial && slices.ContainsFunc(agg.Calls, (*winnowpb.AggCall).GetDistinct)
 }
 
+func groupsByComputedString(part proto.Message) bool {
+	agg, _ := part.(*winnowpb.Aggregate)
+	return slices.ContainsFunc(agg.GetKeys(), func(key *winnowpb.Expr) bool {
+		isComputed := key.GetCall() != nil || key.GetCase() != nil
+		return isComputed && isText(key)
+	})
+}
+
+func isText(e *winnowpb.Expr) bool {
+	t, err := datatype.Parse(e.Type)
+	return err == nil && datatype.IsText(t)
+}
+
 // mayHaveLongPattern finds the constants that an older worker would refuse as patterns with LIMIT, which is not retried.
 func mayHaveLongPattern(part proto.Message) bool {
 	call, _ := part.(*winnowpb.Call)
@@ -197,8 +211,7 @@ func sumsStrings(part proto.Message) bool {
 	if !ok || functionOf(part) != "sum" || len(call.GetArgs()) == 0 {
 		return false
 	}
-	t, err := datatype.Parse(call.GetArgs()[0].Type)
-	return err == nil && datatype.IsText(t)
+	return isText(call.GetArgs()[0])
 }
 
 // isStrictAboutFields reports whether shifted fields are an error. For the warning alone, older workers would have to
