@@ -142,7 +142,7 @@ func concatFixed(mem memory.Allocator, parts []arrow.ArrayData, n int) *memory.B
 
 func concatOffsets(mem memory.Allocator, parts []arrow.ArrayData, n int) (*memory.Buffer, int) {
 	buf := newBuffer(mem, (n+1)*4)
-	dst := arrow.GetData[int32](buf.Bytes())[:n+1]
+	dst := int32sOf(buf)[:n+1]
 	total, at := int64(0), 0
 	dst[0] = 0
 	for _, p := range parts {

@@ -148,7 +148,7 @@ func gatherBytes(mem memory.Allocator, t arrow.DataType, arrays []arrow.Array, u
 		}
 	}
 	offsets := newBuffer(mem, (len(refs)+1)*4)
-	dst := arrow.GetData[int32](offsets.Bytes())[:len(refs)+1]
+	dst := int32sOf(offsets)[:len(refs)+1]
 	dst[0] = 0
 	total := int64(0)
 	for k, r := range refs {

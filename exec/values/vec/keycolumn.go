@@ -24,7 +24,7 @@ func StringColumn(mem memory.Allocator, t arrow.DataType, n, size int, null []in
 		panic(tooLong(t))
 	}
 	offsets, data := newBuffer(mem, (n+1)*4), newBuffer(mem, size)
-	fill(arrow.GetData[int32](offsets.Bytes())[:n+1], data.Bytes())
+	fill(int32sOf(offsets)[:n+1], data.Bytes())
 	return columnOf(mem, t, n, null, offsets, data)
 }
 
